@@ -14,7 +14,7 @@
 struct parts {
     struct settings settings;
     struct real_world real;
-    struct order admin;
+    struct admin_command admin;
 };
 
 static void print_line(void *self, const char *line)
@@ -41,7 +41,7 @@ static bool confirm(void *self, const char *question)
 }
 
 /* A NULL `kind` prints the next step of a migration, which the caller of the command carries out. */
-static enum usher_exit run(struct parts *parts, const struct order_kind *kind, struct usher_error *err)
+static enum usher_exit run(struct parts *parts, const struct admin_ops *kind, struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
     struct wake *wake = NULL;
@@ -49,19 +49,19 @@ static enum usher_exit run(struct parts *parts, const struct order_kind *kind, s
     if (!wake_new(&wake, err))
         return result;
     if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        order_init(&parts->admin, &parts->settings, &parts->real.world,
+        admin_init(&parts->admin, &parts->settings, &parts->real.world,
                    parts->real.store.read != NULL ? &parts->real.store : NULL);
         parts->admin.say = print_line;
-        parts->admin.say_self = &parts->real.world;
+        parts->admin.callback_self = &parts->real.world;
         parts->admin.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
-        result = kind != NULL ? order_run(&parts->admin, kind, err) : move_next(&parts->admin, err);
+        result = kind != NULL ? admin_run(&parts->admin, kind, err) : migrate_next(&parts->admin, err);
         real_world_done(&parts->real);
     }
     wake_free(wake);
     return result;
 }
 
-static enum usher_exit command(const char *name, enum settings_command which, const struct order_kind *kind, int argc,
+static enum usher_exit command(const char *name, enum settings_command which, const struct admin_ops *kind, int argc,
                                char *argv[])
 {
     struct parts *parts = calloc(1, sizeof *parts);
@@ -84,48 +84,51 @@ static enum usher_exit command(const char *name, enum settings_command which, co
     return result;
 }
 
-enum usher_exit command_handover(int argc, char *argv[])
+enum usher_exit command_transfer_leader(int argc, char *argv[])
 {
-    return command("handover", SETTINGS_FOR_HANDOVER, &order_handover, argc, argv);
+    return command("handover", SETTINGS_FOR_TRANSFER_LEADER, &admin_transfer_leader_ops, argc, argv);
 }
 
 /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
-enum usher_exit command_retire(int argc, char *argv[])
+enum usher_exit command_remove_member(int argc, char *argv[])
 {
-    struct order_kind kind = order_retire;
+    struct admin_ops kind = admin_remove_member_ops;
 
     if (strcmp(argv[0], "retire") == 0)
         kind.done_prefix = "who was to go is out: ";
-    return command("retire", SETTINGS_FOR_RETIRE, &kind, argc, argv);
+    return command("retire", SETTINGS_FOR_REMOVE_MEMBER, &kind, argc, argv);
 }
 
 enum usher_exit command_replace(int argc, char *argv[])
 {
-    return command("replace", SETTINGS_FOR_REPLACE, &order_replace, argc, argv);
+    return command("replace", SETTINGS_FOR_REPLACE, &admin_replace_ops, argc, argv);
 }
-enum usher_exit command_shrink(int argc, char *argv[])
+enum usher_exit command_defrag(int argc, char *argv[])
 {
-    return command("shrink", SETTINGS_FOR_SHRINK, &order_shrink, argc, argv);
+    return command("shrink", SETTINGS_FOR_DEFRAG, &admin_defrag_ops, argc, argv);
 }
 
-enum usher_exit command_move(int argc, char *argv[]) { return command("move", SETTINGS_FOR_MOVE, NULL, argc, argv); }
+enum usher_exit command_migrate(int argc, char *argv[])
+{
+    return command("move", SETTINGS_FOR_MIGRATE, NULL, argc, argv);
+}
 enum usher_exit command_snapshot(int argc, char *argv[])
 {
-    return command("snapshot", SETTINGS_FOR_SNAPSHOT, &order_snapshot, argc, argv);
+    return command("snapshot", SETTINGS_FOR_SNAPSHOT, &admin_snapshot_ops, argc, argv);
 }
 enum usher_exit command_rescue(int argc, char *argv[])
 {
-    return command("rescue", SETTINGS_FOR_RESCUE, &order_rescue, argc, argv);
+    return command("rescue", SETTINGS_FOR_RESCUE, &admin_rescue_ops, argc, argv);
 }
 enum usher_exit command_restore(int argc, char *argv[])
 {
-    return command("restore", SETTINGS_FOR_RESTORE, &order_restore, argc, argv);
+    return command("restore", SETTINGS_FOR_RESTORE, &admin_restore_ops, argc, argv);
 }
 enum usher_exit command_import_v2(int argc, char *argv[])
 {
-    return command("import-v2", SETTINGS_FOR_IMPORT_V2, &order_import_v2, argc, argv);
+    return command("import-v2", SETTINGS_FOR_IMPORT_V2, &admin_import_v2_ops, argc, argv);
 }
 enum usher_exit command_verify(int argc, char *argv[])
 {
-    return command("verify", SETTINGS_FOR_VERIFY, &order_verify, argc, argv);
+    return command("verify", SETTINGS_FOR_VERIFY, &admin_verify_ops, argc, argv);
 }

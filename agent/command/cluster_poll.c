@@ -17,15 +17,15 @@
 enum { POLL_TIMEOUT_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
 enum request_kind { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
 
-struct rounds {
+struct cluster_poll {
     const struct settings *settings;
-    struct snapshot_board *board;
+    struct status_board *board;
     int stop_fd;
     pthread_t thread;
 
     /* State of the current poll. */
     struct etcd_client client;
-    struct snapshot seen;
+    struct published_status seen;
     bool answered[MEMBERS_MAX]; /* its etcd responded with this member's ID */
     bool has_links[MEMBERS_MAX];
     struct etcd_links links[MEMBERS_MAX];
@@ -36,9 +36,10 @@ static void *tag_of(size_t index, enum request_kind request_kind)
     return (void *)(uintptr_t)(index + MEMBERS_MAX * request_kind);
 }
 
-static void request_etcd(struct rounds *poller, struct http_batch *batch, size_t index, enum request_kind request_kind)
+static void request_etcd(struct cluster_poll *poller, struct http_batch *batch, size_t index,
+                         enum request_kind request_kind)
 {
-    const struct snapshot_member *row = &poller->seen.members[index];
+    const struct published_member *row = &poller->seen.members[index];
     bool is_own = member_id_equals(row->id, poller->seen.member), wants_metrics = request_kind == ASK_METRICS;
     const char *address = is_own ? poller->settings->local_endpoint : row->client_url;
     char url[HTTP_URL_BYTES];
@@ -54,9 +55,9 @@ static void request_etcd(struct rounds *poller, struct http_batch *batch, size_t
     http_batch_add(batch, &request);
 }
 
-static void take_status(struct rounds *poller, size_t index, const struct etcd_status *status, bool sees_leader)
+static void take_status(struct cluster_poll *poller, size_t index, const struct etcd_status *status, bool sees_leader)
 {
-    struct snapshot_member *row = &poller->seen.members[index];
+    struct published_member *row = &poller->seen.members[index];
 
     poller->answered[index] = true;
     row->is_healthy = sees_leader ? TRI_YES : TRI_NO;
@@ -69,9 +70,9 @@ static void take_status(struct rounds *poller, size_t index, const struct etcd_s
     row->raft_applied_index = status->raft_applied_index;
 }
 
-static void take_no_response(struct snapshot_member *row, const struct http_reply *reply)
+static void take_no_response(struct published_member *row, const struct http_reply *reply)
 {
-    if (reply->distrust != HTTP_DISTRUST_UNKNOWN || reply->was_cut_short || reply->nothing_learnt)
+    if (reply->distrust != HTTP_DISTRUST_UNKNOWN || reply->was_cut_short || reply->is_inconclusive)
         return;
     row->is_healthy = TRI_NO;
     row->has_no_quorum = false;
@@ -79,7 +80,7 @@ static void take_no_response(struct snapshot_member *row, const struct http_repl
 }
 
 /* A gRPC-only port serves no metrics. Its status has the same information, except for peer connections. */
-static void take_grpc_status(struct rounds *poller, size_t index, const struct http_reply *reply)
+static void take_grpc_status(struct cluster_poll *poller, size_t index, const struct http_reply *reply)
 {
     struct etcd_status status;
 
@@ -91,9 +92,10 @@ static void take_grpc_status(struct rounds *poller, size_t index, const struct h
 }
 
 /* A client URL may lead to another member or to a load balancer, so only a response with this member's ID counts. */
-static void take_etcd(struct rounds *poller, struct http_batch *batch, size_t index, const struct http_reply *reply)
+static void take_etcd(struct cluster_poll *poller, struct http_batch *batch, size_t index,
+                      const struct http_reply *reply)
 {
-    struct snapshot_member *row = &poller->seen.members[index];
+    struct published_member *row = &poller->seen.members[index];
     struct etcd_status status;
     bool sees_leader = false;
 
@@ -129,13 +131,13 @@ static double number_of(const json_t *object, const char *key)
     return number >= 0 && number < (double)INT32_MAX * 1000 ? number : -1;
 }
 
-static void take_learner(const json_t *learner, struct snapshot_learner *out)
+static void take_learner(const json_t *learner, struct published_learner *out)
 {
     double percent = number_of(learner, "percent"), entries = number_of(learner, "entries_to_go"),
            left = number_of(learner, "seconds_to_go"), idle = number_of(learner, "seconds_without_progress"),
            bytes = number_of(learner, "bytes_to_go");
 
-    *out = (struct snapshot_learner){.is_known = json_is_object(learner), .left_ms = -1, .learner_since_ms = -1};
+    *out = (struct published_learner){.is_known = json_is_object(learner), .left_ms = -1, .learner_since_ms = -1};
     out->is_measured = percent >= 0 && percent <= 100 && entries >= 0;
     if (out->is_measured) {
         out->fraction = percent / 100;
@@ -149,9 +151,9 @@ static void take_learner(const json_t *learner, struct snapshot_learner *out)
     out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
 }
 
-static void take_sidecar(struct rounds *poller, size_t index, const struct http_reply *reply)
+static void take_sidecar(struct cluster_poll *poller, size_t index, const struct http_reply *reply)
 {
-    struct snapshot_member *row = &poller->seen.members[index];
+    struct published_member *row = &poller->seen.members[index];
     json_t *status;
 
     if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
@@ -184,14 +186,14 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     }
 }
 
-static void request_member(struct rounds *poller, struct http_batch *batch, size_t index)
+static void request_member(struct cluster_poll *poller, struct http_batch *batch, size_t index)
 {
-    struct snapshot_member *row = &poller->seen.members[index];
+    struct published_member *row = &poller->seen.members[index];
     bool is_own = member_id_equals(row->id, poller->seen.member);
     char url[HTTP_URL_BYTES];
 
     row->has_lag = row->has_connections = row->snapshot_failed = false;
-    row->learner = (struct snapshot_learner){0};
+    row->learner = (struct published_learner){0};
     memset(row->reaches, 0, sizeof row->reaches);
     poller->answered[index] = poller->has_links[index] = false;
     request_etcd(poller, batch, index, ASK_METRICS);
@@ -204,7 +206,7 @@ static void request_member(struct rounds *poller, struct http_batch *batch, size
 
 /* etcd can leak the peer metric, which then shows an exited member as connected forever
  * (core/sidecar/peer_connectivity.h). So "connected" only counts if that member responded too. */
-static enum tri reaches(const struct rounds *poller, size_t from, size_t to)
+static enum tri reaches(const struct cluster_poll *poller, size_t from, size_t to)
 {
     const struct etcd_links *links = &poller->links[from];
 
@@ -217,16 +219,16 @@ static enum tri reaches(const struct rounds *poller, size_t from, size_t to)
 }
 
 /* Raft indexes are comparable only because all members were polled at the same time. */
-static void compare(struct rounds *poller)
+static void compare(struct cluster_poll *poller)
 {
-    struct snapshot *seen = &poller->seen;
+    struct published_status *seen = &poller->seen;
     uint64_t newest = 0;
 
     for (size_t i = 0; i < seen->member_count; i++)
         if (poller->answered[i] && seen->members[i].raft_index > newest)
             newest = seen->members[i].raft_index;
     for (size_t i = 0; i < seen->member_count; i++) {
-        struct snapshot_member *row = &seen->members[i];
+        struct published_member *row = &seen->members[i];
         row->has_lag = poller->answered[i];
         row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
         for (size_t k = 0; k < seen->member_count; k++)
@@ -234,12 +236,12 @@ static void compare(struct rounds *poller)
     }
 }
 
-static void poll_members(struct rounds *poller)
+static void poll_members(struct cluster_poll *poller)
 {
     struct usher_error err = {0};
     struct http_batch *batch;
 
-    (void)snapshot_board_read(poller->board, &poller->seen);
+    (void)status_board_read(poller->board, &poller->seen);
     if (!etcd_client_init(&poller->client, poller->settings, poller->stop_fd, &err))
         return;
     if (http_batch_begin(poller->client.http, deadline_in_ms(POLL_TIMEOUT_MS), on_reply, poller, &batch, &err)) {
@@ -248,7 +250,7 @@ static void poll_members(struct rounds *poller)
         if (http_batch_run(batch, true)) {
             compare(poller);
             poller->seen.asked_at_ms = monotonic_ms();
-            snapshot_board_take_round(poller->board, &poller->seen);
+            status_board_store_round(poller->board, &poller->seen);
         }
     }
     etcd_client_done(&poller->client); /* frees the memory, since there may be no further poll */
@@ -256,11 +258,11 @@ static void poll_members(struct rounds *poller)
 
 static void *run(void *self)
 {
-    struct rounds *poller = self;
+    struct cluster_poll *poller = self;
 
     for (;;) {
         struct pollfd polls[] = {{.fd = poller->stop_fd, .events = POLLIN},
-                                 {.fd = snapshot_board_look_fd(poller->board), .events = POLLIN}};
+                                 {.fd = status_board_round_fd(poller->board), .events = POLLIN}};
         uint64_t requests;
         int ready = poll(polls, 2, -1);
         if (polls[0].revents != 0)
@@ -270,7 +272,7 @@ static void *run(void *self)
     }
 }
 
-static bool start_thread(struct rounds *poller, struct usher_error *err)
+static bool start_thread(struct cluster_poll *poller, struct usher_error *err)
 {
     sigset_t all, before;
     int number;
@@ -282,10 +284,10 @@ static bool start_thread(struct rounds *poller, struct usher_error *err)
     return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
 }
 
-bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_poller,
-                  struct usher_error *err)
+bool cluster_poll_start(const struct settings *settings, struct status_board *board, struct cluster_poll **out_poller,
+                        struct usher_error *err)
 {
-    struct rounds *poller = calloc(1, sizeof *poller);
+    struct cluster_poll *poller = calloc(1, sizeof *poller);
 
     if (poller == NULL)
         return usher_error_set(err, "out of memory");
@@ -302,7 +304,7 @@ bool rounds_start(const struct settings *settings, struct snapshot_board *board,
     return false;
 }
 
-void rounds_stop(struct rounds *poller)
+void cluster_poll_stop(struct cluster_poll *poller)
 {
     const uint64_t one = 1;
 

@@ -8,12 +8,12 @@
 #include "usher/serve/published_status.h"
 #include "usher/settings/settings.h"
 
-struct rounds;
+struct cluster_poll;
 
 /* Starts the thread. `settings` and `board` are borrowed and must outlive it. Call it after all initialization that
  * must be single-threaded, and before the first poll. */
-USHER_MUST_CHECK bool rounds_start(const struct settings *settings, struct snapshot_board *board,
-                                   struct rounds **out_poller, struct usher_error *err);
-void rounds_stop(struct rounds *rounds); /* accepts NULL */
+USHER_MUST_CHECK bool cluster_poll_start(const struct settings *settings, struct status_board *board,
+                                         struct cluster_poll **out_poller, struct usher_error *err);
+void cluster_poll_stop(struct cluster_poll *rounds); /* accepts NULL */
 
 #endif

@@ -93,7 +93,7 @@ const struct command command_table[] = {
      .examples = "etcd-usher transfer-leader etcd-1\n"
                  "# Move the leadership away from this pod\n"
                  "etcd-usher transfer-leader",
-     .settings = SETTINGS_FOR_HANDOVER,
+     .settings = SETTINGS_FOR_TRANSFER_LEADER,
      .flags = "leader-preference dry-run"},
     {.name = "leave",
      .group = manage,
@@ -122,7 +122,7 @@ const struct command command_table[] = {
                  "etcd-usher remove-member old1 old2 old3\n"
                  "# After a migration, in a pod of the target: remove the members of the source\n"
                  "etcd-usher remove-member --other-side",
-     .settings = SETTINGS_FOR_RETIRE,
+     .settings = SETTINGS_FOR_REMOVE_MEMBER,
      .flags = "other-side dry-run"},
     {.name = "defrag",
      .alias = "shrink",
@@ -138,7 +138,7 @@ const struct command command_table[] = {
                  "etcd-usher defrag --dry-run\n"
                  "# Discard all but the last 10000 revisions, then defragment\n"
                  "etcd-usher defrag --keep=10000",
-     .settings = SETTINGS_FOR_SHRINK,
+     .settings = SETTINGS_FOR_DEFRAG,
      .flags = "keep dry-run output"},
     {.name = "import-v2",
      .group = manage,
@@ -271,7 +271,7 @@ const struct command command_table[] = {
               "[FLAGS] network",
      .examples = "# Print all remaining steps\n"
                  "etcd-usher migrate --dry-run source=3:3:plain target=0:3:agent",
-     .settings = SETTINGS_FOR_MOVE,
+     .settings = SETTINGS_FOR_MIGRATE,
      .flags = "dry-run output"},
     {.name = "replace",
      .group = internal,

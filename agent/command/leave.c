@@ -22,7 +22,7 @@ static enum usher_exit ask(const struct settings *settings)
     struct bounded_text text;
 
     bounded_text_init(&text, CONTROL_ANSWER_BYTES);
-    if (!control_ask(settings->plan_dir, CONTROL_LEAVE_ORDER, deadline, print_progress, NULL, &verdict, &text, &err)) {
+    if (!control_ask(settings->plan_dir, CONTROL_LEAVE_ADMIN, deadline, print_progress, NULL, &verdict, &text, &err)) {
         bounded_text_done(&text);
         return command_end("leave", err.exit, &err);
     }

@@ -6,19 +6,19 @@
 #include "usher/core/sidecar/record_verdict.h"
 #include "usher/util/text_parts.h"
 
-static enum snapshot_membership membership_of(const struct sidecar *sidecar)
+static enum published_membership membership_of(const struct sidecar *sidecar)
 {
-    switch (sidecar->turn.membership) {
+    switch (sidecar->iteration.membership) {
     case MEMBERSHIP_NONE:
-        return SNAPSHOT_NOT_LISTED;
+        return PUBLISHED_NOT_LISTED;
     case MEMBERSHIP_LEARNER:
-        return SNAPSHOT_LEARNER;
+        return PUBLISHED_LEARNER;
     case MEMBERSHIP_VOTER:
-        return SNAPSHOT_VOTER;
+        return PUBLISHED_VOTER;
     case MEMBERSHIP_UNKNOWN:
         break;
     }
-    return SNAPSHOT_MEMBERSHIP_UNKNOWN;
+    return PUBLISHED_MEMBERSHIP_UNKNOWN;
 }
 
 static bool is_stopping_for_restore(const struct sidecar *sidecar)
@@ -32,61 +32,62 @@ static enum reason held_for(const struct sidecar *sidecar)
 {
     if (set_record_replaced(&sidecar->usher.record,
                             /* Until etcd exits, client writes would go to data that will be archived. */
-                            sidecar->turn.cluster))
+                            sidecar->iteration.cluster))
         return REASON_ARCHIVE_REPLACED;
     if (is_stopping_for_restore(sidecar))
         return REASON_RESTORE_STOPPING;
-    if (sidecar->report.urls_lead_nowhere != REASON_UNKNOWN)
-        return sidecar->report.urls_lead_nowhere;
-    if (sidecar->report.may_have_inherited_alarms && sidecar->turn.access == REASON_UNKNOWN)
+    if (sidecar->report.peer_url_problem != REASON_UNKNOWN)
+        return sidecar->report.peer_url_problem;
+    if (sidecar->report.may_have_inherited_alarms && sidecar->iteration.access == REASON_UNKNOWN)
         return REASON_ALARMS_INHERITED;
     return sidecar->report.is_reached && !sidecar->report.may_have_inherited_alarms ? REASON_UNKNOWN
-                                                                                    : sidecar->turn.access;
+                                                                                    : sidecar->iteration.access;
 }
 
 /* A local etcd that is down is reported in preference to problems of other members, so that the user reads its log
  * first. */
 static bool is_down(const struct sidecar *sidecar)
 {
-    return sidecar->turn.plan == PLAN_START && sidecar->turn.own.port_accepts == TRI_NO &&
-           sidecar->usher.facts.etcd_lives_here != TRI_YES;
+    return sidecar->iteration.plan == PLAN_START && sidecar->iteration.own.port_accepts == TRI_NO &&
+           sidecar->usher.facts.etcd_runs_here != TRI_YES;
 }
 
 static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
 {
-    bool is_unconfirmed = founding_is_unconfirmed(sidecar->usher.notes.nonce, sidecar->usher.notes.was_voter);
+    bool is_unconfirmed =
+        bootstrap_is_unconfirmed(sidecar->usher.state_file.nonce, sidecar->usher.state_file.was_voter);
 
-    out->loop_turned_at_ms = sidecar->turn.turned_at_ms;
-    out->quorum_read_at_ms = sidecar->turn.quorum_read_at_ms;
-    out->port_accepted_at_ms = sidecar->turn.port_accepted_at_ms;
-    out->etcd_expected_since_ms = sidecar->turn.etcd_expected_since_ms;
-    out->runs_though_held = (sidecar->turn.plan == PLAN_REFUSED || sidecar->turn.plan == PLAN_REMOVED ||
+    out->last_iteration_at_ms = sidecar->iteration.iterated_at_ms;
+    out->quorum_read_at_ms = sidecar->iteration.quorum_read_at_ms;
+    out->port_accepted_at_ms = sidecar->iteration.port_accepted_at_ms;
+    out->etcd_expected_since_ms = sidecar->iteration.etcd_expected_since_ms;
+    out->runs_though_held = (sidecar->iteration.plan == PLAN_REFUSED || sidecar->iteration.plan == PLAN_REMOVED ||
                              is_stopping_for_restore(sidecar)) &&
-                            sidecar->turn.own.port_accepts == TRI_YES;
+                            sidecar->iteration.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
-    out->no_quorum_for = sidecar->turn.access != REASON_UNKNOWN ? sidecar->turn.access
-                         : sidecar->report.has_moved            ? REASON_ADDRESS_MOVED
-                         : is_down(sidecar)                     ? REASON_UNREADY_DOWN
-                                                                : REASON_UNKNOWN;
-    out->is_corrupt = sidecar->turn.is_corrupt;
-    out->is_voter = sidecar->turn.membership == MEMBERSHIP_VOTER && !sidecar->turn.own.is_learner;
-    out->is_learner =
-        sidecar->turn.membership == MEMBERSHIP_LEARNER || (sidecar->turn.own.answered && sidecar->turn.own.is_learner);
-    out->was_removed = sidecar->turn.standing.was_removed;
-    out->has_left = sidecar->turn.standing.has_left;
-    out->founder_is_recorded = sidecar->turn.standing.is_recorded || !is_unconfirmed;
-    out->plan_was_written = sidecar->turn.plan != PLAN_UNKNOWN;
-    out->was_voter = sidecar->usher.notes_state == USHER_FILE_READ && sidecar->usher.notes.was_voter;
+    out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN ? sidecar->iteration.access
+                         : sidecar->report.has_moved                 ? REASON_ADDRESS_MOVED
+                         : is_down(sidecar)                          ? REASON_UNREADY_DOWN
+                                                                     : REASON_UNKNOWN;
+    out->is_corrupt = sidecar->iteration.is_corrupt;
+    out->is_voter = sidecar->iteration.membership == MEMBERSHIP_VOTER && !sidecar->iteration.own.is_learner;
+    out->is_learner = sidecar->iteration.membership == MEMBERSHIP_LEARNER ||
+                      (sidecar->iteration.own.answered && sidecar->iteration.own.is_learner);
+    out->was_removed = sidecar->iteration.standing.was_removed;
+    out->has_left = sidecar->iteration.standing.has_left;
+    out->bootstrap_is_recorded = sidecar->iteration.standing.is_recorded || !is_unconfirmed;
+    out->plan_was_written = sidecar->iteration.plan != PLAN_UNKNOWN;
+    out->was_voter = sidecar->usher.state_file_status == STATE_FILE_READ && sidecar->usher.state_file.was_voter;
     out->peers_are_not_created = sidecar->report.peers_are_not_created;
     out->peers_seen_missing_at_ms = sidecar->report.peers_asked_at_ms;
 }
 
-static void fill_learner(const struct sidecar *sidecar, struct snapshot *out)
+static void fill_learner(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct promote_decision *promote = &sidecar->report.promote;
 
-    if (sidecar->turn.membership != MEMBERSHIP_LEARNER)
+    if (sidecar->iteration.membership != MEMBERSHIP_LEARNER)
         return;
     out->learner.is_known = true;
     out->learner.fraction = (double)promote->percent / 100;
@@ -99,7 +100,7 @@ static void fill_learner(const struct sidecar *sidecar, struct snapshot *out)
     out->learner.learner_since_ms = sidecar->report.learner_since_ms;
 }
 
-static void fill_other_learner(const struct usher *usher, struct snapshot *out)
+static void fill_other_learner(const struct usher *usher, struct published_status *out)
 {
     char text[LEARNER_TEXT_BYTES];
 
@@ -112,10 +113,10 @@ static void fill_other_learner(const struct usher *usher, struct snapshot *out)
     snprintf(out->other_learner.text, sizeof out->other_learner.text, "%s", text);
 }
 
-static void fill_schedule(const struct sidecar *sidecar, struct snapshot *out)
+static void fill_schedule(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct snapshots_report *report = &sidecar->report.snapshots;
-    struct snapshot_schedule *schedule = &out->schedule;
+    struct published_schedule *schedule = &out->schedule;
 
     schedule->every_ms = sidecar->usher.settings->snapshot_every_ms;
     if (schedule->every_ms == 0 || report->last == NULL)
@@ -129,23 +130,23 @@ static void fill_schedule(const struct sidecar *sidecar, struct snapshot *out)
     schedule->failed_at_ms = report->failed_at_ms;
     snprintf(schedule->failure, sizeof schedule->failure, "%s", report->failure);
     if (schedule->failure[0] != '\0')
-        snapshot_add_warning(out, "%s", schedule->failure);
+        published_status_add_warning(out, "%s", schedule->failure);
     else if (schedule->is_late)
-        snapshot_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE),
-                             reason_remedy(REASON_SCHEDULE_LATE));
+        published_status_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE),
+                                     reason_remedy(REASON_SCHEDULE_LATE));
 }
 
 /* False if `text` is NULL or empty. */
-static bool add_warning(struct snapshot *out, const char *text)
+static bool add_warning(struct published_status *out, const char *text)
 {
     if (text == NULL || text[0] == '\0')
         return false;
-    snapshot_add_warning(out, "%s", text);
+    published_status_add_warning(out, "%s", text);
     return true;
 }
 
 /* Of the warnings about space, the most specific one is enough. */
-static void fill_alarms(const struct report *report, struct snapshot *out)
+static void fill_alarms(const struct report *report, struct published_status *out)
 {
     out->alarms = report->alarms;
     (void)add_warning(out, report->corrupt_alarm);
@@ -153,7 +154,7 @@ static void fill_alarms(const struct report *report, struct snapshot *out)
         (void)add_warning(out, report->quota_is_near);
 }
 
-static void fill_restore(const struct sidecar *sidecar, struct snapshot *out)
+static void fill_restore(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct set_record *record = &sidecar->usher.record;
     const struct restore_member *ours = restore_request_find(&record->restore, out->slot);
@@ -166,10 +167,10 @@ static void fill_restore(const struct sidecar *sidecar, struct snapshot *out)
     out->restore.replaced_count = record->replaced_count;
     memcpy(out->restore.replaced, record->replaced, sizeof out->restore.replaced);
     if (advice != NULL && advice[0] != '\0')
-        snapshot_add_warning(out, "no quorum" TEXT_NEXT "%s", advice);
+        published_status_add_warning(out, "no quorum" TEXT_NEXT "%s", advice);
 }
 
-static void fill_counters(const struct usher_counters *from, struct snapshot_counters *out)
+static void fill_counters(const struct usher_counters *from, struct published_counters *out)
 {
     out->turns = from->looks;
     out->promotions = from->promotions;
@@ -183,34 +184,34 @@ static void fill_counters(const struct usher_counters *from, struct snapshot_cou
     out->leaves_done = from->leaves_done;
     out->leaves_stayed = from->leaves_stayed;
     out->leaves_failed = from->leaves_failed;
-    out->errors = from->look_failures;
+    out->errors = from->poll_failures;
 }
 
-void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
+void publish_fill(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
-    struct snapshot_member before[MEMBERS_MAX];
+    struct published_member before[MEMBERS_MAX];
     size_t before_count = out->member_count;
     int64_t free_bytes = data_dir_free_bytes(usher->settings->data_dir);
 
     memcpy(before, out->members, before_count * sizeof before[0]);
-    snapshot_init(out);
+    published_status_init(out);
     snprintf(out->name, sizeof out->name, "%s", usher->settings->join.name);
     snprintf(out->slot, sizeof out->slot, "%s", usher->settings->join.slot_name);
-    out->member = sidecar->turn.id;
-    out->cluster = sidecar->turn.cluster;
+    out->member = sidecar->iteration.id;
+    out->cluster = sidecar->iteration.cluster;
     if (usher->settings->client_urls.count > 0)
         memcpy(out->client_url, usher->settings->client_urls.url[0], sizeof out->client_url);
     out->stands_first = usher->stands_first;
     memcpy(out->reader, usher->reader, sizeof out->reader);
-    out->volume = usher->facts.data_place == PLACE_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
+    out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
     out->has_free_bytes = free_bytes >= 0;
     out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
     out->membership = membership_of(sidecar);
-    out->is_leader = member_id_equals(sidecar->turn.id, sidecar->turn.own.leader);
+    out->is_leader = member_id_equals(sidecar->iteration.id, sidecar->iteration.own.leader);
     fill_health(sidecar, &out->health);
-    out->started_at_ms = sidecar->turn.started_at_ms;
-    out->plan = sidecar->turn.plan;
+    out->started_at_ms = sidecar->iteration.started_at_ms;
+    out->plan = sidecar->iteration.plan;
     out->last_reason = sidecar->last.reason;
     snprintf(out->last_action, sizeof out->last_action, "%s", sidecar->last.action);
     snprintf(out->last_text, sizeof out->last_text, "%s", sidecar->last.text);
@@ -218,13 +219,13 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->waiting_since_ms = usher->waiting_since_ms;
     if (usher->waiting_for != REASON_UNKNOWN)
         text_parts_fit(usher->message, out->waiting_text, sizeof out->waiting_text);
-    out->list_read_at_ms = sidecar->turn.list_read_at_ms;
+    out->list_read_at_ms = sidecar->iteration.list_read_at_ms;
     publish_members(sidecar, before, before_count, out);
     publish_ports(usher->settings, out);
     fill_learner(sidecar, out);
     fill_other_learner(usher, out);
-    out->is_stopping = sidecar->turn.is_stopping;
-    out->is_leaving = sidecar->turn.leaving_since_ms >= 0;
+    out->is_stopping = sidecar->iteration.is_stopping;
+    out->is_leaving = sidecar->iteration.leaving_since_ms >= 0;
     if (out->is_leaving)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
     out->other_cluster = sidecar->report.other_cluster;
@@ -233,22 +234,22 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     fill_alarms(&sidecar->report, out);
     out->auth_is_enabled = sidecar->report.auth_is_enabled;
     (void)add_warning(out, sidecar->report.auth_warning);
-    if (sidecar->turn.access != REASON_UNKNOWN)
-        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access),
-                             reason_remedy(sidecar->turn.access));
+    if (sidecar->iteration.access != REASON_UNKNOWN)
+        published_status_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->iteration.access),
+                                     reason_remedy(sidecar->iteration.access));
     out->certificate_until_s = sidecar->report.certificate_until_s;
-    if (sidecar->report.certificate_ends != NULL && sidecar->report.certificate_ends[0] != '\0')
-        snapshot_add_warning(out, "%s", sidecar->report.certificate_ends);
+    if (sidecar->report.certificate_warning != NULL && sidecar->report.certificate_warning[0] != '\0')
+        published_status_add_warning(out, "%s", sidecar->report.certificate_warning);
     fill_schedule(sidecar, out);
     out->archives = sidecar->report.archives;
     fill_restore(sidecar, out);
     out->end = sidecar->report.end;
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;
-    if (sidecar->report.may_found_again)
-        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_FOUND_AGAIN),
-                             reason_remedy(REASON_MAY_FOUND_AGAIN));
-    if (sidecar->turn.standing.other_cluster_is_recorded)
-        snapshot_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
+    if (sidecar->report.may_bootstrap_again)
+        published_status_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_FOUND_AGAIN),
+                                     reason_remedy(REASON_MAY_FOUND_AGAIN));
+    if (sidecar->iteration.standing.other_cluster_is_recorded)
+        published_status_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
     fill_counters(&usher->counters, &out->counters);
 }

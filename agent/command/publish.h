@@ -7,16 +7,16 @@
 
 /* Fills `out`, which must be zeroed or hold the previous status: the last responses of the other members are kept for a
  * while. */
-void publish_fill(const struct sidecar *sidecar, struct snapshot *out);
+void publish_fill(const struct sidecar *sidecar, struct published_status *out);
 
 /* Records a status response that a sidecar task got from a member, or NULL for no response, for the next published
  * status. */
-void publish_note_status(struct snapshot *out, const char *address, const struct etcd_status *status_or_null,
+void publish_note_status(struct published_status *out, const char *address, const struct etcd_status *status_or_null,
                          int64_t now_ms);
 
 /* Parts of publish_fill(), in publish_members.c. */
-void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count,
-                     struct snapshot *out);
-void publish_ports(const struct settings *settings, struct snapshot *out);
+void publish_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
+                     struct published_status *out);
+void publish_ports(const struct settings *settings, struct published_status *out);
 
 #endif

@@ -8,7 +8,7 @@
 
 enum { RESPONSE_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
 
-static const struct snapshot_member *find(const struct snapshot_member *members, size_t count, struct member_id id)
+static const struct published_member *find(const struct published_member *members, size_t count, struct member_id id)
 {
     for (size_t i = 0; i < count; i++)
         if (member_id_equals(members[i].id, id))
@@ -16,8 +16,8 @@ static const struct snapshot_member *find(const struct snapshot_member *members,
     return NULL;
 }
 
-static void take_list(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count,
-                      struct snapshot *out)
+static void take_list(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
+                      struct published_status *out)
 {
     const struct member_list *list = &sidecar->usher.view.list;
 
@@ -28,10 +28,10 @@ static void take_list(const struct sidecar *sidecar, const struct snapshot_membe
     }
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const struct snapshot_member *known = find(before, before_count, member->id);
-        struct snapshot_member *row = &out->members[out->member_count++];
-        *row =
-            known != NULL ? *known : (struct snapshot_member){.id = member->id, .db_size_bytes = -1, .heard_at_ms = -1};
+        const struct published_member *known = find(before, before_count, member->id);
+        struct published_member *row = &out->members[out->member_count++];
+        *row = known != NULL ? *known
+                             : (struct published_member){.id = member->id, .db_size_bytes = -1, .heard_at_ms = -1};
         memcpy(row->name, member->name, sizeof row->name);
         snprintf(row->client_url, sizeof row->client_url, "%s",
                  member->client_urls.count > 0 ? member->client_urls.url[0] : "");
@@ -67,11 +67,11 @@ static const struct endpoint_view *endpoint_at(const struct cluster_view *view, 
 }
 
 /* Updates the row from this iteration's poll. */
-static void take_answer(const struct sidecar *sidecar, struct snapshot_member *row, int64_t now_ms)
+static void take_answer(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
 {
     const struct cluster_view *view = &sidecar->usher.view;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, row->id);
-    bool is_own = member_id_equals(row->id, sidecar->turn.id);
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, row->id);
+    bool is_own = member_id_equals(row->id, sidecar->iteration.id);
 
     if (endpoint != NULL) {
         memcpy(row->version, endpoint->version, sizeof row->version);
@@ -93,18 +93,18 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
     }
 }
 
-void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count,
-                     struct snapshot *out)
+void publish_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
+                     struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
     take_list(sidecar, before, before_count, out);
     for (size_t i = 0; i < out->member_count; i++) {
-        struct snapshot_member *row = &out->members[i];
+        struct published_member *row = &out->members[i];
         const struct record_slot *slot =
             usher->record.state == RECORD_CLUSTER ? set_record_find(&usher->record, row->id) : NULL;
-        row->is_leader = member_id_equals(row->id, sidecar->turn.own.leader);
+        row->is_leader = member_id_equals(row->id, sidecar->iteration.own.leader);
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
         take_answer(sidecar, row, now_ms);
@@ -113,11 +113,11 @@ void publish_members(const struct sidecar *sidecar, const struct snapshot_member
     }
 }
 
-void publish_note_status(struct snapshot *out, const char *address, const struct etcd_status *status_or_null,
+void publish_note_status(struct published_status *out, const char *address, const struct etcd_status *status_or_null,
                          int64_t now_ms)
 {
     for (size_t i = 0; i < out->member_count; i++) {
-        struct snapshot_member *row = &out->members[i];
+        struct published_member *row = &out->members[i];
         if (status_or_null == NULL ? !url_equals(row->client_url, address)
                                    : !member_id_equals(row->id, status_or_null->member))
             continue;
@@ -134,7 +134,7 @@ void publish_note_status(struct snapshot *out, const char *address, const struct
     }
 }
 
-void publish_ports(const struct settings *settings, struct snapshot *out)
+void publish_ports(const struct settings *settings, struct published_status *out)
 {
     out->ports.client = url_port(settings->local_endpoint);
     out->ports.peer = settings->join.peer_urls.count > 0 ? url_port(settings->join.peer_urls.url[0]) : 0;

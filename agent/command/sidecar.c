@@ -22,12 +22,12 @@ struct parts {
     struct settings settings;
     struct real_world real;
     struct sidecar sidecar;
-    struct snapshot snapshot;
+    struct published_status snapshot;
     struct wake *wake;
     struct leave_request *leave;
-    struct snapshot_board *board;
+    struct status_board *board;
     struct serve *serve;
-    struct rounds *rounds;
+    struct cluster_poll *rounds;
     int64_t trimmed_at_ms;
 };
 
@@ -40,7 +40,7 @@ static bool is_asked(void *self, enum leave_asked *out_how)
 static void report_progress(void *self, const char *text)
 {
     struct parts *parts = self;
-    leave_request_say(parts->leave, text);
+    leave_request_report(parts->leave, text);
 }
 
 static void done(void *self, enum usher_exit exit, enum reason reason, const char *text, bool is_final)
@@ -64,7 +64,7 @@ static void trim_heap(struct parts *parts)
 static void publish(void *self, const struct sidecar *sidecar)
 {
     struct parts *parts = self;
-    struct snapshot *snapshot = &parts->snapshot;
+    struct published_status *snapshot = &parts->snapshot;
 
     publish_fill(sidecar, snapshot);
     for (size_t i = 0; i < snapshot->member_count; i++) {
@@ -72,7 +72,7 @@ static void publish(void *self, const struct sidecar *sidecar)
         snapshot->members[i].is_asked_by_grpc = http_client_speaks_grpc(
             parts->real.client.http, is_own ? parts->settings.local_endpoint : snapshot->members[i].client_url);
     }
-    snapshot_board_publish(parts->board, &parts->snapshot);
+    status_board_publish(parts->board, &parts->snapshot);
     trim_heap(parts);
 }
 
@@ -91,32 +91,32 @@ static bool take_poke(void *self)
 static bool take_prompt(void *self)
 {
     struct parts *parts = self;
-    return snapshot_board_take_prompt(parts->board);
+    return status_board_take_prompt(parts->board);
 }
 
 static bool start(struct parts *parts, struct usher_error *err)
 {
     const struct settings *settings = &parts->settings;
-    struct leave_door leave_callbacks = {parts, is_asked, report_progress, done};
+    struct leave_channel leave_callbacks = {parts, is_asked, report_progress, done};
     struct serve_parts serve = {
         .listen = settings->listen,
         .plan_dir = settings->plan_dir,
         .version = USHER_VERSION,
         /* If the pod's grace period is the limit, the main loop's result or the kubelet ends the wait. */
         .leave_limit_ms =
-            (settings->leaves_by_grace && settings->in_kubernetes ? HOUR_MS : settings->leave_timeout_ms) +
+            (settings->uses_grace_period && settings->in_kubernetes ? HOUR_MS : settings->leave_timeout_ms) +
             LEAVE_SLACK_MS,
     };
 
     if (!plan_check_etcd_config(settings, environ, err) || !plan_dir_prepare(settings, err) ||
         !wake_new(&parts->wake, err) || !leave_request_new(parts->wake, &parts->leave, err) ||
-        !snapshot_board_new(&parts->board, err))
+        !status_board_new(&parts->board, err))
         return false;
     serve.board = parts->board;
     serve.leave = parts->leave;
     if (!serve_start(&serve, &parts->serve, err) || !real_world_init(&parts->real, settings, parts->wake, err))
         return false;
-    if (!rounds_start(settings, parts->board, &parts->rounds, err))
+    if (!cluster_poll_start(settings, parts->board, &parts->rounds, err))
         return false;
     parts->real.on_status = on_status;
     parts->real.on_status_self = parts;
@@ -138,10 +138,10 @@ static bool start(struct parts *parts, struct usher_error *err)
 static void stop(struct parts *parts)
 {
     serve_stop(parts->serve);
-    rounds_stop(parts->rounds);
+    cluster_poll_stop(parts->rounds);
     sidecar_done(&parts->sidecar);
     real_world_done(&parts->real);
-    snapshot_board_free(parts->board);
+    status_board_free(parts->board);
     leave_request_free(parts->leave);
     wake_free(parts->wake);
 }

@@ -149,7 +149,7 @@ static bool has_wal(const struct halves *halves)
     return has_wal_in(halves->data, "") || (halves->wal[0] != '\0' && has_wal_in(halves->data, wal_dir));
 }
 
-bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned keep, struct usher_error *err)
+bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep, struct usher_error *err)
 {
     struct dirent **entries = NULL;
     int count = data_dir_scan_archives(data_dir, &entries);

@@ -266,7 +266,7 @@ static bool visit_facts(void *self, const struct database *database, const struc
     return !(bucket->is_leaf ? read_leaf(self, database, bucket) : read_branch(self, database, bucket));
 }
 
-void data_read_past(const char *data_dir, struct database_facts *out)
+void data_read_facts(const char *data_dir, struct database_facts *out)
 {
     struct database database = {.fd = open_database(data_dir)};
     struct database_facts facts = {0};

@@ -31,7 +31,7 @@ static enum data_health read_at(const struct walk *walk, uint64_t offset, uint8_
     ssize_t count = pread(walk->fd, out, bytes, (off_t)offset);
 
     if (count == (ssize_t)bytes)
-        return DATA_SOUND;
+        return DATA_INTACT;
     if (count < 0) {
         usher_error_errno(walk->err, errno, "cannot read the database at offset %" PRIu64, offset);
         return DATA_HEALTH_UNKNOWN;
@@ -59,7 +59,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
         return DATA_DAMAGED;
     }
     health = read_at(walk, at, header, sizeof header);
-    if (health != DATA_SOUND)
+    if (health != DATA_INTACT)
         return health;
     kind = bolt_number(header + 8, 2);
     if (bolt_number(header, 8) != page || (kind != PAGE_BRANCH && kind != PAGE_LEAF) ||
@@ -73,7 +73,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
                            .end_at = at + HEADER_BYTES + bolt_number(header + 10, 2) * ELEMENT_BYTES,
                            .is_branch = kind == PAGE_BRANCH,
                            .is_in_root_bucket = is_in_root_bucket};
-    return DATA_SOUND;
+    return DATA_INTACT;
 }
 
 /* Follows the next element of the deepest level: a branch's child, or a bucket's root page (0 = an inline bucket). */
@@ -86,18 +86,18 @@ static enum data_health step(struct walk *walk)
 
     if (at == level->end_at) {
         walk->depth--;
-        return DATA_SOUND;
+        return DATA_INTACT;
     }
     level->next_at += ELEMENT_BYTES;
     health = read_at(walk, at, element, sizeof element);
-    if (health != DATA_SOUND)
+    if (health != DATA_INTACT)
         return health;
     if (level->is_branch)
         return enter(walk, bolt_number(element + 8, 8), level->is_in_root_bucket);
     if ((bolt_number(element, 4) & ELEMENT_IS_BUCKET) == 0)
-        return DATA_SOUND;
+        return DATA_INTACT;
     health = read_at(walk, at + bolt_number(element + 4, 4) + bolt_number(element + 8, 4), root, sizeof root);
-    return health != DATA_SOUND || bolt_number(root, 8) == 0 ? health : enter(walk, bolt_number(root, 8), false);
+    return health != DATA_INTACT || bolt_number(root, 8) == 0 ? health : enter(walk, bolt_number(root, 8), false);
 }
 
 enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_error *err)
@@ -112,7 +112,7 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
         return DATA_HEALTH_UNKNOWN;
     }
     if (file.st_size == 0) /* etcd was interrupted while creating it, and will create it again */
-        return DATA_SOUND;
+        return DATA_INTACT;
     if (!bolt_meta_of_file(fd, &meta)) {
         usher_error_set(err, "the database is corrupt: it has no valid meta page");
         return DATA_DAMAGED;
@@ -121,7 +121,7 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
     walk.page_count = meta.page_count;
     walk.file_bytes = (uint64_t)file.st_size;
     health = enter(&walk, meta.root, true);
-    while (health == DATA_SOUND && walk.depth > 0)
+    while (health == DATA_INTACT && walk.depth > 0)
         health = step(&walk);
     return health;
 }

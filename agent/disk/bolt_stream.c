@@ -247,7 +247,7 @@ static enum data_health verify_tree(struct bolt_stream *stream, struct usher_err
     for (unsigned depth = 0; depth < DEPTH_MAX && stream->marks[page] == MARK_UNDECIDED; depth++)
         sweep(stream);
     if (stream->marks[page] >= MARK_ANY_KEY)
-        return DATA_SOUND;
+        return DATA_INTACT;
     if (stream->marks[page] == MARK_UNDECIDED) {
         usher_error_set(err, "the database is corrupt: its pages refer to each other in a cycle");
         return DATA_DAMAGED;

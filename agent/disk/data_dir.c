@@ -85,8 +85,8 @@ static void directory_or_parent(const char *path, char out_home[PATH_TEXT_BYTES]
         snprintf(out_home, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
 }
 
-enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail,
-                               size_t detail_bytes)
+enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
+                                            char *out_detail, size_t detail_bytes)
 {
     bool has_wal_dir = wal_dir != NULL && wal_dir[0] != '\0';
     char wal_home[PATH_TEXT_BYTES];
@@ -94,20 +94,20 @@ enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool n
     out_detail[0] = '\0';
     if (!is_directory(data_dir)) {
         snprintf(out_detail, detail_bytes, "%s is not a directory", data_dir);
-        return PLACE_MISSING;
+        return DATA_DIR_MISSING;
     }
     directory_or_parent(has_wal_dir ? wal_dir : data_dir, wal_home);
     if (!is_directory(wal_home)) {
         snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_home);
-        return PLACE_MISSING;
+        return DATA_DIR_MISSING;
     }
     /* If only etcd's container mounted the WAL volume, the agent would see leftover data without a WAL. */
     if (needs_mount && (!is_on_mounted_volume(data_dir) || !is_on_mounted_volume(wal_home))) {
         snprintf(out_detail, detail_bytes, "%s is in the container's file system, not on a volume",
                  is_on_mounted_volume(data_dir) ? wal_dir : data_dir);
-        return PLACE_NOT_MOUNTED;
+        return DATA_DIR_NOT_MOUNTED;
     }
-    return PLACE_GOOD;
+    return DATA_DIR_GOOD;
 }
 
 int64_t data_dir_free_bytes(const char *data_dir)

@@ -31,7 +31,7 @@ enum data_health data_health_read(const char *data_dir, const char *wal_dir, str
         health = bolt_pages_read(fd, deadline, err);
         if (health == DATA_DAMAGED)
             usher_error_wrap(err, "%s", database);
-        else if (health == DATA_SOUND)
+        else if (health == DATA_INTACT)
             health = wal_chain_read(wal, deadline, err);
     }
     close(fd); /* releases the lock */

@@ -41,7 +41,7 @@ static enum tri has_hash(const char *password, const char *hash)
     return is_equal;
 }
 
-enum tri password_fits_snapshot(const struct tls_settings *settings, const char *path)
+enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path)
 {
     char password[NAME_BYTES], hash[PASSWORD_HASH_BYTES];
     enum tri fits = TRI_UNKNOWN;

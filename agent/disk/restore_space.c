@@ -7,7 +7,7 @@
 
 enum { MB = 1000 * 1000 };
 
-bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err)
+bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err)
 {
     uint64_t free_bytes, needed_bytes = 2 * snapshot_bytes + RESTORE_LOG_BYTES;
     struct statvfs disk;

@@ -2,18 +2,18 @@
 
 #include <string.h>
 
-bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err)
+bool snapshot_checksum_init(struct snapshot_checksum *sum, struct usher_error *err)
 {
-    *sum = (struct trailing_sum){.sum = EVP_MD_CTX_new()};
+    *sum = (struct snapshot_checksum){.sum = EVP_MD_CTX_new()};
     return (sum->sum != NULL && EVP_DigestInit_ex(sum->sum, EVP_sha256(), NULL) == 1) ||
            usher_error_set(err, "out of memory");
 }
 
 /* Holds back the last 32 bytes, because they may be the checksum, which does not cover itself. */
-bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, struct usher_error *err)
+bool snapshot_checksum_add(struct snapshot_checksum *sum, const void *data, size_t bytes, struct usher_error *err)
 {
     const unsigned char *piece = data;
-    size_t all = sum->last_bytes + bytes, summed = all > TRAILING_SUM_BYTES ? all - TRAILING_SUM_BYTES : 0;
+    size_t all = sum->last_bytes + bytes, summed = all > SNAPSHOT_CHECKSUM_BYTES ? all - SNAPSHOT_CHECKSUM_BYTES : 0;
     size_t of_last = summed < sum->last_bytes ? summed : sum->last_bytes, of_piece = summed - of_last;
 
     if (EVP_DigestUpdate(sum->sum, sum->last, of_last) != 1 || EVP_DigestUpdate(sum->sum, piece, of_piece) != 1)
@@ -26,15 +26,15 @@ bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, 
     return true;
 }
 
-bool trailing_sum_is_right(struct trailing_sum *sum)
+bool snapshot_checksum_matches(struct snapshot_checksum *sum)
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
 
-    return sum->bytes > TRAILING_SUM_BYTES && EVP_DigestFinal_ex(sum->sum, digest, NULL) == 1 &&
-           memcmp(digest, sum->last, TRAILING_SUM_BYTES) == 0;
+    return sum->bytes > SNAPSHOT_CHECKSUM_BYTES && EVP_DigestFinal_ex(sum->sum, digest, NULL) == 1 &&
+           memcmp(digest, sum->last, SNAPSHOT_CHECKSUM_BYTES) == 0;
 }
 
-void trailing_sum_done(struct trailing_sum *sum)
+void snapshot_checksum_done(struct snapshot_checksum *sum)
 {
     EVP_MD_CTX_free(sum->sum);
     sum->sum = NULL;

@@ -17,7 +17,7 @@
 
 void snapshot_file_read(const char *path, struct snapshot_file *out)
 {
-    unsigned char sum[TRAILING_SUM_BYTES];
+    unsigned char sum[SNAPSHOT_CHECKSUM_BYTES];
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat file;
 
@@ -26,8 +26,8 @@ void snapshot_file_read(const char *path, struct snapshot_file *out)
         return;
     if (fstat(fd, &file) == 0)
         out->bytes = file.st_size;
-    if (out->bytes > TRAILING_SUM_BYTES &&
-        pread(fd, sum, sizeof sum, out->bytes - TRAILING_SUM_BYTES) == (ssize_t)sizeof sum)
+    if (out->bytes > SNAPSHOT_CHECKSUM_BYTES &&
+        pread(fd, sum, sizeof sum, out->bytes - SNAPSHOT_CHECKSUM_BYTES) == (ssize_t)sizeof sum)
         for (size_t i = 0; i < sizeof sum; i++)
             snprintf(out->sha256 + 2 * i, 3, "%02x", sum[i]);
     close(fd);

@@ -59,7 +59,7 @@ static bool read_urls(const json_t *root, const char *key, size_t max, char (*ou
     return true;
 }
 
-static bool read_lists(const json_t *root, struct usher_file *out)
+static bool read_lists(const json_t *root, struct state_file *out)
 {
     const json_t *voters = json_object_get(root, "voters"), *value;
     size_t i, url_count = 0;
@@ -79,7 +79,7 @@ static bool read_lists(const json_t *root, struct usher_file *out)
     return true;
 }
 
-static bool read_root(const json_t *root, struct usher_file *out)
+static bool read_root(const json_t *root, struct state_file *out)
 {
     return read_bool(root, "nonce-used", &out->nonce_was_used) && read_bool(root, "was-voter", &out->was_voter) &&
            read_bool(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
@@ -91,10 +91,10 @@ static bool read_root(const json_t *root, struct usher_file *out)
            read_pair(root, "left", &out->left.cluster, &out->left.member) && read_lists(root, out);
 }
 
-enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out, struct usher_error *err)
+enum state_file_result state_file_read(const char *data_dir, struct state_file *out, struct usher_error *err)
 {
-    struct usher_file *file = calloc(1, sizeof *file);
-    enum usher_file_state state = USHER_FILE_UNREADABLE;
+    struct state_file *file = calloc(1, sizeof *file);
+    enum state_file_result state = STATE_FILE_UNREADABLE;
     struct bounded_text text;
     json_error_t problem;
     json_t *root = NULL;
@@ -104,7 +104,7 @@ enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *o
     bounded_text_init(&text, FILE_BYTES);
     switch (file == NULL ? TEXT_FILE_UNREADABLE : text_file_read(path, FILE_BYTES, &text, err)) {
     case TEXT_FILE_ABSENT:
-        state = USHER_FILE_ABSENT;
+        state = STATE_FILE_ABSENT;
         break;
     case TEXT_FILE_READ:
         root = json_loadb(bounded_text_c(&text), text.length_bytes, JSON_REJECT_DUPLICATES, &problem);
@@ -116,13 +116,13 @@ enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *o
         else if (!read_root(root, file))
             usher_error_set(err, "%s contains an invalid value", path);
         else
-            state = USHER_FILE_READ;
+            state = STATE_FILE_READ;
         break;
     case TEXT_FILE_UNREADABLE:
     case TEXT_FILE_UNKNOWN:
         break;
     }
-    if (state == USHER_FILE_READ)
+    if (state == STATE_FILE_READ)
         *out = *file;
     json_decref(root);
     bounded_text_done(&text);
@@ -166,7 +166,7 @@ static bool put_urls(json_t *root, const char *key, const char (*urls)[URL_BYTES
     return is_put;
 }
 
-static bool put_lists(json_t *root, const struct usher_file *file)
+static bool put_lists(json_t *root, const struct state_file *file)
 {
     json_t *voters = json_array();
     bool is_put = json_object_set_new(root, "voters", voters) == 0;
@@ -182,7 +182,7 @@ static bool put_lists(json_t *root, const struct usher_file *file)
 }
 
 /* Returns NULL if any field cannot be encoded, because omitting it silently would lose state. */
-static json_t *render(const struct usher_file *file)
+static json_t *render(const struct state_file *file)
 {
     json_t *root =
         json_pack("{s:i, s:s, s:s, s:b, s:b}", "version", (int)FILE_VERSION, "namespace", file->pod_namespace, "slot",
@@ -208,7 +208,7 @@ static bool with_hint(bool is_done, struct usher_error *err)
                err, "the agent needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
 }
 
-bool usher_file_can_write(const char *data_dir, struct usher_error *err)
+bool state_file_can_write(const char *data_dir, struct usher_error *err)
 {
     char path[4096];
 
@@ -240,7 +240,7 @@ static bool write_in_place(const char *path, const char *text, size_t length_byt
     return is_written;
 }
 
-bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err)
+bool state_file_preserve(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err)
 {
     char path[4096];
 
@@ -256,7 +256,7 @@ bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, st
     return usher_error_set(err, "cannot preserve %s: 99 earlier copies (.kept-N) already exist", path);
 }
 
-bool usher_file_write(const char *data_dir, const struct usher_file *file, struct usher_error *err)
+bool state_file_write(const char *data_dir, const struct state_file *file, struct usher_error *err)
 {
     char path[4096];
     json_t *root = render(file);

@@ -11,7 +11,7 @@
 
 enum { CHUNK_BYTES = 64 * 1024 };
 
-static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_taker *taker,
+static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_sink *taker,
                        struct deadline deadline, struct usher_error *err)
 {
     static char piece[CHUNK_BYTES];
@@ -38,14 +38,14 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
  * bbolt never overwrites the pages of its last committed transaction, so the copy is consistent if no other transaction
  * commits meanwhile.
  */
-static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, struct deadline deadline,
+static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *taker, struct deadline deadline,
                      struct usher_error *err)
 {
     struct bolt_extent before, after;
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned digest_bytes = 0;
 
-    if (bolt_pages_read(fd, deadline, err) != DATA_SOUND || !bolt_extent_read(fd, &before))
+    if (bolt_pages_read(fd, deadline, err) != DATA_INTACT || !bolt_extent_read(fd, &before))
         return usher_error_wrap(err, "the database on this volume failed verification");
     if (!copy_pages(fd, before.bytes, sum, taker, deadline, err))
         return false;
@@ -59,7 +59,7 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, 
     return taker->take(taker->self, digest, digest_bytes, 0, err);
 }
 
-bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline,
+bool volume_copy(const char *data_dir, const struct volume_sink *taker, struct deadline deadline,
                  struct usher_error *err)
 {
     EVP_MD_CTX *sum = EVP_MD_CTX_new();

@@ -130,7 +130,7 @@ static enum data_health damaged_unless_torn(const struct segment *segment, uint6
                                             struct usher_error *err)
 {
     if (is_torn(segment, offset, length))
-        return DATA_SOUND;
+        return DATA_INTACT;
     usher_error_set(err, "the WAL is corrupt: the record at offset %" PRIu64 " is invalid or fails its checksum",
                     offset);
     return DATA_DAMAGED;
@@ -147,7 +147,7 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
 
     *offset = segment->file_bytes;
     if (at > segment->file_bytes)
-        return DATA_SOUND;
+        return DATA_INTACT;
     if (!read_at(segment, at - FRAME_BYTES, frame, sizeof frame))
         return DATA_HEALTH_UNKNOWN;
     for (int i = FRAME_BYTES - 1; i >= 0; i--)
@@ -155,13 +155,13 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
     length = word & 0xffffffffffffffULL;
     pad = word >> 63 != 0 ? word >> 56 & 7 : 0;
     if (word == 0)
-        return DATA_SOUND;
+        return DATA_INTACT;
     if (length == 0 || length > LENGTH_MAX || (at + length + pad > segment->file_bytes && !segment->is_last)) {
         usher_error_set(err, "the WAL is corrupt: invalid record length at offset %" PRIu64, at - FRAME_BYTES);
         return DATA_DAMAGED;
     }
     if (at + length + pad > segment->file_bytes)
-        return DATA_SOUND; /* truncated: etcd repairs it */
+        return DATA_INTACT; /* truncated: etcd repairs it */
     head_bytes = length < sizeof head ? (size_t)length : sizeof head;
     if (!read_at(segment, at, head, head_bytes))
         return DATA_HEALTH_UNKNOWN;
@@ -179,14 +179,14 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
             return damaged_unless_torn(segment, at, length + pad, err);
     }
     *offset = at + length + pad;
-    return DATA_SOUND;
+    return DATA_INTACT;
 }
 
 static enum data_health read_segment(struct chain *chain, int directory, const char *name, bool is_last,
                                      struct usher_error *err)
 {
     struct segment segment = {.fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .is_last = is_last};
-    enum data_health health = DATA_SOUND;
+    enum data_health health = DATA_INTACT;
     struct stat file;
 
     if (segment.fd < 0 || fstat(segment.fd, &file) != 0) {
@@ -195,7 +195,7 @@ static enum data_health read_segment(struct chain *chain, int directory, const c
     } else {
         segment.file_bytes = (uint64_t)file.st_size;
     }
-    for (uint64_t offset = 0; health == DATA_SOUND && offset < segment.file_bytes;) {
+    for (uint64_t offset = 0; health == DATA_INTACT && offset < segment.file_bytes;) {
         health = read_record(chain, &segment, &offset, err);
         if (health == DATA_HEALTH_UNKNOWN)
             usher_error_set(err, "cannot verify the WAL segment %s: timeout or read error", name);
@@ -243,9 +243,9 @@ enum data_health wal_chain_read(const char *wal_path, struct deadline deadline, 
             usher_error_set(err, "cannot verify the WAL: %s has too many segment files to check (%zu or more)",
                             wal_path, count);
         else
-            health = DATA_SOUND;
+            health = DATA_INTACT;
     }
-    for (size_t i = 0; health == DATA_SOUND && i < count; i++)
+    for (size_t i = 0; health == DATA_INTACT && i < count; i++)
         health = read_segment(chain, dirfd(directory), names[i], i + 1 == count, err);
     if (directory != NULL)
         closedir(directory);

@@ -74,7 +74,7 @@ static bool is_membership_request(const char *method, const char *path)
  * A v2 request is stored directly, or as field 2 of the wrapper. It is recognized by its upper-case method, even if its
  * path is too long to read.
  */
-static enum log_language classify_request(struct span request)
+static enum wal_compat classify_request(struct span request)
 {
     char method[STRING_BYTES], path[STRING_BYTES] = "";
     struct span inner = request;
@@ -86,12 +86,12 @@ static enum log_language classify_request(struct span request)
             request = inner;
     if (!field(&request, 1, false, &id) || !text(&request, 2, method) || method[0] == '\0' ||
         strspn(method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != strlen(method))
-        return LOG_FOR_ALL;
+        return WAL_COMPAT_ALL;
     (void)text(&request, 3, path);
-    return is_membership_request(method, path) ? LOG_UP_TO_3_6 : LOG_UP_TO_3_5;
+    return is_membership_request(method, path) ? WAL_COMPAT_UP_TO_3_6 : WAL_COMPAT_UP_TO_3_5;
 }
 
-static enum log_language classify_record(struct span record, uint64_t after_index)
+static enum wal_compat classify_record(struct span record, uint64_t after_index)
 {
     uint64_t type, sum, length, kind, term, index;
 
@@ -99,17 +99,17 @@ static enum log_language classify_record(struct span record, uint64_t after_inde
         !field(&record, 3, true, &length) || !field(&record, 1, false, &kind) || kind != 0 ||
         !field(&record, 2, false, &term) || !field(&record, 3, false, &index) || index <= after_index ||
         !field(&record, 4, true, &length))
-        return LOG_FOR_ALL;
+        return WAL_COMPAT_ALL;
     if (length < (uint64_t)(record.end - record.at))
         record.end = record.at + length;
     return classify_request(record);
 }
 
-static enum log_language worse(enum log_language a, enum log_language b) { return a > b ? a : b; }
+static enum wal_compat worse(enum wal_compat a, enum wal_compat b) { return a > b ? a : b; }
 
-static enum log_language read_segment(int fd, uint64_t after_index, struct deadline deadline)
+static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadline deadline)
 {
-    enum log_language compat = LOG_FOR_ALL;
+    enum wal_compat compat = WAL_COMPAT_ALL;
     uint8_t bytes[FRAME_BYTES + PREFIX_BYTES];
     off_t at = 0;
     ssize_t count;
@@ -117,7 +117,7 @@ static enum log_language read_segment(int fd, uint64_t after_index, struct deadl
     for (size_t records = 0; (count = pread(fd, bytes, sizeof bytes, at)) > FRAME_BYTES; records++) {
         uint64_t word = 0, length, pad;
         if (records % RECORDS_PER_DEADLINE_CHECK == 0 && deadline_is_over(deadline))
-            return LOG_UNKNOWN;
+            return WAL_COMPAT_UNKNOWN;
         for (int i = FRAME_BYTES - 1; i >= 0; i--)
             word = word << 8 | bytes[i];
         length = word & 0xffffffffffffffULL;
@@ -169,10 +169,10 @@ static size_t first_segment(char (*names)[NAME_TEXT_BYTES], size_t count, uint64
     return first;
 }
 
-static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index,
-                                       struct deadline deadline)
+static enum wal_compat read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index,
+                                     struct deadline deadline)
 {
-    enum log_language compat = LOG_FOR_ALL, one;
+    enum wal_compat compat = WAL_COMPAT_ALL, one;
     const struct dirent *entry;
     size_t count = 0;
 
@@ -184,20 +184,20 @@ static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_B
     qsort(names, count, NAME_TEXT_BYTES, by_name);
     for (size_t i = first_segment(names, count, after_index); i < count; i++) {
         int fd = openat(dirfd(directory), names[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-        one = fd < 0 ? LOG_UNKNOWN : read_segment(fd, after_index, deadline);
+        one = fd < 0 ? WAL_COMPAT_UNKNOWN : read_segment(fd, after_index, deadline);
         if (fd >= 0)
             close(fd);
-        if (one == LOG_UNKNOWN)
-            return LOG_UNKNOWN;
+        if (one == WAL_COMPAT_UNKNOWN)
+            return WAL_COMPAT_UNKNOWN;
         compat = worse(compat, one);
     }
-    return count == 0 || count == SEGMENTS_MAX ? LOG_UNKNOWN : compat;
+    return count == 0 || count == SEGMENTS_MAX ? WAL_COMPAT_UNKNOWN : compat;
 }
 
-enum log_language log_language_read(const char *data_dir, const char *wal_dir, struct deadline deadline)
+enum wal_compat wal_compat_read(const char *data_dir, const char *wal_dir, struct deadline deadline)
 {
     char path[PATH_TEXT_BYTES], (*names)[NAME_TEXT_BYTES] = calloc(SEGMENTS_MAX, NAME_TEXT_BYTES);
-    enum log_language compat = LOG_UNKNOWN;
+    enum wal_compat compat = WAL_COMPAT_UNKNOWN;
     DIR *directory;
 
     if (wal_dir != NULL && wal_dir[0] != '\0')

@@ -329,7 +329,7 @@ static bool find_wal_in(const char *base, const char *data_dir, const char *wal_
     return false;
 }
 
-bool wal_lies_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes)
+bool wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes)
 {
     char base[4096];
     const char *slash = strrchr(data_dir, '/');
@@ -375,9 +375,9 @@ static enum tri is_locked(const char *data_dir, const char *name)
     return verdict;
 }
 
-bool wal_is_restored_now(const char *data_dir) { return is_locked(data_dir, RESTORE_SNAPSHOT) == TRI_YES; }
+bool wal_is_being_restored(const char *data_dir) { return is_locked(data_dir, RESTORE_SNAPSHOT) == TRI_YES; }
 
 enum tri wal_etcd_holds_lock(const char *data_dir)
 {
-    return wal_is_restored_now(data_dir) ? TRI_YES : is_locked(data_dir, "member/snap/db");
+    return wal_is_being_restored(data_dir) ? TRI_YES : is_locked(data_dir, "member/snap/db");
 }

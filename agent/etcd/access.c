@@ -39,7 +39,7 @@ enum reason access_of_reply(const struct http_reply *reply)
         return is_bare_404(reply) ? REASON_ACCESS_NO_GATEWAY : REASON_UNKNOWN;
     if (reply->speaks_http2)
         return REASON_ACCESS_NO_GATEWAY;
-    if (reply->is_out_of_time)
+    if (reply->has_invalid_dates)
         return REASON_ACCESS_OUT_OF_TIME;
     switch (reply->distrust) {
     case HTTP_WE_DISTRUST:

@@ -124,7 +124,7 @@ void etcd_agents(struct etcd_client *client, const struct member_list *list, str
 
 static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct told_snapshot *out = tag;
+    struct reported_snapshot *out = tag;
     json_t *status = status_of(reply);
     const json_t *snapshots = json_object_get(status, "snapshots");
 
@@ -136,7 +136,7 @@ static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, c
 }
 
 void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX])
+                           struct reported_snapshot out[MEMBERS_MAX])
 {
     struct http_batch *batch;
 
@@ -183,14 +183,14 @@ static void copy_text(const json_t *status, const char *key, char *out, size_t o
 
 struct terminations {
     const struct member_list *list;
-    struct told_end *reported; /* by index */
+    struct termination_report *reported; /* by index */
 };
 
 /* Accepts only the agent of this member, because another agent may listen on a mapped port. */
 static void on_termination_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     const struct terminations *terminations = self;
-    struct told_end *out = tag;
+    struct termination_report *out = tag;
     json_t *status = status_of(reply);
     const json_t *leave = json_object_get(status, "leave");
     uint64_t id = status_id(status, "member_id");
@@ -206,8 +206,8 @@ static void on_termination_reply(void *self, struct http_batch *batch, void *tag
     json_decref(status);
 }
 
-void etcd_agents_ends(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                      struct told_end out[MEMBERS_MAX])
+void etcd_agents_terminations(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX])
 {
     struct terminations terminations = {list, out};
     struct http_batch *batch;
@@ -218,17 +218,17 @@ void etcd_agents_ends(struct etcd_client *client, const struct member_list *list
 }
 
 /* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
-static enum neighbour_word neighbour_state_of(const json_t *status)
+static enum peer_agent_state neighbour_state_of(const json_t *status)
 {
     const char *volume = json_string_value(json_object_get(status, "volume"));
 
     if (status_id(status, "cluster_id") != 0)
-        return NEIGHBOUR_OF_CLUSTER;
+        return PEER_AGENT_HAS_CLUSTER;
     if (json_is_null(json_object_get(json_object_get(status, "age_seconds"), "snapshot")))
-        return NEIGHBOUR_UNKNOWN;
+        return PEER_AGENT_UNKNOWN;
     if (volume == NULL)
-        return NEIGHBOUR_NO_CLUSTER;
-    return strcmp(volume, "empty") == 0 ? NEIGHBOUR_EMPTY : NEIGHBOUR_UNKNOWN;
+        return PEER_AGENT_NO_CLUSTER;
+    return strcmp(volume, "empty") == 0 ? PEER_AGENT_EMPTY : PEER_AGENT_UNKNOWN;
 }
 
 static enum tri tri_from_json(const json_t *reported)
@@ -242,7 +242,7 @@ static enum tri tri_from_json(const json_t *reported)
  */
 static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct neighbour *neighbour = tag, reported = {.word = NEIGHBOUR_ABSENT};
+    struct peer_agent *neighbour = tag, reported = {.word = PEER_AGENT_ABSENT};
     json_t *status = status_of(reply);
 
     (void)self, (void)batch;
@@ -255,15 +255,15 @@ static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, 
         reported.stands_first = tri_from_json(json_object_get(status, "stands_first"));
         copy_text(status, "record_reader", reported.reader, sizeof reported.reader);
     } else if (reply->outcome != HTTP_ANSWERED && reply->tcp_accepted && !reply->was_hung_up) {
-        reported.word = NEIGHBOUR_UNKNOWN;
+        reported.word = PEER_AGENT_UNKNOWN;
     }
     json_decref(status);
-    if (reported.word != NEIGHBOUR_ABSENT && (neighbour->word == NEIGHBOUR_ABSENT || reported.word > neighbour->word))
+    if (reported.word != PEER_AGENT_ABSENT && (neighbour->word == PEER_AGENT_ABSENT || reported.word > neighbour->word))
         *neighbour = reported;
 }
 
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
-                     struct neighbour *out_neighbours)
+                     struct peer_agent *out_neighbours)
 {
     struct http_batch *batch;
 
@@ -271,13 +271,13 @@ void etcd_neighbours(struct etcd_client *client, const char *const *client_urls,
     if (!http_batch_begin(client->http, deadline, on_neighbour_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
-        out_neighbours[i].word = NEIGHBOUR_ABSENT;
+        out_neighbours[i].word = PEER_AGENT_ABSENT;
         request_status(batch, client_urls[i], client->settings, &out_neighbours[i]);
     }
     (void)http_batch_run(batch, false);
     for (size_t i = 0; i < count; i++)
-        if (out_neighbours[i].word == NEIGHBOUR_EMPTY && !url_equals(out_neighbours[i].client_url, client_urls[i]))
-            out_neighbours[i].word = NEIGHBOUR_NO_CLUSTER;
+        if (out_neighbours[i].word == PEER_AGENT_EMPTY && !url_equals(out_neighbours[i].client_url, client_urls[i]))
+            out_neighbours[i].word = PEER_AGENT_NO_CLUSTER;
 }
 
 static void on_identity_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -337,7 +337,7 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
     out->applied_index = (uint64_t)applied;
 }
 
-static void parse_restore(const json_t *restore, struct told_volume *out)
+static void parse_restore(const json_t *restore, struct volume_report *out)
 {
     json_int_t min_revision = json_integer_value(json_object_get(restore, "min_revision"));
     const json_t *id;
@@ -358,7 +358,7 @@ static void parse_restore(const json_t *restore, struct told_volume *out)
 /* Keeps the most informative result of the ports tried. Older agents report only the IDs of their data. */
 static void on_volume_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct told_volume *out = tag, reported = {0};
+    struct volume_report *out = tag, reported = {0};
     json_t *status = status_of(reply);
     const char *volume = json_string_value(json_object_get(status, "volume"));
     const json_t *quorum_age = json_object_get(json_object_get(status, "age_seconds"), "quorum_read");
@@ -383,7 +383,7 @@ static void on_volume_reply(void *self, struct http_batch *batch, void *tag, con
 }
 
 void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
-                         struct deadline deadline, struct told_volume *out)
+                         struct deadline deadline, struct volume_report *out)
 {
     struct http_batch *batch;
 

@@ -23,13 +23,13 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
 }
 
 /* --- port identification --- */
-static enum port_word classify_failure(const struct http_reply *reply)
+static enum port_result classify_failure(const struct http_reply *reply)
 {
     if (reply->distrust == HTTP_WE_DISTRUST)
-        return PORT_WE_DISTRUST;
+        return PORT_SERVER_UNTRUSTED;
     if (reply->distrust == HTTP_THEY_DISTRUST)
-        return PORT_DISTRUSTS_US;
-    return reply->nothing_learnt ? PORT_UNKNOWN : PORT_SILENT;
+        return PORT_CLIENT_REJECTED;
+    return reply->is_inconclusive ? PORT_UNKNOWN : PORT_SILENT;
 }
 
 static void on_version_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -51,7 +51,7 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
                                                                          : PORT_OTHER;
     snprintf(answer->text, sizeof answer->text, "%s", greeting != NULL ? greeting : "");
     answer->took_ms = reply->took_ms;
-    answer->clock_off_ms = etcd_clock_off_ms(http_reply_date_s(reply), clock_ms(), reply->took_ms);
+    answer->clock_skew_ms = etcd_clock_off_ms(http_reply_date_s(reply), clock_ms(), reply->took_ms);
     json_decref(body);
 }
 
@@ -76,10 +76,10 @@ static void probe_pending(struct etcd_client *client, const char *const *urls, s
     http_batch_run(batch, false);
 }
 
-void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t count,
-                    const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers)
+void etcd_probe_ports(struct etcd_client *client, const char *const *urls, size_t count,
+                      const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
-    struct http_tls tls = {.hears_refusals = true};
+    struct http_tls tls = {.limits_to_tls12 = true};
 
     memset(out_answers, 0, count * sizeof *out_answers);
     if (files_or_null != NULL) {
@@ -87,7 +87,7 @@ void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t 
         tls.cert_file = files_or_null->certificate;
         tls.key_file = files_or_null->key;
         probe_pending(client, urls, count, &tls, deadline, out_answers);
-        tls.hears_refusals = false; /* some servers support only TLS 1.3 */
+        tls.limits_to_tls12 = false; /* some servers support only TLS 1.3 */
     }
     probe_pending(client, urls, count, files_or_null != NULL ? &tls : NULL, deadline, out_answers);
 }
@@ -98,8 +98,8 @@ static void ignore_reply(void *self, struct http_batch *batch, void *tag, const 
     (void)self, (void)batch, (void)tag, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
-void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
-                           struct certificate_times *out)
+void etcd_read_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
+                            struct certificate_times *out)
 {
     struct http_batch *batch;
 
@@ -119,7 +119,7 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
 }
 
 /* --- etcd flags --- */
-bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
+bool etcd_read_command(const char *text, size_t bytes, struct member_settings *out)
 {
     json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *args = json_object_get(vars, "cmdline");
     size_t count = json_array_size(args);
@@ -130,11 +130,11 @@ bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
         const char *word = json_string_value(json_array_get(args, i));
         if (word == NULL)
             continue;
-        etcd_flags_take(&flags, word, json_string_value(json_array_get(args, i + 1)));
+        etcd_flags_parse_argument(&flags, word, json_string_value(json_array_get(args, i + 1)));
     }
     if (program != NULL) {
         out->flags = flags;
-        out->is_of_bitnami = strstr(program, "/bitnami/") != NULL;
+        out->is_bitnami = strstr(program, "/bitnami/") != NULL;
     }
     json_decref(vars);
     return program != NULL;
@@ -142,13 +142,13 @@ bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
 
 static void on_metrics_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct started_how *how = tag;
+    struct member_settings *how = tag;
 
     (void)self, (void)batch;
     if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
         return;
     (void)etcd_wire_read_quota(reply->body, reply->body_bytes, &how->quota_bytes);
-    etcd_wire_read_ways(reply->body, reply->body_bytes, &how->ways);
+    etcd_wire_read_round_trips(reply->body, reply->body_bytes, &how->ways);
 }
 
 static void on_vars_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -159,7 +159,7 @@ static void on_vars_reply(void *self, struct http_batch *batch, void *tag, const
 }
 
 static void get_from_all(struct etcd_client *client, const char *const *addresses, size_t count, const char *path,
-                         http_on_reply on_reply, struct deadline deadline, struct started_how *out)
+                         http_on_reply on_reply, struct deadline deadline, struct member_settings *out)
 {
     struct http_batch *batch;
 
@@ -176,8 +176,8 @@ static void get_from_all(struct etcd_client *client, const char *const *addresse
     http_batch_run(batch, false);
 }
 
-void etcd_ask_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
-                    struct started_how *out)
+void etcd_read_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct member_settings *out)
 {
     memset(out, 0, count * sizeof *out);
     get_from_all(client, addresses, count, "/metrics", on_metrics_reply, deadline, out);

@@ -106,7 +106,7 @@ static bool set_password(struct etcd_client *client, const char *address, const 
     snprintf(path, sizeof path, "%s/member/snap/db", settings->data_dir);
     return change(client, address, "/v3/auth/user/changepw", credentials(settings->tls.user, password), deadline,
                   err) &&
-           (password_fits_snapshot(&settings->tls, path) == TRI_YES ||
+           (password_matches_snapshot(&settings->tls, path) == TRI_YES ||
             usher_error_set(
                 err,
                 "etcd has not stored the user's password; if it was created with --no-password, delete that user"));

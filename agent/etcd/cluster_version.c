@@ -39,6 +39,6 @@ void etcd_cluster_version(struct etcd_client *client, const char *const *address
         http_batch_add(batch, &request);
     }
     (void)http_batch_run(batch, false);
-    versions.lowest.patch_and_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
+    versions.lowest.patch_plus_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
     version_text(versions.lowest, out, VERSION_BYTES);
 }

@@ -70,7 +70,7 @@ static void recheck_refusals(struct cluster_view *view, struct deadline deadline
     }
 }
 
-enum live_cluster doubt_absence(struct cluster_view *view, struct deadline deadline)
+enum live_cluster confirm_unreachable(struct cluster_view *view, struct deadline deadline)
 {
     if (live_of(view) == LIVE_UNREACHABLE)
         recheck_missing_names(view, deadline);

@@ -6,10 +6,10 @@
 static void call(struct etcd_client *client, const char *address, const char *path, const char *body,
                  struct deadline deadline, struct etcd_answer *out)
 {
-    client->gives_way = true;
+    client->is_interruptible = true;
     etcd_client_call(client, address, path, body, REPLY_BARE, deadline,
                      out); /* 3.6 and later answer a defragmentation with "{}" */
-    client->gives_way = false;
+    client->is_interruptible = false;
 }
 
 /*

@@ -96,9 +96,9 @@ static void call_once(struct etcd_client *client, const char *address, const cha
         return;
     }
     request = etcd_client_request(client, address, path, body, url);
-    request.is_write = request.takes_kept = true;
+    request.is_write = request.reuses_connection = true;
     http_batch_add(batch, &request);
-    http_batch_run(batch, client->gives_way);
+    http_batch_run(batch, client->is_interruptible);
 }
 
 static bool is_token_error(enum etcd_refusal refusal)
@@ -149,7 +149,7 @@ void etcd_client_add(struct etcd_client *client, const char *address, const char
 }
 
 struct peer_metrics_query {
-    struct gauge_reading *readings;
+    struct peer_metrics *readings;
     struct member_id target;
 };
 
@@ -177,12 +177,12 @@ static void parse_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
 
 static void parse_peer_metrics(const struct peer_metrics_query *query, size_t index, const struct http_reply *reply)
 {
-    struct gauge_reading *reading = &query->readings[index];
+    struct peer_metrics *reading = &query->readings[index];
 
     if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
         return;
-    etcd_wire_read_gauges(reply->body, reply->body_bytes, query->target, reading);
-    reading->way_ms = reply->took_ms;
+    etcd_wire_read_peer_metrics(reply->body, reply->body_bytes, query->target, reading);
+    reading->response_ms = reply->took_ms;
     reading->is_here = reply->ours[0] != '\0' && strcmp(reply->ours, reply->theirs) == 0;
     parse_address(reply->theirs, reading->address);
 }
@@ -194,7 +194,7 @@ static void request_peer_metrics(struct etcd_client *client, struct http_batch *
     struct http_request request = etcd_client_request(client, address, "/metrics", NULL, url);
 
     request.max_body_bytes = METRICS_BYTES;
-    request.takes_gzip = true;
+    request.accepts_gzip = true;
     request.tag = tag;
     http_batch_add(batch, &request);
 }
@@ -231,7 +231,7 @@ static void remember_linearizable_list(struct etcd_client *client, const char *a
                                        const struct etcd_status *status)
 {
     if (url_equals(client->settings->local_endpoint, address) &&
-        etcd_has(version_parse(status->version), ETCD_LISTS_BY_QUORUM))
+        etcd_has(version_parse(status->version), ETCD_LINEARIZABLE_LIST))
         client->linearizable_member = status->member;
 }
 
@@ -305,9 +305,10 @@ void etcd_client_statuses(struct etcd_client *client, const char *const *address
     request_statuses_with_login(&query, count, deadline);
 }
 
-void etcd_client_hear(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
-                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                      struct gauge_reading *out_readings)
+void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
+                                            struct member_id target, struct deadline deadline,
+                                            struct etcd_status *out_statuses, bool *out_known,
+                                            struct peer_metrics *out_readings)
 {
     const struct peer_metrics_query peer_metrics = {out_readings, target};
     struct status_query query = {client, addresses, out_statuses, out_known, false, &peer_metrics};
@@ -321,8 +322,8 @@ static void on_peer_metrics_reply(void *self, struct http_batch *batch, void *ta
     parse_peer_metrics(self, (size_t)(uintptr_t)tag, reply);
 }
 
-void etcd_client_gauges(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
-                        struct deadline deadline, struct gauge_reading *out_readings)
+void etcd_client_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
+                              struct member_id target, struct deadline deadline, struct peer_metrics *out_readings)
 {
     struct peer_metrics_query query = {out_readings, target};
     struct http_batch *batch;

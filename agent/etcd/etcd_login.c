@@ -140,7 +140,7 @@ static bool store_token(struct etcd_client *client, const char *address, const s
         return false;
     login->has_new_token = true;
     login->is_wanted = false;
-    etcd_client_token_given(client, address, token);
+    etcd_client_token_issued(client, address, token);
     if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) ||
         !cluster_id_differs(login->cluster, header.cluster)) {
         memcpy(login->token, token, sizeof token);
@@ -272,7 +272,7 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
             return end_login(login);
         /* An address that drops packets must not delay the attempt at the next one. */
         if (!login->has_new_token && monotonic_ms() - login->asked_at_ms >= CONNECT_WAIT_MS &&
-            http_batch_knocks(login->batch, login->addresses[login->next - 1]))
+            http_batch_is_connecting(login->batch, login->addresses[login->next - 1]))
             (void)try_next_address(client);
     } while (!deadline_is_over(until));
     return false;

@@ -88,7 +88,7 @@ bool etcd_wire_counts_peers(const char *text, size_t bytes)
     char version[VERSION_BYTES];
 
     return !find_text(text, bytes, "\netcd_server_version{server_version=\"", '"', version, sizeof version) ||
-           !version_is_known(version_parse(version)) || etcd_has(version_parse(version), ETCD_COUNTS_PEERS);
+           !version_is_known(version_parse(version)) || etcd_has(version_parse(version), ETCD_HAS_PEER_METRICS);
 }
 
 #define ROUND_TRIP "\netcd_network_peer_round_trip_time_seconds"
@@ -110,7 +110,7 @@ static bool read_round_trip(const char *text, size_t bytes, const char *id, cons
     return true;
 }
 
-void etcd_wire_read_ways(const char *text, size_t bytes, struct member_ways *out)
+void etcd_wire_read_round_trips(const char *text, size_t bytes, struct member_round_trips *out)
 {
     static const char start[] = ROUND_TRIP "_sum{To=\"";
     const char *end = text + bytes, *at = text;

@@ -78,7 +78,7 @@ static void finish_lookup(struct poll_state *poll, const char *text, bool is_rem
 /* Resolves all dns: and srv: entries in parallel, leaving at least half of the time for the requests. */
 static void add_endpoints(struct poll_state *poll)
 {
-    const struct look_request *request = poll->request;
+    const struct poll_request *request = poll->request;
     int64_t left_ms = deadline_left_ms(poll->deadline);
     struct deadline by = deadline_in_ms(left_ms / 2 < RESOLVE_MS ? left_ms / 2 : RESOLVE_MS);
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};
@@ -96,7 +96,7 @@ static void add_endpoints(struct poll_state *poll)
         }
         probe = add_probe(poll, text, request->addresses[i].is_remembered);
         if (probe != NULL)
-            probe->was_silent = request->addresses[i].was_silent;
+            probe->was_unresponsive = request->addresses[i].was_unresponsive;
     }
 }
 
@@ -149,7 +149,7 @@ static void remember_linearizable_list(const struct poll_state *poll)
 {
     const struct endpoint_view *own = &poll->view->endpoints[0];
     bool has_linearizable_list = polls_local_etcd(poll) && own->state == ENDPOINT_SERVING &&
-                                 etcd_has(version_parse(own->version), ETCD_LISTS_BY_QUORUM);
+                                 etcd_has(version_parse(own->version), ETCD_LINEARIZABLE_LIST);
 
     poll->client->linearizable_member = has_linearizable_list ? own->member : (struct member_id){0};
 }
@@ -250,7 +250,7 @@ static bool run_poll(struct poll_state *poll, struct usher_error *err)
     remember_voters(poll);
     remember_cluster(poll);
     classify_access(poll);
-    view->live = poll->has_list ? LIVE_REACHABLE : doubt_absence(view, poll->deadline);
+    view->live = poll->has_list ? LIVE_REACHABLE : confirm_unreachable(view, poll->deadline);
     return true;
 }
 
@@ -267,7 +267,7 @@ static bool poll_once(struct poll_state *poll, struct usher_error *err)
     return run_poll(poll, err);
 }
 
-bool etcd_client_look(struct etcd_client *client, const struct look_request *request, struct deadline deadline,
+bool etcd_client_poll(struct etcd_client *client, const struct poll_request *request, struct deadline deadline,
                       struct cluster_view *out_view, struct usher_error *err)
 {
     struct poll_state *poll = calloc(1, sizeof *poll);

@@ -39,15 +39,15 @@ static struct held_token *find_or_add(struct etcd_client *client, const char *ad
     return held;
 }
 
-void etcd_client_token_given(struct etcd_client *client, const char *address, const char *token)
+void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token)
 {
     memcpy(find_or_add(client, address)->token, token, TOKEN_BYTES);
 }
 
-void etcd_client_token_taken(struct etcd_client *client, const char *address)
+void etcd_client_token_accepted(struct etcd_client *client, const char *address)
 {
     if (client->login.token[0] != '\0' && etcd_client_token(client, address) == client->login.token)
-        etcd_client_token_given(client, address, client->login.token);
+        etcd_client_token_issued(client, address, client->login.token);
 }
 
 void etcd_client_voter_refused(struct etcd_client *client, const char *address)

@@ -178,7 +178,7 @@ bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out
     return is_read;
 }
 
-bool etcd_wire_is_proxys_list(const char *text, size_t bytes)
+bool etcd_wire_is_proxy_list(const char *text, size_t bytes)
 {
     json_t *root = load(text, bytes, NULL);
     const json_t *first = json_array_get(json_object_get(root, "members"), 0);
@@ -245,7 +245,7 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
 
     if (is_read) {
         if (version_is_known(version_parse(status.version)) &&
-            !etcd_has(version_parse(status.version), ETCD_TELLS_APPLIED))
+            !etcd_has(version_parse(status.version), ETCD_REPORTS_APPLIED))
             status.raft_applied_index = status.raft_index;
         status.cluster = header.cluster;
         status.member = header.member;
@@ -358,7 +358,7 @@ static bool read_sample(const char *line, double *out)
 }
 
 /* Parses one sample line: NAME{...} VALUE. Returns false if it is the target's connection gauge and is invalid. */
-static bool read_peer_metric_line(const char *line, const char *remote, const char *from, struct gauge_reading *out)
+static bool read_peer_metric_line(const char *line, const char *remote, const char *from, struct peer_metrics *out)
 {
     double value = 0;
 
@@ -374,7 +374,7 @@ static bool read_peer_metric_line(const char *line, const char *remote, const ch
     return true;
 }
 
-void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id target, struct gauge_reading *out)
+void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_id target, struct peer_metrics *out)
 {
     char hex[ID_TEXT_BYTES], remote[64], from[64];
     const char *all = text, *end = text + bytes;

@@ -106,7 +106,7 @@ static bool read_once(struct etcd_client *client, const char *address, struct do
             read_by(client, address, false, download, limits));
 }
 
-bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_taker *taker,
+bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_sink *taker,
                           const struct snapshot_limits *limits, struct usher_error *err)
 {
     struct download download = {.err = err};

@@ -10,18 +10,18 @@
 #include "usher/etcd/resolve.h"
 
 /* Normalizes IPv4-mapped addresses: "::ffff:10.0.0.1" becomes 10.0.0.1. */
-static void add_address(struct url_place *place, const char *host, const char *port)
+static void add_address(struct resolved_url *place, const char *host, const char *port)
 {
     char *out;
     bool is_mapped = strncmp(host, "::ffff:", 7) == 0 && strchr(host, '.') != NULL;
     int length;
 
-    if (place->count == PLACE_ADDRESSES_MAX)
+    if (place->count == RESOLVED_ADDRESSES_MAX)
         return;
     out = place->address[place->count];
-    length = snprintf(out, PLACE_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%s" : "%s:%s",
+    length = snprintf(out, RESOLVED_ADDRESS_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%s" : "%s:%s",
                       is_mapped ? host + 7 : host, port);
-    if (length > 0 && length < PLACE_BYTES)
+    if (length > 0 && length < RESOLVED_ADDRESS_BYTES)
         place->count++;
 }
 
@@ -47,7 +47,7 @@ static struct resolve_job *start_lookup(const char *url)
     return length > 0 && (size_t)length < sizeof text ? resolve_start(text, false) : NULL;
 }
 
-static void add_addresses(const struct resolved *resolved, struct url_place *place)
+static void add_addresses(const struct resolved *resolved, struct resolved_url *place)
 {
     for (size_t i = 0; i < resolved->count; i++) {
         char host[NI_MAXHOST];
@@ -59,7 +59,7 @@ static void add_addresses(const struct resolved *resolved, struct url_place *pla
     }
 }
 
-void etcd_places(const char *const *urls, size_t count, struct deadline deadline, struct url_place *out_places)
+void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline, struct resolved_url *out_places)
 {
     struct resolve_job *jobs[REACH_URLS_MAX] = {NULL};
 

@@ -8,14 +8,14 @@ enum { UNAUTHORIZED = 401, LOGIN_MS = 10 * 1000, ANSWER_BYTES = 8 * 1024 * 1024 
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
-    struct plain_answer *out = tag;
+    struct plain_response *out = tag;
     return out->take_piece != NULL ? out->take_piece(out->self, piece, bytes)
                                    : bounded_text_add(&out->text, piece, bytes);
 }
 
 static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct plain_answer *out = tag;
+    struct plain_response *out = tag;
 
     (void)self;
     (void)batch;
@@ -31,7 +31,7 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
 
 /* `basic_or_null` is for the v2 API, which has its own users and no tokens. */
 static void send_once(struct etcd_client *client, const char *address, const char *path, const char *body,
-                      const char *basic_or_null, struct deadline deadline, struct plain_answer *out)
+                      const char *basic_or_null, struct deadline deadline, struct plain_response *out)
 {
     char url[HTTP_URL_BYTES];
     struct http_request request;
@@ -52,7 +52,7 @@ static void send_once(struct etcd_client *client, const char *address, const cha
 }
 
 /* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
-static bool renew_rejected_token(struct etcd_client *client, const char *address, const struct plain_answer *answer)
+static bool renew_rejected_token(struct etcd_client *client, const char *address, const struct plain_response *answer)
 {
     char message[PROBLEM_BYTES];
     enum etcd_refusal refusal;
@@ -68,7 +68,7 @@ static bool renew_rejected_token(struct etcd_client *client, const char *address
 
 /* The user may exist only in v3. The v2 API then rejects it even for keys that anonymous clients may read. */
 static void send_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline,
-                    struct plain_answer *out)
+                    struct plain_response *out)
 {
     char basic[BASIC_BYTES];
     bool has_user = etcd_client_basic(client, address, basic);
@@ -79,8 +79,8 @@ static void send_v2(struct etcd_client *client, const char *address, const char 
         send_once(client, address, path, NULL, NULL, deadline, out);
 }
 
-void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body,
-                     struct deadline deadline, struct plain_answer *out)
+void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+                            struct deadline deadline, struct plain_response *out)
 {
     bounded_text_init(&out->text, ANSWER_BYTES);
     if (body == NULL) {

@@ -16,7 +16,7 @@ struct probe {
     struct endpoint_view *endpoint;
     struct member_id range_from;   /* the member that must also return the list */
     bool was_accepted, is_settled; /* settled: the endpoint's state is final */
-    bool was_silent;               /* copied from the request */
+    bool was_unresponsive;         /* copied from the request */
     bool has_linearizable_list;    /* if so, the range request is skipped */
     bool was_asked_without_token;  /* a login may complete before the reply arrives */
     bool has_status_reply;         /* including an error reply */
@@ -31,7 +31,7 @@ struct tag {
 
 struct poll_state {
     struct etcd_client *client;
-    const struct look_request *request;
+    const struct poll_request *request;
     struct cluster_view *view;
     struct deadline deadline;
     int64_t began_ms;

@@ -9,7 +9,7 @@
 /* base64("etcd-usher/barrier"). The key need not exist, and count_only keeps the response empty. */
 #define RANGE_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
-static bool was_silent(const struct etcd_client *client, const char *address)
+static bool was_unresponsive(const struct etcd_client *client, const char *address)
 {
     for (size_t i = 0; i < client->silent_count; i++)
         if (url_equals(client->silent[i], address))
@@ -19,27 +19,27 @@ static bool was_silent(const struct etcd_client *client, const char *address)
 
 /*
  * Returns how long to wait for the other endpoints after the first linearizable read: as long as that read took, and at
- * least FAIR_CHANCE_MS. An endpoint that has reported its member ID gets only FAIR_CHANCE_MS, because its own read is
+ * least OTHERS_GRACE_MS. An endpoint that has reported its member ID gets only OTHERS_GRACE_MS, because its own read is
  * no longer needed. One that has not even accepted a connection while another responded twice is distant or drops
- * packets, and gets KNOCK_CHANCE_MS. One that was also unresponsive in the previous poll gets no time.
+ * packets, and gets CONNECT_GRACE_MS. One that was also unresponsive in the previous poll gets no time.
  */
 static int64_t grace_for_others_ms(const struct poll_state *poll, const struct http_batch *batch)
 {
     int64_t now_ms = monotonic_ms(), took_ms = now_ms - poll->began_ms, grace_ms = 1;
-    bool last_poll_is_recent = now_ms - poll->client->silent_at_ms <= SILENCE_KEPT_MS;
+    bool last_poll_is_recent = now_ms - poll->client->silent_at_ms <= UNRESPONSIVE_MEMORY_MS;
 
-    if (poll->request->others_get_ms > took_ms)
-        return poll->request->others_get_ms;
+    if (poll->request->others_grace_ms > took_ms)
+        return poll->request->others_grace_ms;
     for (size_t i = 0; i < poll->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &poll->view->endpoints[i];
-        bool is_connecting =
-            http_batch_knocks(batch, &poll->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &poll->tags[i][ASK_RANGE]);
-        if (poll->probes[i].is_settled || (last_poll_is_recent && was_silent(poll->client, endpoint->address)))
+        bool is_connecting = http_batch_is_connecting(batch, &poll->tags[i][ASK_STATUS]) ||
+                             http_batch_is_connecting(batch, &poll->tags[i][ASK_RANGE]);
+        if (poll->probes[i].is_settled || (last_poll_is_recent && was_unresponsive(poll->client, endpoint->address)))
             continue;
         if (!is_connecting && !member_id_is_known(endpoint->member))
-            return took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS;
-        if (grace_ms < FAIR_CHANCE_MS)
-            grace_ms = is_connecting ? KNOCK_CHANCE_MS : FAIR_CHANCE_MS;
+            return took_ms > OTHERS_GRACE_MS ? took_ms : OTHERS_GRACE_MS;
+        if (grace_ms < OTHERS_GRACE_MS)
+            grace_ms = is_connecting ? CONNECT_GRACE_MS : OTHERS_GRACE_MS;
     }
     return grace_ms;
 }
@@ -57,7 +57,7 @@ static void end_soon(struct poll_state *poll, struct http_batch *batch)
 {
     poll->ended_early = true;
     poll->others_deadline = deadline_in_ms(grace_for_others_ms(poll, batch));
-    http_batch_end_by(batch, waits_for_own(poll) ? deadline_in_ms(OWN_CHANCE_MS) : poll->others_deadline);
+    http_batch_end_by(batch, waits_for_own(poll) ? deadline_in_ms(LOCAL_GRACE_MS) : poll->others_deadline);
 }
 
 /*
@@ -72,14 +72,14 @@ static void end_without_unresponsive(struct poll_state *poll, struct http_batch 
     if (!poll->has_list || poll->ended_early)
         return;
     for (size_t i = 0; i < poll->view->endpoint_count; i++) {
-        if (!poll->probes[i].is_settled && !poll->probes[i].was_silent)
+        if (!poll->probes[i].is_settled && !poll->probes[i].was_unresponsive)
             return;
         waits |= !poll->probes[i].is_settled;
     }
     if (!waits)
         return;
     poll->ended_early = true;
-    http_batch_end_by(batch, deadline_in_ms(took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS));
+    http_batch_end_by(batch, deadline_in_ms(took_ms > OTHERS_GRACE_MS ? took_ms : OTHERS_GRACE_MS));
 }
 
 void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type)
@@ -247,7 +247,7 @@ static bool classify_read_error(struct probe *probe, const struct http_reply *re
 static void record_quorum(struct probe *probe)
 {
     probe->endpoint->has_quorum = true;
-    etcd_client_token_taken(probe->poll->client, probe->endpoint->address);
+    etcd_client_token_accepted(probe->poll->client, probe->endpoint->address);
 }
 
 static void on_list_error(struct probe *probe, const struct http_reply *reply)
@@ -270,7 +270,7 @@ static void on_list_reply(struct probe *probe, struct http_batch *batch, const s
     if (reply->status != 200) {
         on_list_error(probe, reply);
     } else if (!etcd_wire_read_list(reply->body, reply->body_bytes, &header, list, &err)) {
-        if (etcd_wire_is_proxys_list(reply->body, reply->body_bytes))
+        if (etcd_wire_is_proxy_list(reply->body, reply->body_bytes))
             probe->access = REASON_ACCESS_PROXY;
         poll_settle(probe, ENDPOINT_REFUSES,
                     probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
@@ -288,7 +288,7 @@ static void on_list_reply(struct probe *probe, struct http_batch *batch, const s
             poll->has_list = true;
             poll->view->cluster = header.cluster;
             poll->view->list_from = header.member;
-            if (poll->request->first_barrier_is_enough)
+            if (poll->request->first_linearizable_read_is_enough)
                 end_soon(poll, batch);
         }
     }
@@ -324,7 +324,7 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
         return REACH_REFUSED;
     if (reply->name_not_found)
         return REACH_NO_NAME;
-    return reply->nothing_learnt || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
+    return reply->is_inconclusive || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
 }
 
 static void on_no_response(struct probe *probe, enum request_type request_type, struct http_batch *batch,
@@ -339,7 +339,7 @@ static void on_no_response(struct probe *probe, enum request_type request_type, 
         poll_settle(probe, ENDPOINT_UNKNOWN, "the poll ended before it responded");
     else if (probe->was_accepted && !is_other_protocol(reply))
         poll_settle(probe, ENDPOINT_NO_QUORUM, reply->problem);
-    else if (!probe->was_accepted && reply->nothing_learnt)
+    else if (!probe->was_accepted && reply->is_inconclusive)
         poll_settle(probe, ENDPOINT_UNKNOWN, reply->problem);
     else
         poll_settle(probe, probe->was_accepted ? ENDPOINT_REFUSES : ENDPOINT_UNREACHABLE, reply->problem);

@@ -20,8 +20,8 @@ enum { RESOLVE_MS = 2000 };
 
 struct probes {
     size_t count;
-    size_t url[REACH_KNOCKS_MAX]; /* index of the URL that each socket belongs to */
-    struct pollfd fds[REACH_KNOCKS_MAX];
+    size_t url[REACH_PROBES_MAX]; /* index of the URL that each socket belongs to */
+    struct pollfd fds[REACH_PROBES_MAX];
     unsigned seen[REACH_URLS_MAX]; /* for each URL, a bit for each enum reach that one of its addresses gave */
 };
 
@@ -83,7 +83,7 @@ static void start_connect(struct probes *probes, size_t url, const struct addrin
 {
     int fd;
 
-    if (probes->count == REACH_KNOCKS_MAX) {
+    if (probes->count == REACH_PROBES_MAX) {
         record_result(probes, url, REACH_UNKNOWN);
         return;
     }

@@ -8,18 +8,19 @@
 #include "usher/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
 
-bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_taker *taker, struct usher_error *err)
+bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *taker, struct usher_error *err)
 {
     *stream = (struct snapshot_stream){.taker = taker, .piece = malloc(SNAPSHOT_LINE_BYTES)};
     bounded_text_init(&stream->line, SNAPSHOT_LINE_BYTES);
-    return trailing_sum_init(&stream->sum, err) && (stream->piece != NULL || usher_error_set(err, "out of memory"));
+    return snapshot_checksum_init(&stream->sum, err) &&
+           (stream->piece != NULL || usher_error_set(err, "out of memory"));
 }
 
 void snapshot_stream_done(struct snapshot_stream *stream)
 {
     bounded_text_done(&stream->line);
     free(stream->piece);
-    trailing_sum_done(&stream->sum);
+    snapshot_checksum_done(&stream->sum);
     stream->piece = NULL;
 }
 
@@ -65,7 +66,7 @@ static bool process_line(struct snapshot_stream *stream, struct usher_error *err
         usher_error_set(err, "etcd aborted the snapshot stream: %s", message);
     } else if (count < 0) {
         usher_error_set(err, "the snapshot stream from etcd's JSON gateway contains invalid base64");
-    } else if (trailing_sum_add(&stream->sum, stream->piece, (size_t)count, err)) {
+    } else if (snapshot_checksum_add(&stream->sum, stream->piece, (size_t)count, err)) {
         stream->left_bytes = remaining_bytes_of(result);
         is_taken = count == 0 ||
                    stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
@@ -100,10 +101,10 @@ bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err
 {
     if (stream->line.length_bytes > 0 && !process_line(stream, err))
         return false;
-    if (stream->left_bytes > 0 || stream->sum.bytes <= TRAILING_SUM_BYTES)
+    if (stream->left_bytes > 0 || stream->sum.bytes <= SNAPSHOT_CHECKSUM_BYTES)
         return usher_error_set(err, "the snapshot stream was interrupted after %llu bytes, with %llu bytes remaining",
                                (unsigned long long)stream->sum.bytes, (unsigned long long)stream->left_bytes);
-    if (!trailing_sum_is_right(&stream->sum))
+    if (!snapshot_checksum_matches(&stream->sum))
         return usher_error_set(err,
                                "snapshot checksum mismatch: the snapshot is truncated, or was corrupted in transit");
     return true;

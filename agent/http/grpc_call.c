@@ -30,13 +30,13 @@ bool grpc_write(const struct http_grpc *call, const char *json, struct bounded_t
     return length <= UINT32_MAX;
 }
 
-void grpc_reading_init(struct grpc_reading *reading, const struct http_grpc *call, size_t max_bytes)
+void grpc_reader_init(struct grpc_reader *reading, const struct http_grpc *call, size_t max_bytes)
 {
-    *reading = (struct grpc_reading){.call = call};
+    *reading = (struct grpc_reader){.call = call};
     bounded_text_init(&reading->frame, max_bytes + PREFIX_BYTES);
 }
 
-void grpc_reading_done(struct grpc_reading *reading) { bounded_text_done(&reading->frame); }
+void grpc_reader_done(struct grpc_reader *reading) { bounded_text_done(&reading->frame); }
 
 /* Returns the number of bytes that the frame still lacks. Until the prefix is complete, counts only the prefix. */
 static size_t missing(const struct bounded_text *frame)
@@ -50,7 +50,7 @@ static size_t missing(const struct bounded_text *frame)
 }
 
 /* The client advertises no compression, so a compressed frame is invalid. */
-static bool decode_message(struct grpc_reading *reading, struct bounded_text *out_text)
+static bool decode_message(struct grpc_reader *reading, struct bounded_text *out_text)
 {
     const struct http_grpc *call = reading->call;
     const struct bounded_text *frame = &reading->frame;
@@ -64,7 +64,7 @@ static bool decode_message(struct grpc_reading *reading, struct bounded_text *ou
     return is_taken;
 }
 
-bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count, struct bounded_text *out_text)
+bool grpc_read(struct grpc_reader *reading, const char *bytes, size_t count, struct bounded_text *out_text)
 {
     while (count > 0 && !reading->is_broken) {
         size_t wanted = missing(&reading->frame), taken = wanted < count ? wanted : count;
@@ -77,13 +77,13 @@ bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count, st
     return !reading->is_broken;
 }
 
-bool grpc_is_whole(const struct grpc_reading *reading)
+bool grpc_is_complete(const struct grpc_reader *reading)
 {
     return !reading->is_broken && reading->frame.length_bytes == 0 &&
            (reading->call->is_stream || reading->messages == 1);
 }
 
-void grpc_write_refusal(long code, const char *message, struct bounded_text *out_text)
+void grpc_write_error(long code, const char *message, struct bounded_text *out_text)
 {
     int length = 0;
     char *plain = curl_easy_unescape(NULL, message != NULL ? message : "", 0, &length);

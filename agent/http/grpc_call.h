@@ -9,7 +9,7 @@
 
 enum { GRPC_TIMEOUT_BYTES = 16 };
 
-struct grpc_reading {
+struct grpc_reader {
     const struct http_grpc *call;
     struct bounded_text frame; /* the part of the current frame received so far */
     size_t messages;
@@ -22,15 +22,15 @@ void grpc_write_timeout(int64_t left_ms, char out[GRPC_TIMEOUT_BYTES]);
 USHER_MUST_CHECK bool grpc_write(const struct http_grpc *call, const char *json, struct bounded_text *out);
 
 /* `max_bytes` limits the size of each message. */
-void grpc_reading_init(struct grpc_reading *reading, const struct http_grpc *call, size_t max_bytes);
-void grpc_reading_done(struct grpc_reading *reading);
+void grpc_reader_init(struct grpc_reader *reading, const struct http_grpc *call, size_t max_bytes);
+void grpc_reader_done(struct grpc_reader *reading);
 /* Adds bytes, which may be split anywhere, and appends the text of each complete message. */
-USHER_MUST_CHECK bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count,
+USHER_MUST_CHECK bool grpc_read(struct grpc_reader *reading, const char *bytes, size_t count,
                                 struct bounded_text *out_text);
 /* Call at the end of the response. Returns true if it was one message, or a stream, with no partial frame left. */
-bool grpc_is_whole(const struct grpc_reading *reading);
+bool grpc_is_complete(const struct grpc_reader *reading);
 
 /* Replaces `out_text` with the JSON of an error. `message` is the percent-encoded grpc-message, and may be NULL. */
-void grpc_write_refusal(long code, const char *message, struct bounded_text *out_text);
+void grpc_write_error(long code, const char *message, struct bounded_text *out_text);
 
 #endif

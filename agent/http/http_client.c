@@ -155,9 +155,9 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
         }
     }
     transfer_free(transfer);
-    batch->on_reply(
-        batch->self, batch, request->tag,
-        &(struct http_reply){.outcome = HTTP_NOT_SENT, .nothing_learnt = true, .problem = "cannot create the request"});
+    batch->on_reply(batch->self, batch, request->tag,
+                    &(struct http_reply){
+                        .outcome = HTTP_NOT_SENT, .is_inconclusive = true, .problem = "cannot create the request"});
 }
 
 void http_batch_end_by(struct http_batch *batch, struct deadline deadline)
@@ -185,7 +185,7 @@ static bool is_accepted(const struct transfer *transfer)
     return local_port > 0 || request_bytes > 0 || transfer->began_tls;
 }
 
-bool http_batch_knocks(const struct http_batch *batch, const void *tag)
+bool http_batch_is_connecting(const struct http_batch *batch, const void *tag)
 {
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] != NULL && batch->transfers[i]->request.tag == tag)
@@ -227,13 +227,13 @@ static const char *classify_failure(struct transfer *transfer, enum completion c
     reply->speaks_http2 = completion == FAILED && speaks_http2(transfer->problem);
     reply->was_refused = completion == FAILED && !reply->tcp_accepted && os_error == ECONNREFUSED;
     if (completion == INTERRUPTED && !reply->tcp_accepted) {
-        reply->nothing_learnt = true;
+        reply->is_inconclusive = true;
     } else if (completion == TIMED_OUT && !reply->tcp_accepted && waits_for_name(transfer->easy)) {
-        reply->nothing_learnt = true;
+        reply->is_inconclusive = true;
         return "DNS lookup timed out";
     } else if (completion == FAILED && !reply->tcp_accepted &&
                os_error == 0) { /* "refused" and "no route" come from the network, and set an errno */
-        reply->nothing_learnt = true;
+        reply->is_inconclusive = true;
         return "a local error prevented the connection attempt";
     }
     return problem;
@@ -243,7 +243,7 @@ static const char *classify_failure(struct transfer *transfer, enum completion c
  * Checks whether a rejected certificate is expired or not yet valid, in which case the CA is not the problem. The
  * client certificate is read again, to report its current state.
  */
-static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE_DATES_BYTES])
+static bool has_invalid_dates(const struct transfer *transfer, char out[CERTIFICATE_DATES_BYTES])
 {
     const struct server_certificate *theirs = server_certificate_of(transfer->certificates, transfer->request.url);
     const struct http_tls *files = transfer->request.tls;
@@ -257,7 +257,7 @@ static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE
         files->cert_file[0] == '\0')
         return false;
     certificate_read(files->cert_file, "", &ours);
-    return ours.state == CERTIFICATE_READ && !certificate_is_in_time(&ours.times, files->cert_file, out);
+    return ours.state == CERTIFICATE_READ && !certificate_is_valid_now(&ours.times, files->cert_file, out);
 }
 
 static void describe(struct transfer *transfer, enum completion completion, const char *problem,
@@ -293,9 +293,9 @@ static void describe(struct transfer *transfer, enum completion completion, cons
         reply->outcome =
             request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
         reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && completion == FAILED && reply->status == 0;
-        reply->is_out_of_time = is_out_of_time(transfer, dates);
+        reply->has_invalid_dates = has_invalid_dates(transfer, dates);
         snprintf(reply->problem, sizeof reply->problem, "%.200s",
-                 reply->is_out_of_time          ? dates
+                 reply->has_invalid_dates       ? dates
                  : transfer->problem[0] != '\0' ? transfer->problem
                                                 : problem);
     }
@@ -496,7 +496,7 @@ bool http_batch_step(struct http_batch *batch, struct deadline until)
     return true;
 }
 
-size_t http_client_former_hosts(const struct http_client *client) { return client->tls.hosts.count; }
+size_t http_client_previous_tls_hosts(const struct http_client *client) { return client->tls.hosts.count; }
 bool http_client_files_are_unusable(const struct http_client *client)
 {
     return tls_memory_files_are_unusable(&client->tls);

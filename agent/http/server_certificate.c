@@ -28,7 +28,7 @@ static int verify(X509_STORE_CTX *store, void *self)
         const char *whose =
             X509_STORE_CTX_get_error_depth(store) > 0 ? "the server's CA certificate" : "the server's certificate";
         if (certificate_times_read(X509_STORE_CTX_get_current_cert(store), &times))
-            (void)certificate_is_in_time(&times, whose, out->problem);
+            (void)certificate_is_valid_now(&times, whose, out->problem);
     }
     return is_good;
 }

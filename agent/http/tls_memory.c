@@ -44,7 +44,7 @@ static bool read_file(const char *path, struct bounded_text *out)
 
 static void read_copy(struct tls_set *set)
 {
-    if (!set->files.keeps_former)
+    if (!set->files.keeps_previous)
         return;
     if (!read_file(set->files.ca_file, &set->now.ca) || !read_file(set->files.cert_file, &set->now.cert) ||
         !read_file(set->files.key_file, &set->now.key))

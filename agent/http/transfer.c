@@ -47,7 +47,7 @@ struct transfer *transfer_new(struct http_batch *batch, const struct http_reques
     is_copied &= copy(&transfer->request.authorization);
     bounded_text_init(&transfer->reply, request->max_body_bytes);
     bounded_text_init(&transfer->question, GRPC_REQUEST_BYTES);
-    grpc_reading_init(&transfer->grpc, request->grpc, request->max_body_bytes);
+    grpc_reader_init(&transfer->grpc, request->grpc, request->max_body_bytes);
     transfer->began_ms = monotonic_ms();
     transfer->easy = curl_easy_init();
     if (is_copied && transfer->easy != NULL)
@@ -69,7 +69,7 @@ void transfer_free(struct transfer *transfer)
     if (transfer->question.data != NULL)
         OPENSSL_cleanse(transfer->question.data, transfer->question.length_bytes);
     bounded_text_done(&transfer->question);
-    grpc_reading_done(&transfer->grpc);
+    grpc_reader_done(&transfer->grpc);
     cleanse_and_free(transfer->request.url);
     cleanse_and_free(transfer->request.body);
     cleanse_and_free(transfer->request.authorization);
@@ -136,7 +136,7 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
         return false;
     if (curl_easy_setopt(easy, CURLOPT_SSLVERSION,
                          (long)CURL_SSLVERSION_TLSv1_2 |
-                             (tls->hears_refusals ? (long)CURL_SSLVERSION_MAX_TLSv1_2 : 0L)) != CURLE_OK)
+                             (tls->limits_to_tls12 ? (long)CURL_SSLVERSION_MAX_TLSv1_2 : 0L)) != CURLE_OK)
         return false;
     return !is_set(tls->server_name) || use_server_name(transfer, url, tls->server_name);
 }
@@ -185,7 +185,7 @@ static bool set_body(struct transfer *transfer)
 {
     CURL *easy = transfer->easy;
 
-    if (!transfer->request.takes_kept)
+    if (!transfer->request.reuses_connection)
         return curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->request.body) == CURLE_OK;
     return curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(transfer->request.body)) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_body) == CURLE_OK &&
@@ -199,7 +199,7 @@ static bool set_http1(struct transfer *transfer, int64_t left_ms)
     CURL *easy = transfer->easy;
 
     return curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-           (!request->takes_gzip || accept_gzip(easy)) &&
+           (!request->accepts_gzip || accept_gzip(easy)) &&
            (request->body == NULL ||
             (add_header(transfer, "Content-Type: application/json") && add_header(transfer, "Expect:") &&
              set_timeout(transfer, left_ms) && curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
@@ -278,19 +278,20 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
     bool is_done;
 
     reset_transfer(transfer);
-    is_done = set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-              /* abandon a hanging resolver at the deadline */
-              curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_S) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
-                               transfer->request.is_write && !transfer->request.takes_kept ? 1L : 0L) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK && keep_alive(easy, left_ms) &&
-              curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
+    is_done =
+        set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+        /* abandon a hanging resolver at the deadline */
+        curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_S) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
+                         transfer->request.is_write && !transfer->request.reuses_connection ? 1L : 0L) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK && keep_alive(easy, left_ms) &&
+        curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
     return is_done && (transfer->speaks_grpc ? set_grpc(transfer, left_ms) : set_http1(transfer, left_ms)) &&
            (!is_set(transfer->request.authorization) || set_authorization(transfer)) &&
            (transfer->headers == NULL || curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK);
@@ -312,10 +313,10 @@ bool transfer_end_grpc(struct transfer *transfer, long *status)
 
     transfer->has_status = value != NULL;
     if (code == 0)
-        return grpc_is_whole(&transfer->grpc);
+        return grpc_is_complete(&transfer->grpc);
     if (value == NULL)
         return *status != 200; /* an error from a proxy */
-    grpc_write_refusal(code, read_trailer(transfer->easy, "grpc-message"), &transfer->reply);
+    grpc_write_error(code, read_trailer(transfer->easy, "grpc-message"), &transfer->reply);
     *status = GRPC_REFUSED;
     return true;
 }

@@ -28,7 +28,7 @@ struct transfer {
     struct bounded_text question; /* the encoded gRPC request */
     struct http_reply refusal;    /* the reply to the JSON attempt; valid if its tcp_accepted is set */
     struct bounded_text refusal_text;
-    struct grpc_reading grpc;
+    struct grpc_reader grpc;
 };
 
 /* Returns NULL if out of memory. `easy` is created, but not yet configured. */

@@ -45,7 +45,7 @@ bool import_refuse(enum reason reason, const struct import_name *names, size_t c
 {
     struct bounded_text list;
 
-    bounded_text_init(&list, ORDER_TEXT_BYTES);
+    bounded_text_init(&list, ADMIN_TEXT_BYTES);
     for (size_t i = 0; i < count && i < IMPORT_NAMES_SHOWN; i++)
         (void)bounded_text_printf(&list, "%s%.200s", i > 0 ? ", " : TEXT_SEEN, names[i].text);
     if (count > IMPORT_NAMES_SHOWN)

@@ -151,7 +151,7 @@ static bool cannot_write(const struct import_spool *spool, int number, struct us
                     "%.1000s has too little free space for a temporary copy of the v2 values" TEXT_SEEN "%" PRIu64
                     " MiB were written, and %d MiB must stay free" TEXT_NEXT
                     "set TMPDIR to a directory with more space, or import in parts with --prefix",
-                    spool->directory, spool->bytes / MIB, WHOLE_FILE_SPARE_BYTES / MIB);
+                    spool->directory, spool->bytes / MIB, ATOMIC_FILE_SPARE_BYTES / MIB);
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -166,7 +166,7 @@ static bool sync_if_due(struct import_spool *spool, struct usher_error *err)
     if (fdatasync(spool->fd) != 0 || fstatfs(spool->fd, &volume) != 0)
         return cannot_write(spool, errno, err);
     return (uint64_t)volume.f_bavail * (uint64_t)volume.f_frsize >=
-               (uint64_t)WHOLE_FILE_SPARE_BYTES + SYNC_EVERY_BYTES ||
+               (uint64_t)ATOMIC_FILE_SPARE_BYTES + SYNC_EVERY_BYTES ||
            cannot_write(spool, ENOSPC, err);
 }
 

@@ -71,7 +71,7 @@ struct import_records {
 };
 
 struct import {
-    struct order *admin;
+    struct admin_command *admin;
     char address[URL_BYTES]; /* of the member that gets all requests */
     uint64_t memory_limit_bytes;
     struct import_tree tree;

@@ -208,7 +208,7 @@ static bool guard_mass_deletion(const struct import *import, struct steps *steps
             name = *steps->of[i].name;
             count++;
         }
-    if (!import_is_clearance(count, import->records.count))
+    if (!import_is_mass_deletion(count, import->records.count))
         return true;
     if (!import->admin->settings->writers_moved)
         return import_refuse(REASON_IMPORT_MOST_GONE, &name, 1, err);

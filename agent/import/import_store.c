@@ -126,7 +126,7 @@ bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes)
             batch->conditions.length_bytes + batch->steps.length_bytes + more_bytes > IMPORT_BATCH_BYTES);
 }
 
-static bool refused(const struct plain_answer *answer, struct usher_error *err)
+static bool refused(const struct plain_response *answer, struct usher_error *err)
 {
     json_t *reply = json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL);
     const char *message = json_string_value(json_object_get(reply, "message"));
@@ -144,7 +144,7 @@ bool import_request(const struct import *import, const char *path, const char *b
                     struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    struct plain_answer answer = {0};
+    struct plain_response answer = {0};
     json_t *reply;
 
     world->ask(world->self, import->address, path, body,

@@ -189,7 +189,7 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
 }
 
 /* --- The process --- */
-static bool failed(const struct order *admin, const struct child *child, struct usher_error *err)
+static bool failed(const struct admin_command *admin, const struct child *child, struct usher_error *err)
 {
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
 
@@ -229,14 +229,14 @@ static bool output_fits(const struct import *import, struct transformer_files *f
 static bool await_exit(const struct import *import, struct child *child, struct transformer_files *files,
                        struct usher_error *err)
 {
-    const struct order *admin = import->admin;
+    const struct admin_command *admin = import->admin;
     const struct world *world = admin->world;
     struct deadline late = deadline_in_ms(REPORT_AFTER_MS);
     bool fits = true;
 
-    while (fits && !child_has_ended(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
+    while (fits && !child_has_exited(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
         if (deadline_is_over(late)) {
-            order_say(admin, "waiting for the transformer to finish: %.200s", admin->settings->transformer);
+            admin_print(admin, "waiting for the transformer to finish: %.200s", admin->settings->transformer);
             late = deadline_never();
         }
         (void)world->wait(world->self, deadline_in_ms(POLL_MS));
@@ -248,7 +248,7 @@ static bool await_exit(const struct import *import, struct child *child, struct 
 
 static bool run_program(const struct import *import, struct transformer_files *files, struct usher_error *err)
 {
-    const struct order *admin = import->admin;
+    const struct admin_command *admin = import->admin;
     const struct child_files descriptors = {files->input.fd, files->output.fd};
     char program[PATH_BYTES];
     char *const argv[] = {program, NULL};
@@ -259,7 +259,7 @@ static bool run_program(const struct import *import, struct transformer_files *f
     if (child == NULL)
         return usher_error_set(err, "out of memory");
     succeeded = child_start_on(child, program, argv, environ, &descriptors, admin->deadline, err) &&
-                await_exit(import, child, files, err) && (child_did_well(child) || failed(admin, child, err));
+                await_exit(import, child, files, err) && (child_succeeded(child) || failed(admin, child, err));
     free(child);
     return succeeded;
 }

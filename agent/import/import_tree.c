@@ -13,7 +13,7 @@ enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
 /* --- Requests --- */
 /* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
  * out","index":7}. */
-static bool read_failed(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
+static bool read_failed(const struct plain_response *answer, const json_t *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply, "message")),
                *cause = json_string_value(json_object_get(reply, "cause"));
@@ -36,7 +36,7 @@ static bool read_failed(const struct plain_answer *answer, const json_t *reply, 
 bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    struct plain_answer answer = {0};
+    struct plain_response answer = {0};
     json_t *reply;
     bool is_read;
 
@@ -188,7 +188,7 @@ static bool finish_keys(struct reading *reading, struct usher_error *err)
     return check_names(tree, err);
 }
 
-static bool check_response(const struct reading *reading, const struct plain_answer *answer, struct usher_error *err)
+static bool check_response(const struct reading *reading, const struct plain_response *answer, struct usher_error *err)
 {
     enum v2_stream_state state = v2_stream_state(reading->stream);
     json_t *reply;
@@ -222,7 +222,7 @@ static bool read_keys(struct reading *reading, struct usher_error *err)
                       quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
     struct import *import = reading->import;
     const struct world *world = import->admin->world;
-    struct plain_answer answer = {.take_piece = take_piece, .self = reading->stream};
+    struct plain_response answer = {.take_piece = take_piece, .self = reading->stream};
     bool is_read;
 
     import->tree.read_at_ms = world->now_ms(world->self);

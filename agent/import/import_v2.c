@@ -14,7 +14,7 @@ enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, REPORT_EVERY_MS = 60 * 1000 };
 enum { MMAP_FROM_BYTES = 1024 * 1024 };
 
 /* --- Choosing a member --- */
-static struct order_decision await_members(struct order *admin, void *self)
+static struct admin_decision await_members(struct admin_command *admin, void *self)
 {
     return import_awaits(&admin->usher.view, self);
 }
@@ -63,7 +63,7 @@ struct retry {
     char last_error[ERROR_TEXT_BYTES];
 };
 
-static bool may_retry(const struct order *admin, const struct retry *retry)
+static bool may_retry(const struct admin_command *admin, const struct retry *retry)
 {
     return !admin->world->is_stopping(admin->world->self) && !deadline_is_over(retry->by) &&
            !deadline_is_over(admin->deadline);
@@ -73,16 +73,16 @@ static bool may_retry(const struct order *admin, const struct retry *retry)
  * possible. */
 static bool prepare_retry(struct import *import, struct retry *retry, struct usher_error *err)
 {
-    struct order *admin = import->admin;
+    struct admin_command *admin = import->admin;
     struct usher_error problem = {0};
 
     if (err->exit == USHER_EXIT_REFUSED || !may_retry(admin, retry))
         return false;
     if (strcmp(retry->last_error, err->text) != 0)
-        order_say(admin, "  retrying: %s", err->text);
+        admin_print(admin, "  retrying: %s", err->text);
     memcpy(retry->last_error, err->text, sizeof retry->last_error);
     (void)admin->world->wait(admin->world->self, deadline_in_ms(PAUSE_MS));
-    order_look(admin);
+    admin_poll(admin);
     if (!choose_member(import, &problem) && problem.exit == USHER_EXIT_REFUSED)
         *err = problem;
     return err->exit != USHER_EXIT_REFUSED;
@@ -114,14 +114,14 @@ static bool pass(struct import *import, const char *flags, struct deadline by, s
 }
 
 /* --- Following changes --- */
-static bool is_stopped(const struct order *admin)
+static bool is_stopped(const struct admin_command *admin)
 {
     return admin->world->is_stopping(admin->world->self) || deadline_is_over(admin->deadline);
 }
 
-static enum usher_exit report_taken_over(const struct order *admin)
+static enum usher_exit report_taken_over(const struct admin_command *admin)
 {
-    order_say(admin, "another import-v2 process has taken over this import, or has completed it");
+    admin_print(admin, "another import-v2 process has taken over this import, or has completed it");
     return USHER_EXIT_DONE;
 }
 
@@ -130,7 +130,7 @@ static enum usher_exit report_completed(const struct import *import, const char 
     char key[IMPORT_COMPLETED_KEY_BYTES];
 
     if (import->tree.last_write_index <= import->completed_index) {
-        order_say(import->admin, "this import is already complete; nothing was written");
+        admin_print(import->admin, "this import is already complete; nothing was written");
         return USHER_EXIT_DONE;
     }
     import_completed_key(flags, key);
@@ -156,16 +156,16 @@ static void release_pass(struct import *import)
 
 static enum usher_exit follow(struct import *import, const char *flags, struct usher_error *err)
 {
-    struct order *admin = import->admin;
+    struct admin_command *admin = import->admin;
     const struct world *world = admin->world;
     uint64_t index = 0;
     struct import_counts counts = {0};
     size_t written = 0, deleted = 0, kept = 0;
     int64_t report_at_ms = 0;
 
-    order_say(admin, "following v2 changes. When no client writes through v2 any more, run the same command with "
-                     "--writers-moved: it "
-                     "compares every key, and this process then exits");
+    admin_print(admin, "following v2 changes. When no client writes through v2 any more, run the same command with "
+                       "--writers-moved: it "
+                       "compares every key, and this process then exits");
     while (!is_stopped(admin)) {
         if (import->claim != 0 && !import_holds_claim(import))
             return report_taken_over(admin);
@@ -179,8 +179,8 @@ static enum usher_exit follow(struct import *import, const char *flags, struct u
             kept += counts.kept_for_v3;
         }
         if (written + deleted + kept > 0 && world->now_ms(world->self) >= report_at_ms) {
-            order_say(admin, "  %zu written, %zu deleted%s", written, deleted,
-                      kept > 0 ? "; keys that v3 clients wrote were kept" : "");
+            admin_print(admin, "  %zu written, %zu deleted%s", written, deleted,
+                        kept > 0 ? "; keys that v3 clients wrote were kept" : "");
             written = deleted = kept = 0;
             report_at_ms = world->now_ms(world->self) + REPORT_EVERY_MS;
         }
@@ -204,26 +204,26 @@ static enum usher_exit report_incomplete(bool is_taken_over, struct usher_error 
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
-static void print_summary(const struct order *admin, const struct import_counts *found, size_t kept)
+static void print_summary(const struct admin_command *admin, const struct import_counts *found, size_t kept)
 {
     if (kept > 0)
-        order_say(admin, "%zu keys disappeared from the v2 API, most of them at once; they were kept in v3", kept);
-    order_say(admin, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
-              found->changed_in_v3 == 0
-                  ? ""
-                  : "; v3 clients have changed or deleted the others since, and those changes were kept");
+        admin_print(admin, "%zu keys disappeared from the v2 API, most of them at once; they were kept in v3", kept);
+    admin_print(admin, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
+                found->changed_in_v3 == 0
+                    ? ""
+                    : "; v3 clients have changed or deleted the others since, and those changes were kept");
 }
 
 /* Repeats until no change follows a comparison of all keys. If a following run started later and has the claim, this
  * run takes the claim back, and the other one exits. */
 static enum usher_exit finish(struct import *import, const char *flags, struct usher_error *err)
 {
-    struct order *admin = import->admin;
-    struct retry retry = {.by = deadline_in_ms(ORDER_PATIENCE_MS)};
+    struct admin_command *admin = import->admin;
+    struct retry retry = {.by = deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)};
     struct import_counts changes, found = {0};
     bool is_verified = false, is_ended = false, was_asked = false;
 
-    while (pass(import, flags, deadline_in_ms(ORDER_PATIENCE_MS), &changes, err)) {
+    while (pass(import, flags, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS), &changes, err)) {
         bool is_quiet =
             is_verified && !changes.is_taken_over && changes.written + changes.deleted + changes.adopted == 0;
         if (import->completed_index != 0)
@@ -264,29 +264,29 @@ static void format_flags(const struct settings *settings, char flags[IMPORT_FLAG
 
 static enum usher_exit run_import(struct import *import, struct usher_error *err)
 {
-    struct order *admin = import->admin;
+    struct admin_command *admin = import->admin;
     const struct settings *settings = admin->settings;
     char flags[IMPORT_FLAGS_BYTES];
     struct import_counts counts;
     uint64_t index = 0;
-    struct order_decision awaited =
-        order_await(admin, await_members, &index, deadline_earlier(admin->deadline, deadline_in_ms(ORDER_PATIENCE_MS)));
+    struct admin_decision awaited = admin_await(
+        admin, await_members, &index, deadline_earlier(admin->deadline, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)));
 
-    if (awaited.action != ORDER_UNKNOWN)
-        return order_explain(admin, &awaited, awaited.action == ORDER_REFUSE ? USHER_EXIT_REFUSED : USHER_EXIT_TIMEOUT,
+    if (awaited.action != ADMIN_UNKNOWN)
+        return admin_explain(admin, &awaited, awaited.action == ADMIN_REFUSE ? USHER_EXIT_REFUSED : USHER_EXIT_TIMEOUT,
                              err);
     if (!choose_member(import, err))
         return err->exit;
     format_flags(settings, flags);
-    if (!pass(import, flags, deadline_in_ms(ORDER_PATIENCE_MS), &counts, err))
+    if (!pass(import, flags, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS), &counts, err))
         return err->exit;
     if (import->completed_index != 0)
         return report_completed(import, flags, err);
-    order_say(admin,
-              "found %zu v2 keys to import: %zu %s, %zu already in v3 with the same value, %zu deleted from v2 since "
-              "the last run",
-              counts.wanted, counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted,
-              counts.deleted);
+    admin_print(admin,
+                "found %zu v2 keys to import: %zu %s, %zu already in v3 with the same value, %zu deleted from v2 since "
+                "the last run",
+                counts.wanted, counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted,
+                counts.deleted);
     if (settings->is_dry_run)
         return USHER_EXIT_DONE;
     if (counts.is_taken_over && !settings->writers_moved)
@@ -294,7 +294,7 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
     return settings->writers_moved ? finish(import, flags, err) : follow(import, flags, err);
 }
 
-static enum usher_exit run(struct order *admin, struct usher_error *err)
+static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct import *import = calloc(1, sizeof *import);
     enum usher_exit result;
@@ -316,4 +316,4 @@ static enum usher_exit run(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_import_v2 = {.run = run};
+const struct admin_ops admin_import_v2_ops = {.run = run};

@@ -86,9 +86,9 @@ static void describe_unavailable_voters(struct usher *usher, const char *address
         usher->away[0] = '\0';
         return;
     }
-    if (usher->away[0] == '\0' || now_ms - usher->away_at_ms >= UNAVAILABLE_EVERY_MS) {
-        whom_describe_away(usher, address, usher->away, sizeof usher->away);
-        usher->away_at_ms = now_ms;
+    if (usher->away[0] == '\0' || now_ms - usher->unavailable_checked_at_ms >= UNAVAILABLE_EVERY_MS) {
+        wait_details_describe_unavailable(usher, address, usher->away, sizeof usher->away);
+        usher->unavailable_checked_at_ms = now_ms;
     }
     usher_error_set(err, "%s" TEXT_SEEN "%s", reason_sentence(REASON_VOTER_AWAY), usher->away);
 }
@@ -124,7 +124,7 @@ static void take_list(struct usher *usher, const struct member_list *list)
     if (member_list_find(list, usher->added) == NULL)
         return;
     usher->view.list = *list;
-    usher->list_is_told = true;
+    usher->list_is_from_own_change = true;
 }
 
 static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out,
@@ -149,7 +149,7 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
 
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
-    if (!usher_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
+    if (!state_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
         return failed(out_again_in_ms);
     add(usher, address, as_voter, &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
@@ -164,14 +164,14 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
     usher->counters.adds++;
     usher->added = answer.added;
     usher->is_awaited = as_voter && member_list_voter_count(&usher->view.list) == 1;
-    usher->notes.join_record.cluster = usher->view.cluster;
-    usher->notes.join_record.member = answer.added;
-    usher->notes.left.cluster = (struct cluster_id){0}; /* that data is gone; a restore can bring its ID back */
-    usher->notes.left.member = (struct member_id){0};
+    usher->state_file.join_record.cluster = usher->view.cluster;
+    usher->state_file.join_record.member = answer.added;
+    usher->state_file.left.cluster = (struct cluster_id){0}; /* that data is gone; a restore can bring its ID back */
+    usher->state_file.left.member = (struct member_id){0};
     /* A learner's etcd serves no member list, so its sidecar needs these endpoints. */
-    apply_note_members(usher, answer.added);
+    apply_state_set_members(usher, answer.added);
     /* Without the join record the entry is not ours: the next iteration removes it (J11) and retries. */
-    if (!apply_notes(usher, err))
+    if (!apply_state(usher, err))
         return failed(out_again_in_ms);
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
         log_warn("the set record was not updated and will be retried: %s", err->text);
@@ -212,8 +212,8 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
     if (usher->facts.wal.state ==
         /* If the agent restarts before the member is added again, it must know that this volume is joining. */
         WAL_NONE) {
-        apply_note_members(usher, target);
-        if (!apply_notes(usher, err))
+        apply_state_set_members(usher, target);
+        if (!apply_state(usher, err))
             return failed(out_again_in_ms);
     }
     world->remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
@@ -230,17 +230,17 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
 /* Updates usher.json first, so that the state of the old data can never be taken for that of new data. */
 static bool clear_member_state(struct usher *usher, struct usher_error *err)
 {
-    usher->notes.nonce[0] = '\0';
-    usher->notes.nonce_was_used = false;
-    usher->notes.join_record.cluster = (struct cluster_id){0};
-    usher->notes.join_record.member = (struct member_id){0};
-    usher->notes.was_voter = false;
-    usher->notes.registered = (struct url_list){0};
-    if (usher->facts.volume.is_another_slots == TRI_YES) { /* nor may it lead us to the previous owner's cluster */
-        usher->notes.cluster = (struct cluster_id){0};
-        usher->notes.endpoint_count = usher->notes.voter_count = 0;
+    usher->state_file.nonce[0] = '\0';
+    usher->state_file.nonce_was_used = false;
+    usher->state_file.join_record.cluster = (struct cluster_id){0};
+    usher->state_file.join_record.member = (struct member_id){0};
+    usher->state_file.was_voter = false;
+    usher->state_file.registered = (struct url_list){0};
+    if (usher->facts.volume.is_of_other_slot == TRI_YES) { /* nor may it lead us to the previous owner's cluster */
+        usher->state_file.cluster = (struct cluster_id){0};
+        usher->state_file.endpoint_count = usher->state_file.voter_count = 0;
     }
-    return apply_notes(usher, err);
+    return apply_state(usher, err);
 }
 
 static const char *archive_label(enum reason reason)
@@ -281,7 +281,7 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
         return failed(out_again_in_ms);
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
         cluster_id_is_known(decision->cluster)) /* so that this membership does not block a bootstrap */
-        usher->notes.cluster = decision->cluster;
+        usher->state_file.cluster = decision->cluster;
     /*
      * Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
      * or the join record.
@@ -308,9 +308,9 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
 
 static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again_in_ms, struct usher_error *err)
 {
-    usher->notes.left.cluster = usher->facts.wal.cluster;
-    usher->notes.left.member = usher->facts.wal.member;
-    return apply_notes(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
+    usher->state_file.left.cluster = usher->facts.wal.cluster;
+    usher->state_file.left.member = usher->facts.wal.member;
+    return apply_state(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
 }
 
 /*
@@ -320,15 +320,15 @@ static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again
 static void save_state_at_start(struct usher *usher)
 {
     bool has_new_wal =
-        usher->facts.wal.state == WAL_IDS && usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
+        usher->facts.wal.state == WAL_IDS && usher->state_file.nonce[0] != '\0' && !usher->state_file.nonce_was_used;
     struct usher_error err = {0};
 
-    if (usher->notes_state == USHER_FILE_UNREADABLE ||
-        (usher->notes.slot[0] != '\0' && !has_new_wal && !usher->notes.is_stopped_for_restore))
+    if (usher->state_file_status == STATE_FILE_UNREADABLE ||
+        (usher->state_file.slot[0] != '\0' && !has_new_wal && !usher->state_file.is_stopped_for_restore))
         return;
-    usher->notes.is_stopped_for_restore = false;
-    usher->notes.nonce_was_used |= has_new_wal;
-    if (!apply_notes(usher, &err))
+    usher->state_file.is_stopped_for_restore = false;
+    usher->state_file.nonce_was_used |= has_new_wal;
+    if (!apply_state(usher, &err))
         log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
 }
 
@@ -383,7 +383,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_FORGET:
         return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_FOUND:
-        return apply_found(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return apply_bootstrap(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_START:
     case JOIN_START_JOINING:
         return apply_start(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
@@ -397,15 +397,16 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_REFUSE:
         return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_KEEP:
-        return decision->reason != REASON_FOUNDING_PLANNED || apply_found_again(usher, err) ? APPLY_DONE
-                                                                                            : failed(out_again_in_ms);
+        return decision->reason != REASON_FOUNDING_PLANNED || apply_rearm_bootstrap(usher, err)
+                   ? APPLY_DONE
+                   : failed(out_again_in_ms);
     case JOIN_UNKNOWN:
         break;
     }
     return APPLY_DONE;
 }
 
-bool apply_take_back(struct usher *usher, struct deadline deadline, struct usher_error *err)
+bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_error *err)
 {
     const struct world *world = usher->world;
     const struct member *ours;

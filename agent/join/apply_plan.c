@@ -75,7 +75,7 @@ static int64_t database_for_quota(const struct usher *usher, enum join_action ac
         return usher->facts.snapshot.bytes;
     if (!join_may_stop_writes(&usher->view))
         return 0;
-    return action == JOIN_START ? data_dir_snap_bytes(usher->settings->data_dir) : join_size_to_come(&usher->view);
+    return action == JOIN_START ? data_dir_snap_bytes(usher->settings->data_dir) : join_expected_db_bytes(&usher->view);
 }
 
 static void fill_restore(const struct usher *usher, struct plan *plan)
@@ -128,7 +128,7 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
      * go unnoticed.
      */
     length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
-                                     usher->notes.nonce)
+                                     usher->state_file.nonce)
                           : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);
     if (length < 0 || (size_t)length >= sizeof plan->token)
         return usher_error_set(err, "the cluster token is too long");

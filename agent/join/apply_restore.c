@@ -25,9 +25,9 @@ static bool confirm_stop(struct usher *usher, const struct join_decision *decisi
         return false;
     if (etcd_stop_is_possible(settings->plan_dir) || wal_etcd_holds_lock(settings->data_dir) == TRI_YES)
         return usher_error_set(err, "etcd is still running");
-    if (has_data && !usher->notes.is_stopped_for_restore) {
-        usher->notes.is_stopped_for_restore = true;
-        if (!apply_notes(usher, err))
+    if (has_data && !usher->state_file.is_stopped_for_restore) {
+        usher->state_file.is_stopped_for_restore = true;
+        if (!apply_state(usher, err))
             return false;
     }
     if (!set_record_note_stopped(apply_record_edit(usher), settings->join.slot_name,
@@ -55,10 +55,10 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
 {
     const struct world *world = usher->world;
     const char *address = usher->facts.restored.address;
-    struct told_volume successor = {0};
+    struct volume_report successor = {0};
 
-    if (world->told_volumes != NULL)
-        world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
+    if (world->read_agent_volumes != NULL)
+        world->read_agent_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
     if (!cluster_id_equals(successor.cluster, usher->facts.restored.cluster))
         return usher_error_set(err, "the agent at %s no longer reports the restored cluster", address);
     for (size_t i = 0; i < successor.replaced_count; i++)

@@ -11,35 +11,36 @@ static bool keep_unreadable(struct usher *usher, struct usher_error *err)
 {
     char kept[PATH_BYTES + 64];
 
-    if (usher->notes_state != USHER_FILE_UNREADABLE)
+    if (usher->state_file_status != STATE_FILE_UNREADABLE)
         return true;
-    if (!usher_file_keep(usher->settings->data_dir, kept, sizeof kept, err))
+    if (!state_file_preserve(usher->settings->data_dir, kept, sizeof kept, err))
         return false;
     log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN
              "%s; the old file is kept as %s" TEXT_NEXT
              "if a newer version of etcd-usher wrote it, go back to that version",
-             usher->notes_problem.text, kept);
+             usher->state_file_problem.text, kept);
     return true;
 }
 
-bool apply_notes(struct usher *usher, struct usher_error *err)
+bool apply_state(struct usher *usher, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
 
     if (!keep_unreadable(usher, err))
         return false;
-    snprintf(usher->notes.slot, sizeof usher->notes.slot, "%s", settings->join.slot_name);
+    snprintf(usher->state_file.slot, sizeof usher->state_file.slot, "%s", settings->join.slot_name);
     if (settings->pod_namespace[0] != '\0')
-        snprintf(usher->notes.pod_namespace, sizeof usher->notes.pod_namespace, "%s", settings->pod_namespace);
-    if (!usher_file_write(settings->data_dir, &usher->notes, err))
+        snprintf(usher->state_file.pod_namespace, sizeof usher->state_file.pod_namespace, "%s",
+                 settings->pod_namespace);
+    if (!state_file_write(settings->data_dir, &usher->state_file, err))
         return usher_error_wrap(err, "cannot write the member state file usher.json");
-    usher->notes_state = USHER_FILE_READ;
+    usher->state_file_status = STATE_FILE_READ;
     return true;
 }
 
-void apply_note_members(struct usher *usher, struct member_id ours)
+void apply_state_set_members(struct usher *usher, struct member_id ours)
 {
-    struct usher_file *notes = &usher->notes;
+    struct state_file *notes = &usher->state_file;
     const struct member_list *list = &usher->view.list;
 
     notes->endpoint_count = notes->voter_count = 0;

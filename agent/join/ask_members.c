@@ -25,7 +25,7 @@ static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MA
     const struct endpoint_view *seen[MEMBERS_MAX] = {NULL};
 
     for (size_t i = 0; i < list->count; i++) {
-        seen[i] = wanted[i] ? cluster_view_who_answers_as(view, view->cluster, list->members[i].id) : NULL;
+        seen[i] = wanted[i] ? cluster_view_find_endpoint(view, view->cluster, list->members[i].id) : NULL;
         if (seen[i] != NULL)
             add(out, i, seen[i]->address);
     }

@@ -247,7 +247,7 @@ static bool is_older(struct etcd_version version, struct etcd_version since)
         return false;
     if (version.major != since.major || version.minor != since.minor)
         return version.major < since.major || (version.major == since.major && version.minor < since.minor);
-    return version.patch_and_one < since.patch_and_one; /* an unknown patch level counts as older */
+    return version.patch_plus_one < since.patch_plus_one; /* an unknown patch level counts as older */
 }
 
 static enum config_field put(json_t *into, const char *key, enum kind kind, const char *variable, const char *text,
@@ -277,7 +277,7 @@ static bool misleads(const char *variable, const char *value)
     char setting[FLAG_BYTES + 64];
 
     snprintf(setting, sizeof setting, "%s=%s", variable, value); /* a truncated value is enough */
-    return etcd_variable_misleads(setting);
+    return etcd_variable_overrides_plan(setting);
 }
 
 static enum config_field put_moved(json_t *root, size_t i, const char *variable, const char *value,

@@ -7,7 +7,8 @@
 enum { FIND_MS = 500 };
 
 /* Finds the working client URL of each voter that has several and did not respond to the poll. */
-static void find_addresses(struct gauge_asked *asked, const struct world *world, const struct cluster_view *view)
+static void find_addresses(struct connectivity_sample *asked, const struct world *world,
+                           const struct cluster_view *view)
 {
     bool wanted[MEMBERS_MAX] = {false}, some_wanted = false;
     struct member_answers answers;
@@ -15,7 +16,7 @@ static void find_addresses(struct gauge_asked *asked, const struct world *world,
     for (size_t i = 0; i < asked->count; i++) {
         const struct member *voter = member_list_find(&view->list, asked->voters[i]);
         bool is_wanted = voter != NULL && voter->client_urls.count > 1 &&
-                         cluster_view_who_answers_as(view, view->cluster, voter->id) == NULL;
+                         cluster_view_find_endpoint(view, view->cluster, voter->id) == NULL;
         if (is_wanted)
             wanted[voter - view->list.members] = some_wanted = true;
     }
@@ -29,17 +30,19 @@ static void find_addresses(struct gauge_asked *asked, const struct world *world,
     }
 }
 
-enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world,
-                                    const struct cluster_view *view, struct member_id target, struct deadline deadline)
+enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch, const struct world *world,
+                                               const struct cluster_view *view, struct member_id target,
+                                               struct deadline deadline)
 {
-    struct gauge_asked *asked = calloc(1, sizeof *asked);
-    enum gauge_verdict verdict = GAUGE_UNKNOWN;
+    struct connectivity_sample *asked = calloc(1, sizeof *asked);
+    enum peer_connectivity verdict = CONNECTIVITY_UNKNOWN;
 
     if (asked != NULL && view->live == LIVE_REACHABLE) {
-        gauge_choose(asked, view, target);
+        peer_connectivity_choose(asked, view, target);
         find_addresses(asked, world, view);
-        world->gauges(world->self, asked->addresses, asked->count, target, deadline, asked->readings);
-        verdict = gauge_judge(watch, asked, member_list_voter_count(&view->list), target, world->now_ms(world->self));
+        world->read_peer_metrics(world->self, asked->addresses, asked->count, target, deadline, asked->readings);
+        verdict = peer_connectivity_judge(watch, asked, member_list_voter_count(&view->list), target,
+                                          world->now_ms(world->self));
     }
     free(asked);
     return verdict;

@@ -16,7 +16,7 @@ static const char *text_of(const json_t *line, const char *key)
     return text != NULL ? text : "";
 }
 
-static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
+static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
 {
     json_t *line = json_loads(text, 0, NULL);
     const char *error = text_of(line, "error"), *message = text_of(line, "msg");
@@ -24,15 +24,15 @@ static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
 
     if (error[0] != '\0' &&
         strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
-        snprintf(out, LAST_WORDS_BYTES, "%.700s", error);
+        snprintf(out, EXIT_LOG_BYTES, "%.700s", error);
     else if (is_line)
-        snprintf(out, LAST_WORDS_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
+        snprintf(out, EXIT_LOG_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
     json_decref(line);
     return is_line;
 }
 
 /* A launcher refusal has its own parts (text_parts.h). Flatten them, since it becomes part of another message. */
-static void read_plain(const char *text, char out[LAST_WORDS_BYTES])
+static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
 {
     static const char launcher[] = "etcd-usher-exec: ";
     const char *behind_time = strstr(text, " | "), *next, *seen;
@@ -42,13 +42,13 @@ static void read_plain(const char *text, char out[LAST_WORDS_BYTES])
     next = strstr(text, ". Next: ");
     seen = strstr(text, ". Seen: ");
     if (seen != NULL && (next == NULL || seen < next))
-        snprintf(out, LAST_WORDS_BYTES, "%.*s: %.*s", (int)(seen - text), text,
+        snprintf(out, EXIT_LOG_BYTES, "%.*s: %.*s", (int)(seen - text), text,
                  next != NULL ? (int)(next - seen - 8) : 400, seen + 8);
     else
-        snprintf(out, LAST_WORDS_BYTES, "%.*s", next != NULL ? (int)(next - text) : 700, text);
+        snprintf(out, EXIT_LOG_BYTES, "%.*s", next != NULL ? (int)(next - text) : 700, text);
 }
 
-void last_words_read_line(const char *line, char out[LAST_WORDS_BYTES])
+void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
 {
     if (!read_json(line, out))
         read_plain(line, out);
@@ -57,7 +57,7 @@ void last_words_read_line(const char *line, char out[LAST_WORDS_BYTES])
             *at = ' ';
 }
 
-void last_words_of_etcd(const struct settings *settings, char out[LAST_WORDS_BYTES])
+void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
 {
     char path[PATH_BYTES + 32];
     struct bounded_text text;
@@ -66,11 +66,11 @@ void last_words_of_etcd(const struct settings *settings, char out[LAST_WORDS_BYT
     snprintf(path, sizeof path, "%s/" ETCD_END_FILE, settings->plan_dir);
     bounded_text_init(&text, FILE_BYTES);
     if (text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ)
-        last_words_read_line(bounded_text_c(&text), out);
+        exit_log_parse_line(bounded_text_c(&text), out);
     bounded_text_done(&text);
 }
 
-void last_words_forget(const struct settings *settings)
+void exit_log_clear(const struct settings *settings)
 {
     static const char *const names[] = {ETCD_STARTS_FILE, ETCD_END_FILE};
     char path[PATH_BYTES + 32];

@@ -205,7 +205,7 @@ static void take_versions(struct cluster_view *view)
 {
     for (size_t i = 0; i < view->list.count; i++) {
         struct member *member = &view->list.members[i];
-        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+        const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
         if (endpoint != NULL && member->was_asked_version && member->version[0] == '\0')
             memcpy(member->version, endpoint->version, sizeof member->version);
     }
@@ -236,7 +236,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     read_text(reading, object, "claim-slot", out->claim.slot, sizeof out->claim.slot);
     read_text(reading, object, "claim-nonce", out->claim.nonce, sizeof out->claim.nonce);
     read_permits(reading, object, "permits", PERMIT_FROM_RECORD, &out->permits);
-    out->has_moved_away = read_bool(reading, object, "moved-away");
+    out->has_migrated_away = read_bool(reading, object, "moved-away");
     out->has_others = read_bool(reading, object, "others");
     if (json_object_size(slots) > SLOTS_MAX) {
         bad(reading, "record", "within the limit on the number of slots");
@@ -265,7 +265,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
 static void read_volume(struct reading *reading, const json_t *object, struct volume_facts *out)
 {
     out->is_readable = (enum tri)read_enum(reading, object, "readable", &names_tri);
-    out->is_another_slots = (enum tri)read_enum(reading, object, "another-slots", &names_tri);
+    out->is_of_other_slot = (enum tri)read_enum(reading, object, "another-slots", &names_tri);
     read_text(reading, object, "owner-slot", out->owner_slot, sizeof out->owner_slot);
     out->left.cluster.value = read_hex(reading, object, "left-cluster");
     out->left.member.value = read_hex(reading, object, "left-member");
@@ -326,7 +326,7 @@ static void read_holder(struct reading *reading, const json_t *object, struct ur
     read_text(reading, object, "address", out->address, sizeof out->address);
 }
 
-static void read_reachability(struct reading *reading, const json_t *object, struct way_facts *out)
+static void read_reachability(struct reading *reading, const json_t *object, struct reachability_facts *out)
 {
     const json_t *ours = json_object_get(object, "ours"),
                  *members = read_list(reading, object, "members", MEMBERS_MAX, "members"), *value;
@@ -373,41 +373,41 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     const json_t *view = read_object(reading, root, "view");
     json_t *record = read_object(reading, root, "record");
 
-    out->etcd_lives_here = (enum tri)read_enum(reading, root, "etcd-lives", &names_tri);
+    out->etcd_runs_here = (enum tri)read_enum(reading, root, "etcd-lives", &names_tri);
     out->has_plan = read_bool(reading, root, "has-plan");
     out->pod_turned_removed = read_bool(reading, root, "pod-was-removed");
-    out->data_place = (enum data_place)read_enum(reading, root, "data-place", &names_place);
+    out->data_dir_state = (enum data_dir_state)read_enum(reading, root, "data-place", &names_place);
     out->wal.state = (enum wal_state)read_enum(reading, root, "wal", &names_wal);
     out->wal.cluster.value = read_hex(reading, root, "wal-cluster");
     out->wal.member.value = read_hex(reading, root, "wal-member");
-    out->our_gauge = (enum gauge_verdict)read_enum(reading, root, "our-gauge", &names_gauge);
-    out->our_id_is_heard = read_bool(reading, root, "our-id-heard");
+    out->our_connectivity = (enum peer_connectivity)read_enum(reading, root, "our-gauge", &names_gauge);
+    out->our_id_has_traffic = read_bool(reading, root, "our-id-heard");
     out->record_unread_ms = read_number(reading, root, "record-unread-ms", 0);
     out->remains_hold_keys = (enum tri)read_enum(reading, root, "remains-hold-keys", &names_tri);
-    out->looked_for_ms = read_number(reading, root, "looked-for-ms", 0);
+    out->polled_for_ms = read_number(reading, root, "looked-for-ms", 0);
     out->since_our_removal_ms = read_number(reading, root, "since-our-removal-ms", -1);
     out->learners_refused = (size_t)read_number(reading, root, "learners-refused", 0);
     out->free_bytes = read_number(reading, root, "free-bytes", -1);
     out->learner_gone_ms = read_number(reading, root, "learner-gone-ms", 0);
-    out->founding.remembered.value = read_hex(reading, root, "remembered");
-    read_text(reading, root, "founder", out->founding.founder, sizeof out->founding.founder);
-    out->founding.has_elder = json_object_get(root, "elder-volume") != NULL;
-    out->founding.elder = read_number(reading, root, "elder-volume", 0);
-    read_text(reading, root, "rival", out->founding.rival, sizeof out->founding.rival);
+    out->bootstrap.remembered.value = read_hex(reading, root, "remembered");
+    read_text(reading, root, "founder", out->bootstrap.bootstrapper, sizeof out->bootstrap.bootstrapper);
+    out->bootstrap.has_older_volume = json_object_get(root, "elder-volume") != NULL;
+    out->bootstrap.elder = read_number(reading, root, "elder-volume", 0);
+    read_text(reading, root, "rival", out->bootstrap.rival, sizeof out->bootstrap.rival);
     if (json_object_get(root, "learner-gauge") != NULL) /* absent in older files */
-        out->learner_gauge = (enum gauge_verdict)read_enum(reading, root, "learner-gauge", &names_gauge);
+        out->learner_connectivity = (enum peer_connectivity)read_enum(reading, root, "learner-gauge", &names_gauge);
     if (json_object_get(root, "etcd-starts") != NULL)
         out->etcd_starts = (enum tri)read_enum(reading, root, "etcd-starts", &names_tri);
     out->sync_is_asked = json_object_get(root, "voters-in-sync") != NULL;
     out->voters_in_sync = (size_t)json_integer_value(json_object_get(root, "voters-in-sync"));
     out->etcd_is_tried = read_bool(reading, root, "etcd-tried");
     if (read_bool(reading, root, "ushers-silent")) /* up to 0.1, the agent was not named */
-        memcpy(out->founding.silent, "?", sizeof "?");
-    read_text(reading, root, "silent-usher", out->founding.silent, sizeof out->founding.silent);
+        memcpy(out->bootstrap.silent, "?", sizeof "?");
+    read_text(reading, root, "silent-usher", out->bootstrap.silent, sizeof out->bootstrap.silent);
     out->quota_bytes = read_number(reading, root, "quota-bytes", 0);
     read_permits(reading, root, "file-permits", PERMIT_FROM_FILE, &out->file_permits);
     read_text(reading, root, "etcd-version", out->etcd_version, sizeof out->etcd_version);
-    out->log = (enum log_language)read_enum(reading, root, "log", &names_log);
+    out->log = (enum wal_compat)read_enum(reading, root, "log", &names_log);
     out->has_v2_keys = (enum tri)read_enum(reading, root, "v2-keys", &names_tri);
     read_text(reading, root, "downgrade-to", out->downgrade_to, sizeof out->downgrade_to);
     out->has_api = read_bool(reading, root, "has-api");

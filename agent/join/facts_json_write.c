@@ -34,7 +34,8 @@ static json_t *permits(const struct permit_list *list)
     json_t *array = json_array();
 
     for (size_t i = 0; i < list->count; i++)
-        json_array_append_new(array, json_sprintf("%s=%s", permit_word(list->permits[i].kind), list->permits[i].name));
+        json_array_append_new(array,
+                              json_sprintf("%s=%s", permit_kind_name(list->permits[i].kind), list->permits[i].name));
     return array;
 }
 
@@ -91,7 +92,7 @@ static json_t *record_json(const struct set_record *record)
     return json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:I, s:o}", "state",
                      enum_name(&names_record, (int)record->state), "claim-slot", record->claim.slot, "claim-nonce",
                      record->claim.nonce, "cluster", hex(record->cluster.value), "slots", slots, "forgotten", forgotten,
-                     "permits", permits(&record->permits), "moved-away", (int)record->has_moved_away, "others",
+                     "permits", permits(&record->permits), "moved-away", (int)record->has_migrated_away, "others",
                      (int)record->has_others, "left", left, "empty", empty, "endpoints",
                      (json_int_t)record->endpoint_count, "replaced", replaced);
 }
@@ -112,7 +113,7 @@ static json_t *volume_json(const struct volume_facts *volume)
 {
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:b, s:b}", "readable",
                      enum_name(&names_tri, (int)volume->is_readable), "another-slots",
-                     enum_name(&names_tri, (int)volume->is_another_slots), "owner-slot", volume->owner_slot,
+                     enum_name(&names_tri, (int)volume->is_of_other_slot), "owner-slot", volume->owner_slot,
                      "left-cluster", hex(volume->left.cluster.value), "left-member", hex(volume->left.member.value),
                      "join-record-cluster", hex(volume->join_record.cluster.value), "join-record-member",
                      hex(volume->join_record.member.value), "cluster", hex(volume->cluster.value), "nonce",
@@ -171,17 +172,17 @@ static json_t *database_json(const struct database_facts *database)
 
 bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text, struct usher_error *err)
 {
-    json_t *root =
-        json_pack("{s:i, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "version", 1,
-                  "etcd-lives", enum_name(&names_tri, (int)facts->etcd_lives_here), "has-plan", (int)facts->has_plan,
-                  "pod-was-removed", (int)facts->pod_turned_removed, "data-place",
-                  enum_name(&names_place, (int)facts->data_place), "wal", enum_name(&names_wal, (int)facts->wal.state),
-                  "wal-cluster", hex(facts->wal.cluster.value), "wal-member", hex(facts->wal.member.value), "volume",
-                  volume_json(&facts->volume), "our-gauge", enum_name(&names_gauge, (int)facts->our_gauge),
-                  "removal-keeps-quorum", "yes" /* for older readers, which expect this key */, "looked-for-ms",
-                  (json_int_t)facts->looked_for_ms, "since-our-removal-ms", (json_int_t)facts->since_our_removal_ms,
-                  "learners-refused", (json_int_t)facts->learners_refused, "free-bytes", (json_int_t)facts->free_bytes,
-                  "settings", settings_json(&facts->settings));
+    json_t *root = json_pack(
+        "{s:i, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "version", 1, "etcd-lives",
+        enum_name(&names_tri, (int)facts->etcd_runs_here), "has-plan", (int)facts->has_plan, "pod-was-removed",
+        (int)facts->pod_turned_removed, "data-place", enum_name(&names_place, (int)facts->data_dir_state), "wal",
+        enum_name(&names_wal, (int)facts->wal.state), "wal-cluster", hex(facts->wal.cluster.value), "wal-member",
+        hex(facts->wal.member.value), "volume", volume_json(&facts->volume), "our-gauge",
+        enum_name(&names_gauge, (int)facts->our_connectivity), "removal-keeps-quorum",
+        "yes" /* for older readers, which expect this key */, "looked-for-ms", (json_int_t)facts->polled_for_ms,
+        "since-our-removal-ms", (json_int_t)facts->since_our_removal_ms, "learners-refused",
+        (json_int_t)facts->learners_refused, "free-bytes", (json_int_t)facts->free_bytes, "settings",
+        settings_json(&facts->settings));
     char *dump;
     bool is_added;
 
@@ -196,19 +197,19 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     json_object_set_new(root, "remains-hold-keys", enum_name(&names_tri, (int)facts->remains_hold_keys));
     json_object_set_new(root, "has-api", json_boolean(facts->has_api));
     json_object_set_new(root, "set-was-ready", json_boolean(facts->set_was_ready));
-    json_object_set_new(root, "our-id-heard", json_boolean(facts->our_id_is_heard));
+    json_object_set_new(root, "our-id-heard", json_boolean(facts->our_id_has_traffic));
     json_object_set_new(root, "set-missing", json_boolean(facts->set.answer == API_NOT_FOUND));
     if (facts->set.answer == API_FOUND)
         json_object_set_new(root, "set", set_json(&facts->set));
     json_object_set_new(root, "learner-gone-ms", json_integer(facts->learner_gone_ms));
-    json_object_set_new(root, "remembered", hex(facts->founding.remembered.value));
-    json_object_set_new(root, "founder", json_string(facts->founding.founder));
-    if (facts->founding.has_elder)
-        json_object_set_new(root, "elder-volume", json_integer(facts->founding.elder));
-    json_object_set_new(root, "rival", json_string(facts->founding.rival));
-    json_object_set_new(root, "learner-gauge", enum_name(&names_gauge, (int)facts->learner_gauge));
-    json_object_set_new(root, "ushers-silent", json_boolean(facts->founding.silent[0] != '\0'));
-    json_object_set_new(root, "silent-usher", json_string(facts->founding.silent));
+    json_object_set_new(root, "remembered", hex(facts->bootstrap.remembered.value));
+    json_object_set_new(root, "founder", json_string(facts->bootstrap.bootstrapper));
+    if (facts->bootstrap.has_older_volume)
+        json_object_set_new(root, "elder-volume", json_integer(facts->bootstrap.elder));
+    json_object_set_new(root, "rival", json_string(facts->bootstrap.rival));
+    json_object_set_new(root, "learner-gauge", enum_name(&names_gauge, (int)facts->learner_connectivity));
+    json_object_set_new(root, "ushers-silent", json_boolean(facts->bootstrap.silent[0] != '\0'));
+    json_object_set_new(root, "silent-usher", json_string(facts->bootstrap.silent));
     if (facts->settings.restores) /* absent means no restore, as in older files */
         json_object_set_new(root, "restore", enum_name(&names_restore, (int)facts->restore));
     json_object_set_new(root, "plan-restores", json_boolean(facts->plan_restores));

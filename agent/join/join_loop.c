@@ -17,21 +17,21 @@ enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };
 
 static void write_message(struct usher *usher, const struct join_decision *decision)
 {
-    char whom[WHOM_BYTES];
+    char whom[WAIT_DETAILS_BYTES];
     struct message_details details = {
         .wal_problem = usher->wal_problem.text,
-        .place_detail = usher->facts.data_place == PLACE_GOOD ? "" : usher->place_detail,
+        .place_detail = usher->facts.data_dir_state == DATA_DIR_GOOD ? "" : usher->place_detail,
         .record_problem = usher->record_problem.text,
-        .notes_problem = usher->notes_problem.text,
+        .state_file_problem = usher->state_file_problem.text,
         .set_record = usher->settings->set_record,
         .data_dir = usher->settings->data_dir,
         .pod_namespace = usher->settings->pod_namespace,
         .whom = whom,
     };
 
-    whom_describe(usher, decision, whom, sizeof whom);
+    wait_details_describe(usher, decision, whom, sizeof whom);
     if (decision->reason == REASON_LEARNER_BEFORE_US)
-        details.gone_learner = whom_is_gone(usher);
+        details.gone_learner = wait_details_gone_learner(usher);
     if (join_needs_restore(&usher->facts, decision))
         details.restore_advice = restore_advice(usher);
     message_for_join(&usher->facts, decision, &details, usher->message, sizeof usher->message);
@@ -63,9 +63,9 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
                         decision->reason == REASON_NOBODY_CALLS || decision->reason == REASON_ETCD_IS_TRIED;
 
     if (!is_observing)
-        usher->looking_since_ms = -1;
-    else if (usher->looking_since_ms < 0)
-        usher->looking_since_ms = usher->world->now_ms(usher->world->self);
+        usher->observing_since_ms = -1;
+    else if (usher->observing_since_ms < 0)
+        usher->observing_since_ms = usher->world->now_ms(usher->world->self);
 }
 
 /*
@@ -145,9 +145,9 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
     return result != APPLY_FAILED;
 }
 
-bool join_turn(struct usher *usher, struct join_turn *out_iteration, struct usher_error *err)
+bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, struct usher_error *err)
 {
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
     enum apply_result result;
     bool is_wait, is_step;
 
@@ -187,7 +187,7 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
 {
     struct usher_error problem = {0};
 
-    if (!apply_take_back(usher, deadline_in_ms(UNDO_ADD_MS), &problem))
+    if (!apply_undo_add(usher, deadline_in_ms(UNDO_ADD_MS), &problem))
         log_warn("cannot remove the member that this start added: %s", problem.text);
     usher_error_set(err, "the agent was told to stop before etcd could start" TEXT_SEEN
                          "this start left no entry in the member list, unless a warning above says so");
@@ -210,8 +210,8 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
     int64_t quorum_at_ms = world->now_ms(world->self), advice_line_at_ms = 0;
 
     for (;;) {
-        struct join_turn turn = {0};
-        if (!join_turn(usher, &turn, err))
+        struct join_iteration turn = {0};
+        if (!join_iteration(usher, &turn, err))
             turn.again_in_ms = 1000;
         else if (turn.is_finished)
             return USHER_EXIT_DONE;

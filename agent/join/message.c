@@ -57,7 +57,7 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
 {
     const struct permit *permit = &decision->would_help;
     static const char in_configmap[] = "configmap:";
-    const char *record = details->set_record != NULL ? details->set_record : "", *word = permit_word(permit->kind),
+    const char *record = details->set_record != NULL ? details->set_record : "", *word = permit_kind_name(permit->kind),
                *name = permit->name;
     char hex[ID_TEXT_BYTES];
 
@@ -68,9 +68,9 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
         name = hex;
     begin_sentence(text);
     if (permit->kind == PERMIT_FORGET && decision->reason == REASON_RECORD_HAS_CLUSTER)
-        whom_may_have_data(facts, text);
+        wait_details_add_data_hint(facts, text);
     if (permit->kind == PERMIT_REPLACE)
-        whom_may_be_another(facts, decision, text);
+        wait_details_add_owner_warning(facts, decision, text);
     bounded_text_printf(text, "A permit (one-time approval) would %s. " TEXT_COMMAND, cost_of(facts, decision));
     if (strncmp(record, in_configmap, sizeof in_configmap - 1) == 0)
         bounded_text_printf(text, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s=%s}'",
@@ -127,9 +127,9 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
                           true))
         bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
     else
-        bounded_text_printf(text, "The permit %s=%.64s has no effect here: %s", permit_word(idle->kind), idle->name,
-                            idle->kind == decision->would_help.kind ? "it names a different ID or pod"
-                                                                    : uses[idle->kind]);
+        bounded_text_printf(
+            text, "The permit %s=%.64s has no effect here: %s", permit_kind_name(idle->kind), idle->name,
+            idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
 }
 
 /*
@@ -175,15 +175,15 @@ struct voter_names {
 static bool add_scale_for_missing_voters(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
-    const struct seat_book book = {.record = facts->record,
-                                   .set = &facts->set,
-                                   .peer_urls = ours,
-                                   .view = facts->view,
-                                   .cluster = facts->view->cluster};
+    const struct member_owners book = {.record = facts->record,
+                                       .set = &facts->set,
+                                       .peer_urls = ours,
+                                       .view = facts->view,
+                                       .cluster = facts->view->cluster};
     struct member_id voters[MEMBERS_MAX];
     struct voter_names names = {0};
     const struct voter_names *known = &names;
-    struct missing_seats seats;
+    struct missing_voters seats;
     size_t count = 0;
 
     for (size_t i = 0; facts->has_own_list && i < facts->view->list.count; i++) {
@@ -194,7 +194,7 @@ static bool add_scale_for_missing_voters(struct bounded_text *text, const struct
             memcpy(names.url[count], member->peer_urls.url[0], URL_BYTES);
         voters[count++] = member->id;
     }
-    if (!seat_find_missing(&book, voters, known->url, count, &seats))
+    if (!member_owner_find_missing(&book, voters, known->url, count, &seats))
         return false;
     add_scale(text, facts, seats.start, seats.replicas);
     bounded_text_add_c(text, ": the missing voters are on the volumes of pods that were scaled down");

@@ -21,7 +21,7 @@ static const char *live_text(const struct cluster_view *view)
     case LIVE_NO_QUORUM:
         if (view->access != REASON_UNKNOWN)
             return reason_sentence(view->access);
-        return cluster_view_anybody_lives(view) ? "an endpoint responds, but no linearizable read succeeded"
+        return cluster_view_any_reachable(view) ? "an endpoint responds, but no linearizable read succeeded"
                                                 : "no endpoint responds, and some could not be checked";
     case LIVE_REACHABLE:
         return "the cluster has quorum";
@@ -91,7 +91,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         bounded_text_add_c(text, "the data directory was not read");
         break;
     }
-    if (facts->volume.is_another_slots == TRI_YES)
+    if (facts->volume.is_of_other_slot == TRI_YES)
         bounded_text_printf(text, " on the volume of \"%s\"", facts->volume.owner_slot);
     if (details->place_detail != NULL && details->place_detail[0] != '\0')
         bounded_text_printf(text, " (%s)", details->place_detail);
@@ -116,14 +116,14 @@ static void add_seen_record(struct bounded_text *text, const struct join_facts *
         bounded_text_add_c(text, "; the set record is empty");
 }
 
-static void add_connectivity(struct bounded_text *text, enum reason reason, enum gauge_verdict gauge)
+static void add_connectivity(struct bounded_text *text, enum reason reason, enum peer_connectivity gauge)
 {
     if (reason != REASON_LOST_UNPROVEN && reason != REASON_LOST_UNPROVEN_WAIT)
         return;
     bounded_text_printf(
         text, ". State of that member: %s",
-        gauge == GAUGE_CONNECTED ? "a voter still reports a peer connection to it"
-        : gauge == GAUGE_DOWN
+        gauge == CONNECTIVITY_CONNECTED ? "a voter still reports a peer connection to it"
+        : gauge == CONNECTIVITY_DISCONNECTED
             ? "a quorum of voters reports it as disconnected, but the set record does not assign it to this pod"
             : "the peer connection metrics of a quorum of voters could not be read twice");
 }
@@ -137,7 +137,7 @@ static void add_running_copy(struct bounded_text *text, const struct join_facts 
 
     if (facts->view == NULL || facts->wal.state != WAL_IDS || decision->action != JOIN_REFUSE)
         return;
-    copy = cluster_view_who_answers_as(facts->view, facts->wal.cluster, facts->wal.member);
+    copy = cluster_view_find_endpoint(facts->view, facts->wal.cluster, facts->wal.member);
     if (facts->view->live == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster))
         listed = member_list_find(&facts->view->list, facts->wal.member);
     if (copy != NULL)
@@ -169,8 +169,8 @@ static void add_newer_version(struct bounded_text *text, const struct join_facts
 /* Names the bootstrap member, and why it is chosen. Both names are shown, because they are case-sensitive. */
 static void add_bootstrap_member(struct bounded_text *text, const struct join_facts *facts)
 {
-    if (facts->founding.founder[0] != '\0')
-        bounded_text_printf(text, "; %s comes before this member in --endpoints", facts->founding.founder);
+    if (facts->bootstrap.bootstrapper[0] != '\0')
+        bounded_text_printf(text, "; %s comes before this member in --endpoints", facts->bootstrap.bootstrapper);
     else if (facts->settings.bootstrap == BOOTSTRAP_ONCE)
         bounded_text_printf(text, "; the bootstrap member is \"%s\", and this member is \"%s\"",
                             facts->settings.bootstrap_once_name, facts->settings.name);
@@ -189,18 +189,18 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     add_seen_disk(text, facts, details);
     add_seen_record(text, facts, details);
     message_add_hex(text, "; --expect-cluster-id is ", facts->settings.expected_cluster.value);
-    message_add_hex(text, "; another member's volume holds cluster ", facts->founding.remembered.value);
-    if (facts->founding.silent[0] != '\0')
+    message_add_hex(text, "; another member's volume holds cluster ", facts->bootstrap.remembered.value);
+    if (facts->bootstrap.silent[0] != '\0')
         bounded_text_printf(text, "; the agent port of %s accepted a connection but did not respond",
-                            facts->founding.silent);
-    if (facts->founding.has_elder)
+                            facts->bootstrap.silent);
+    if (facts->bootstrap.has_older_volume)
         bounded_text_printf(
             text, "; the volume of %s-%lld is older than this pod's, and its agent has not reported what it holds",
-            facts->set.name, (long long)facts->founding.elder);
-    if (facts->founding.rival[0] != '\0')
-        bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->founding.rival);
+            facts->set.name, (long long)facts->bootstrap.elder);
+    if (facts->bootstrap.rival[0] != '\0')
+        bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->bootstrap.rival);
     add_running_copy(text, facts, decision);
-    if (facts->etcd_lives_here == TRI_UNKNOWN)
+    if (facts->etcd_runs_here == TRI_UNKNOWN)
         bounded_text_add_c(text,
                            "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
     if (facts->view != NULL) {
@@ -210,7 +210,7 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     }
     if (!has_wait_details)
         message_add_hex(text, "; affected member: ", decision->target.value);
-    add_connectivity(text, decision->reason, facts->our_gauge);
+    add_connectivity(text, decision->reason, facts->our_connectivity);
     if (decision->reason == REASON_VERSION_TOO_NEW || decision->reason == REASON_VERSION_NEEDS_PATCH ||
         decision->reason == REASON_VERSION_TOO_OLD)
         bounded_text_printf(text, "; this pod runs etcd %.32s", facts->etcd_version);
@@ -223,6 +223,6 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     if (decision->reason == REASON_ADD_VOTER) /* an even number tolerates no more failures than one voter fewer */
         bounded_text_printf(text, "; %zu of the voters may fail after this change",
                             member_list_voter_count(&facts->view->list) / 2);
-    if (details->notes_problem != NULL && details->notes_problem[0] != '\0')
-        bounded_text_printf(text, ". usher.json: %s", details->notes_problem);
+    if (details->state_file_problem != NULL && details->state_file_problem[0] != '\0')
+        bounded_text_printf(text, ". usher.json: %s", details->state_file_problem);
 }

@@ -9,11 +9,11 @@
 #include "usher/join/observe.h"
 
 /* Queries the agents at all endpoints whose host is up, in parallel. The other entries stay UNKNOWN. */
-static void query_other_agents(const struct usher *usher, struct neighbour out_neighbours[ENDPOINTS_MAX])
+static void query_other_agents(const struct usher *usher, struct peer_agent out_neighbours[ENDPOINTS_MAX])
 {
     const struct world *world = usher->world;
     const struct cluster_view *view = &usher->view;
-    struct neighbour answers[ENDPOINTS_MAX] = {{0}};
+    struct peer_agent answers[ENDPOINTS_MAX] = {{0}};
     const char *urls[ENDPOINTS_MAX];
     size_t index_of[ENDPOINTS_MAX] = {0}, count = 0;
 
@@ -22,7 +22,7 @@ static void query_other_agents(const struct usher *usher, struct neighbour out_n
             urls[count] = view->endpoints[i].address;
             index_of[count++] = i;
         }
-    world->neighbours(world->self, urls, count, deadline_in_ms(WAYS_MS), answers);
+    world->neighbours(world->self, urls, count, deadline_in_ms(REACHABILITY_MS), answers);
     for (size_t i = 0; i < count; i++) {
         out_neighbours[index_of[i]] = answers[i];
         if (url_list_contains(&usher->settings->client_urls,
@@ -40,7 +40,7 @@ static size_t find_our_position(const struct usher *usher)
     const struct settings *settings = usher->settings;
     const struct url_list *ours = &settings->client_urls;
     const char *urls[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX];
-    struct url_place places[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX] = {{0}};
+    struct resolved_url places[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX] = {{0}};
     size_t count = ours->count;
 
     for (size_t i = 0; i < settings->endpoint_count; i++)
@@ -51,11 +51,11 @@ static size_t find_our_position(const struct usher *usher)
     for (size_t i = 0; i < settings->endpoint_count; i++)
         if (is_url(settings->endpoints[i]))
             urls[count++] = settings->endpoints[i];
-    if (usher->world->places != NULL && ours->count > 0 && count > ours->count)
-        usher->world->places(usher->world->self, urls, count, deadline_in_ms(WAYS_MS), places);
+    if (usher->world->resolve_urls != NULL && ours->count > 0 && count > ours->count)
+        usher->world->resolve_urls(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), places);
     count = ours->count;
     for (size_t i = 0; i < settings->endpoint_count; i++)
-        if (is_url(settings->endpoints[i]) && url_places_meet(places, ours->count, &places[count++], 1))
+        if (is_url(settings->endpoints[i]) && resolved_urls_overlap(places, ours->count, &places[count++], 1))
             return i;
     return settings->endpoint_count;
 }
@@ -85,17 +85,17 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
  * An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
  * does the work of init can report that while they wait; the other pods are configured like ours.
  */
-static void check_older_volumes(struct usher *usher, const struct neighbour *neighbours_or_null)
+static void check_older_volumes(struct usher *usher, const struct peer_agent *neighbours_or_null)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
-    struct elder_volumes elders = {0};
+    struct older_volumes elders = {0};
 
     if (world->elder_volumes == NULL || facts->set.answer != API_FOUND || !usher->settings->with_init)
         return;
     if (world->elder_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
-        facts->founding.has_elder =
-            founding_misses_an_elder(facts, neighbours_or_null, &elders, &facts->founding.elder);
+        facts->bootstrap.has_older_volume =
+            bootstrap_peers_older_volume_unreported(facts, neighbours_or_null, &elders, &facts->bootstrap.elder);
     else
         facts->set.answer = API_UNKNOWN; /* a partial result counts as unknown */
 }
@@ -109,12 +109,12 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
 {
     const struct record_store *store = &usher->record_store;
 
-    out->know_ours = usher->reader[0] != '\0';
-    if (store->readers == NULL || !founding_may_claim(&usher->facts)) {
+    out->ours_is_published = usher->reader[0] != '\0';
+    if (store->readers == NULL || !bootstrap_may_claim(&usher->facts)) {
         usher->reader[0] = '\0';
         return NULL;
     }
-    if (!out->know_ours)
+    if (!out->ours_is_published)
         snprintf(usher->reader, sizeof usher->reader, "%016llx",
                  (unsigned long long)usher->world->random(usher->world->self));
     if (store->readers(store->self, usher->reader, deadline_in_ms(RECORD_READ_MS), out->ids, &usher->record_problem))
@@ -128,26 +128,26 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
 static void evaluate_other_agents(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
 {
     struct join_facts *facts = &usher->facts;
-    struct neighbour neighbours[ENDPOINTS_MAX] = {{0}};
+    struct peer_agent neighbours[ENDPOINTS_MAX] = {{0}};
     struct record_readers readers;
     bool has_neighbours = usher->world->neighbours != NULL;
 
     if (has_neighbours)
         query_other_agents(usher, neighbours);
     if (is_unclear)
-        founding_believe_the_empty(&usher->view, neighbours);
-    facts->founding =
-        founding_hear(facts, has_neighbours ? neighbours : NULL, register_as_reader(usher, &readers), before_us, count);
+        bootstrap_peers_trust_empty(&usher->view, neighbours);
+    facts->bootstrap = bootstrap_peers_evaluate(facts, has_neighbours ? neighbours : NULL,
+                                                register_as_reader(usher, &readers), before_us, count);
     check_older_volumes(usher, has_neighbours ? neighbours : NULL);
     usher->stands_first =
-        facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
+        facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }
 
-void observe_founding(struct usher *usher)
+void observe_bootstrap(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
-    bool is_unclear =
-        facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM && !founding_etcd_has_spoken(&usher->view);
+    bool is_unclear = facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM &&
+                      !bootstrap_peers_etcd_responded(&usher->view);
     const char *before_us[ENDPOINT_TEXTS_MAX];
     size_t count;
 

@@ -25,12 +25,12 @@ static const char *leader_address(const struct usher *usher, const struct quorum
     return leader != NULL && health->is_healthy[leader - view->list.members] ? usher_address_of(usher, id) : NULL;
 }
 
-static struct gauge_reading read_peer_metric(const struct usher *usher, const char *address, struct member_id id)
+static struct peer_metrics read_peer_metric(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
-    struct gauge_reading reading = {0};
+    struct peer_metrics reading = {0};
 
-    world->gauges(world->self, &address, 1, id, deadline_in_ms(GAUGE_READ_MS), &reading);
+    world->read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
     return reading;
 }
 
@@ -41,7 +41,7 @@ static struct gauge_reading read_peer_metric(const struct usher *usher, const ch
 static bool has_peer_traffic(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
-    struct gauge_reading next = read_peer_metric(usher, address, id);
+    struct peer_metrics next = read_peer_metric(usher, address, id);
     struct deadline until = deadline_in_ms(TRAFFIC_MS);
     unsigned increases = 0;
 
@@ -55,7 +55,7 @@ static bool has_peer_traffic(const struct usher *usher, const char *address, str
     return increases >= INCREASES_MIN;
 }
 
-void observe_heard(const struct usher *usher, struct quorum_health *health)
+void observe_peer_traffic(const struct usher *usher, struct quorum_health *health)
 {
     const struct member_list *list = &usher->view.list;
     const char *address = usher->view.live == LIVE_REACHABLE ? leader_address(usher, health) : NULL;

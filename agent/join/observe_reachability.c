@@ -25,7 +25,7 @@ static void add_urls(struct probes *probes, const struct url_list *urls, enum re
 /* One parallel call, so that all unresponsive URLs share one deadline. */
 void observe_reach(struct usher *usher, struct deadline deadline)
 {
-    struct way_facts *ways = &usher->facts.ways;
+    struct reachability_facts *ways = &usher->facts.ways;
     const struct member_list *list = &usher->view.list;
     enum reach reached[PROBES_MAX] = {REACH_UNKNOWN};
     struct probes probes = {0};
@@ -43,13 +43,13 @@ void observe_reach(struct usher *usher, struct deadline deadline)
  * Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
  * NULL if it is unavailable.
  */
-static struct url_place *resolve_peer_urls(const struct usher *usher, const struct member_list *list,
-                                           struct deadline deadline)
+static struct resolved_url *resolve_peer_urls(const struct usher *usher, const struct member_list *list,
+                                              struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
     const char *urls[MEMBER_URLS_MAX * (MEMBERS_MAX + 1)];
-    struct url_place *places;
+    struct resolved_url *places;
     size_t count = 0;
 
     for (size_t i = 0; i < ours->count; i++)
@@ -57,15 +57,15 @@ static struct url_place *resolve_peer_urls(const struct usher *usher, const stru
     for (size_t i = 0; i < list->count; i++)
         for (size_t k = 0; k < list->members[i].peer_urls.count; k++)
             urls[count++] = list->members[i].peer_urls.url[k];
-    places = world->places != NULL && count > 0 ? calloc(count, sizeof *places) : NULL;
+    places = world->resolve_urls != NULL && count > 0 ? calloc(count, sizeof *places) : NULL;
     if (places != NULL)
-        world->places(world->self, urls, count, deadline, places);
+        world->resolve_urls(world->self, urls, count, deadline, places);
     return places;
 }
 
 struct url_holder observe_url_holder(const struct usher *usher, struct member_id except, struct deadline deadline)
 {
-    struct url_place *places = resolve_peer_urls(usher, &usher->view.list, deadline);
+    struct resolved_url *places = resolve_peer_urls(usher, &usher->view.list, deadline);
     struct url_holder holder = {0};
 
     if (places != NULL)
@@ -74,21 +74,21 @@ struct url_holder observe_url_holder(const struct usher *usher, struct member_id
     return holder;
 }
 
-bool observe_leads_here(const struct usher *usher, const struct url_list *urls, struct deadline deadline)
+bool observe_resolves_to_us(const struct usher *usher, const struct url_list *urls, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
-    struct url_place places[2 * MEMBER_URLS_MAX];
+    struct resolved_url places[2 * MEMBER_URLS_MAX];
     const char *asked[2 * MEMBER_URLS_MAX];
     size_t count = 0;
 
-    if (urls->count == 0 || url_list_overlaps(urls, ours) || usher->world->places == NULL)
+    if (urls->count == 0 || url_list_overlaps(urls, ours) || usher->world->resolve_urls == NULL)
         return url_list_overlaps(urls, ours);
     for (size_t i = 0; i < ours->count; i++)
         asked[count++] = ours->url[i];
     for (size_t i = 0; i < urls->count; i++)
         asked[count++] = urls->url[i];
-    usher->world->places(usher->world->self, asked, count, deadline, places);
-    return url_places_meet(places, ours->count, places + ours->count, urls->count);
+    usher->world->resolve_urls(usher->world->self, asked, count, deadline, places);
+    return resolved_urls_overlap(places, ours->count, places + ours->count, urls->count);
 }
 
 /* The local etcd is not running, so a listener at our URL is another member, whose entry is not ours. */
@@ -102,7 +102,7 @@ static bool peer_port_has_listener(const struct usher *usher)
     for (size_t i = 0; i < ours->count; i++)
         urls[i] = ours->url[i];
     if (usher->world->reach != NULL)
-        usher->world->reach(usher->world->self, urls, ours->count, deadline_in_ms(WAYS_MS), reached);
+        usher->world->reach(usher->world->self, urls, ours->count, deadline_in_ms(REACHABILITY_MS), reached);
     for (size_t i = 0; i < ours->count; i++)
         is_accepted |= reached[i] == REACH_ACCEPTS;
     return is_accepted;
@@ -122,11 +122,11 @@ void observe_here(struct usher *usher)
     bool may_be_here = entry != NULL || (facts->wal.state == WAL_NONE && !usher->settings->in_kubernetes);
     bool is_exact_match =
         entry != NULL ? url_list_overlaps(&entry->peer_urls, ours) : member_list_find_by_peer_url(list, ours) != NULL;
-    struct url_place *places = NULL;
+    struct resolved_url *places = NULL;
 
     usher->facts.here = (struct members_here){0};
     if (has_list && may_be_here && !is_exact_match)
-        places = resolve_peer_urls(usher, list, deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS)));
+        places = resolve_peer_urls(usher, list, deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
     if (places != NULL)
         usher->facts.here = url_find_here(ours, list, places);
     if (usher->facts.here.count > 0 && entry == NULL && peer_port_has_listener(usher))
@@ -142,7 +142,7 @@ static void identify_listener(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
-    struct way_facts *ways = &usher->facts.ways;
+    struct reachability_facts *ways = &usher->facts.ways;
 
     for (size_t i = 0; !ways->holder.is_held && i < ours->count; i++) {
         if (ways->ours[i] != REACH_ACCEPTS ||
@@ -162,33 +162,33 @@ static void observe_peer_dials(struct usher *usher, const struct join_decision *
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
 
-    if (world->is_called != NULL && decision->reason == REASON_START_AWAITED && ours->count > 0 &&
-        !member_id_equals(usher->notes.join_record.member, decision->target))
-        usher->facts.is_called = world->is_called(world->self, ours->url[0], deadline_in_ms(WAYS_MS));
+    if (world->peer_port_is_dialed != NULL && decision->reason == REASON_START_AWAITED && ours->count > 0 &&
+        !member_id_equals(usher->state_file.join_record.member, decision->target))
+        usher->facts.is_called = world->peer_port_is_dialed(world->self, ours->url[0], deadline_in_ms(REACHABILITY_MS));
 }
 
-void observe_ways(struct usher *usher)
+void observe_reachability(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
     struct join_decision decision = join_decide(facts);
     int64_t now_ms;
 
     if (decision.action == JOIN_START_JOINING)
-        facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(WAYS_MS));
+        facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
     observe_peer_dials(usher, &decision);
     if (usher->world->reach == NULL || decision.action != JOIN_ADD) {
-        usher->ways_asked_since_ms = -1;
+        usher->probing_since_ms = -1;
         return;
     }
     observe_reach(usher,
                   /* Existing data must start by its own deadline. */
-                  deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS)));
+                  deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
     now_ms = usher->world->now_ms(usher->world->self);
-    if (usher->ways_asked_since_ms < 0)
-        usher->ways_asked_since_ms = now_ms;
-    facts->ways.asked_for_ms = now_ms - usher->ways_asked_since_ms;
-    if (usher->world->places == NULL || join_decide(facts).action != JOIN_ADD)
+    if (usher->probing_since_ms < 0)
+        usher->probing_since_ms = now_ms;
+    facts->ways.asked_for_ms = now_ms - usher->probing_since_ms;
+    if (usher->world->resolve_urls == NULL || join_decide(facts).action != JOIN_ADD)
         return;
-    facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(WAYS_MS));
-    identify_listener(usher, deadline_in_ms(WAYS_MS));
+    facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
+    identify_listener(usher, deadline_in_ms(REACHABILITY_MS));
 }

@@ -43,7 +43,7 @@ static void observe_limits(struct usher *usher)
 
     if (read_launcher_report(usher->settings, ETCD_QUOTA_FILE, report)) {
         flags.is_whole = true;
-        etcd_flags_take(&flags, "--quota-backend-bytes", report);
+        etcd_flags_parse_argument(&flags, "--quota-backend-bytes", report);
         facts->quota_bytes = etcd_flags_quota(&flags);
     } else if (facts->quota_bytes == 0 && world->own_flags != NULL) {
         world->own_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
@@ -60,7 +60,7 @@ static void observe_limits(struct usher *usher)
 static enum tri has_credentials(const struct tls_settings *tls, const char *path)
 {
     if (tls->user[0] != '\0')
-        return password_fits_snapshot(tls, path);
+        return password_matches_snapshot(tls, path);
     return tls->cert[0] != '\0' ? TRI_UNKNOWN : TRI_NO;
 }
 
@@ -89,7 +89,7 @@ static void keep_successors(struct asked_volumes *asked, size_t first_old, struc
     size_t kept = first_old;
 
     for (size_t i = first_old; i < asked->count; i++)
-        if (told_volume_replaced(&asked->volumes[i], ours)) {
+        if (volume_report_replaced(&asked->volumes[i], ours)) {
             asked->urls[kept] = asked->urls[i];
             asked->volumes[kept++] = asked->volumes[i];
         }
@@ -111,8 +111,8 @@ void observe_volumes(const struct usher *usher, struct asked_volumes *out)
     if (!record->has_others)
         add_urls(out, record->restore.old_endpoints, record->restore.old_endpoint_count);
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
-    if (world->told_volumes != NULL && out->count > 0)
-        world->told_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+    if (world->read_agent_volumes != NULL && out->count > 0)
+        world->read_agent_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
     keep_successors(out, first_old, record->cluster);
     for (size_t i = 0; i < out->count; i++)
         snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
@@ -145,7 +145,7 @@ static void find_successor(struct usher *usher, struct cluster_id ours)
         return;
     observe_volumes(usher, asked);
     for (size_t i = 0; i < asked->count; i++)
-        if (told_volume_succeeds(&asked->volumes[i], ours)) {
+        if (volume_report_succeeds(&asked->volumes[i], ours)) {
             facts->restored.cluster = asked->volumes[i].cluster;
             snprintf(facts->restored.address, sizeof facts->restored.address, "%s", asked->urls[i]);
         }
@@ -170,14 +170,14 @@ void observe_restored_cluster(struct usher *usher)
 /* The launcher's last error is reported, and decides nothing. */
 static void describe_snapshot(struct usher *usher)
 {
-    char last_error[LAST_WORDS_BYTES];
+    char last_error[EXIT_LOG_BYTES];
 
-    restore_describe_objection(&usher->facts, usher->restore_words, sizeof usher->restore_words);
-    if (usher->restore_words[0] != '\0')
+    restore_describe_objection(&usher->facts, usher->restore_status, sizeof usher->restore_status);
+    if (usher->restore_status[0] != '\0')
         return;
-    last_words_of_etcd(usher->settings, last_error);
+    exit_log_read(usher->settings, last_error);
     if (last_error[0] != '\0')
-        snprintf(usher->restore_words, sizeof usher->restore_words, "the last restore attempt failed: %.600s",
+        snprintf(usher->restore_status, sizeof usher->restore_status, "the last restore attempt failed: %.600s",
                  last_error);
 }
 
@@ -230,7 +230,7 @@ static void observe_configured(struct usher *usher)
                                                           : RESTORE_FAILED;
         describe_snapshot(usher);
     } else if (usher->world->fetch != NULL) {
-        facts->restore = usher->world->fetch(usher->world->self, path, usher->restore_words);
+        facts->restore = usher->world->fetch(usher->world->self, path, usher->restore_status);
     }
     if (join_decide(facts).reason == REASON_RESTORE_BEGINS)
         facts->others_may_run = others_may_run(usher);
@@ -240,7 +240,7 @@ void observe_restore(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
 
-    usher->restore_words[0] = '\0';
+    usher->restore_status[0] = '\0';
     facts->snapshot = (struct snapshot_file){0};
     if (join_bootstraps_restore(facts))
         observe_staged(usher);

@@ -19,7 +19,7 @@ void observe_sync(struct usher *usher)
         return;
     for (size_t i = 0; i < list->count; i++)
         wanted[i] = !list->members[i].is_learner;
-    ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_LOOK_MS), &answers);
+    ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
     for (size_t i = 0; i < list->count; i++)
         if (answers.address[i] != NULL && answers.status[i].raft_applied_index > most)
             most = answers.status[i].raft_applied_index;

@@ -24,7 +24,7 @@ static bool read_verdict(struct usher *usher)
 {
     char path[PATH_BYTES + 32], *log_line_text;
     struct bounded_text text;
-    char line[FILE_BYTES + 1], last_error[LAST_WORDS_BYTES];
+    char line[FILE_BYTES + 1], last_error[EXIT_LOG_BYTES];
     bool exists;
 
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, usher->settings->plan_dir);
@@ -39,8 +39,8 @@ static bool read_verdict(struct usher *usher)
                                : strcmp(line, ETCD_TRIAL_FAILS) == 0 ? TRI_NO
                                                                      : TRI_UNKNOWN;
     if (usher->facts.etcd_starts == TRI_NO) {
-        last_words_read_line(log_line_text, last_error);
-        snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.600s%s", last_error,
+        exit_log_parse_line(log_line_text, last_error);
+        snprintf(usher->etcd_error, sizeof usher->etcd_error, "%.600s%s", last_error,
                  usher->settings->with_init
                      ? ""
                      : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
@@ -64,10 +64,10 @@ static void judge_own_variables(struct usher *usher)
     for (char **variable = environ; *variable != NULL && usher->facts.etcd_starts != TRI_NO; variable++) {
         if (strncmp(*variable, "ETCD_CONFIG_FILE=", 17) == 0)
             config = *variable + 17;
-        if (!etcd_variable_misleads(*variable))
+        if (!etcd_variable_overrides_plan(*variable))
             continue;
         usher->facts.etcd_starts = TRI_NO;
-        snprintf(usher->etcd_words, sizeof usher->etcd_words,
+        snprintf(usher->etcd_error, sizeof usher->etcd_error,
                  "%.*s is set: etcd would bootstrap or discover a cluster in conflict with the start plan",
                  (int)strcspn(*variable, "="), *variable);
     }
@@ -75,7 +75,7 @@ static void judge_own_variables(struct usher *usher)
         etcd_config_is_planned(config, usher->settings->plan_dir))
         return;
     usher->facts.etcd_starts = TRI_NO;
-    snprintf(usher->etcd_words, sizeof usher->etcd_words,
+    snprintf(usher->etcd_error, sizeof usher->etcd_error,
              "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables", config);
 }
 

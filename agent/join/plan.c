@@ -56,7 +56,7 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
     const char *quota = getenv("ETCD_QUOTA_BACKEND_BYTES");
 
     bounded_text_printf(text, "format=%d\nstate=%s\nreason=%s\nmessage=", plan->restores ? 2 : 1,
-                        plan_state_word(plan->state), plan->reason);
+                        plan_state_name(plan->state), plan->reason);
     add_one_line(text, plan->message);
     bounded_text_add_c(text, "\n");
     if (plan->state == PLAN_START) {
@@ -131,7 +131,7 @@ static bool write_plan_json(const struct settings *settings, const struct plan *
     char path[PATH_BYTES + 32];
     struct bounded_text text;
     json_t *root =
-        json_pack("{s:i, s:s, s:s, s:o, s:s, s:s, s:s, s:s}", "version", 1, "state", plan_state_word(plan->state),
+        json_pack("{s:i, s:s, s:s, s:o, s:s, s:s, s:s, s:s}", "version", 1, "state", plan_state_name(plan->state),
                   "reason", plan->reason, "message", foreign_text(plan->message), "name", settings->join.name,
                   "initial-cluster", plan->initial_cluster, "initial-cluster-state",
                   plan->state == PLAN_START ? state_of_cluster(plan) : "", "initial-cluster-token", plan->token);
@@ -313,7 +313,7 @@ enum plan_file_state plan_read(const struct settings *settings, enum plan_state 
         *out_state = PLAN_UNKNOWN;
         for (enum plan_state candidate = PLAN_START; candidate <= PLAN_REFUSED; candidate++) {
             char line[32];
-            snprintf(line, sizeof line, "\nstate=%s\n", plan_state_word(candidate));
+            snprintf(line, sizeof line, "\nstate=%s\n", plan_state_name(candidate));
             if (strstr(body, line) != NULL)
                 *out_state = candidate;
         }

@@ -26,7 +26,7 @@ static bool offered_permit(const struct join_decision *decision, char out[PERMIT
     if (!needs_operator || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
         return false;
     id_to_hex(permit->id, hex);
-    snprintf(out, PERMIT_TEXT_BYTES, "%s=%s", permit_word(permit->kind), permit->id != 0 ? hex : permit->name);
+    snprintf(out, PERMIT_TEXT_BYTES, "%s=%s", permit_kind_name(permit->kind), permit->id != 0 ? hex : permit->name);
     return true;
 }
 

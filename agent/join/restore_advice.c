@@ -95,7 +95,7 @@ static bool write_advice_to_join(struct usher *usher, const struct asked_volumes
     struct bounded_text text;
     size_t at = 0;
 
-    while (at < asked->count && !told_volume_replaced(&asked->volumes[at], usher->record.cluster))
+    while (at < asked->count && !volume_report_replaced(&asked->volumes[at], usher->record.cluster))
         at++;
     if (at == asked->count)
         return false;

@@ -12,10 +12,10 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
     if (store_or_null != NULL)
         usher->record_store = *store_or_null;
     usher->record.state = store_or_null == NULL ? RECORD_NOT_CONFIGURED : RECORD_UNKNOWN;
-    gauge_watch_reset(&usher->gauge);
+    peer_connectivity_reset(&usher->gauge);
     usher->start_by = deadline_never();
     usher->record_read_at_ms = -1;
-    usher->ways_asked_since_ms = usher->trial_since_ms = usher->looking_since_ms = usher->record_unread_since_ms =
+    usher->probing_since_ms = usher->trial_since_ms = usher->observing_since_ms = usher->record_unread_since_ms =
         usher->our_removal_at_ms = usher->last_wait_line_ms = -1;
 }
 
@@ -86,7 +86,7 @@ void usher_describe_learner(const struct usher *usher, char *out, size_t out_byt
 
 const char *usher_address_of(const struct usher *usher, struct member_id id)
 {
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(&usher->view, usher->view.cluster, id);
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(&usher->view, usher->view.cluster, id);
     const struct member *member;
 
     if (endpoint != NULL)

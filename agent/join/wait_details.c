@@ -71,14 +71,14 @@ static void add_missing_voters(const struct usher *usher, char *out, size_t out_
     bounded_text_init(&text, 4096);
     for (size_t i = 0; i < view->list.count; i++)
         if (!view->list.members[i].is_learner &&
-            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id) == NULL)
+            cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id) == NULL)
             bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "no response from ",
                                 member_text(usher, &view->list.members[i], member));
     text_parts_fit(bounded_text_c(&text), out, out_bytes);
     bounded_text_done(&text);
 }
 
-void whom_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
+void wait_details_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
 {
     const struct member *member = member_list_find(&usher->view.list, decision->target);
     char text[MEMBER_TEXT_BYTES];
@@ -91,21 +91,21 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
         break;
     case REASON_VOLUME_TOO_SMALL:
         snprintf(out, out_bytes, "the database is %lld MB, and %lld MB are free after reserving space for the WAL",
-                 (long long)(join_size_to_come(&usher->view) / MB),
-                 (long long)(join_room_for_database(&usher->facts) / MB));
+                 (long long)(join_expected_db_bytes(&usher->view) / MB),
+                 (long long)(join_free_bytes_for_db(&usher->facts) / MB));
         break;
     case REASON_QUOTA_TOO_SMALL:
         snprintf(out, out_bytes, "the database is %lld MB, and etcd's quota here is %lld MB",
-                 (long long)(join_size_to_come(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
+                 (long long)(join_expected_db_bytes(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
         break;
     case REASON_ETCD_CANNOT_START:
-        text_parts_fit(usher->etcd_words, out, out_bytes);
+        text_parts_fit(usher->etcd_error, out, out_bytes);
         break;
     case REASON_FOUND_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:
     case REASON_SNAPSHOT_TOO_NEW:
-        text_parts_fit(usher->restore_words, out, out_bytes);
+        text_parts_fit(usher->restore_status, out, out_bytes);
         break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
@@ -157,11 +157,11 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
 static bool is_connected_to_voter(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
-    struct gauge_reading reading = {0};
+    struct peer_metrics reading = {0};
 
     if (cluster_view_leader(&usher->view) != NULL)
         return false;
-    world->gauges(world->self, &address, 1, id, deadline_in_ms(GAUGE_READ_MS), &reading);
+    world->read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
     return reading.was_read && reading.shows_connected;
 }
 
@@ -228,10 +228,11 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
         if (url_equals(usher->view.endpoints[i].address, address))
             asked = member_list_find(list, usher->view.endpoints[i].member);
     for (size_t i = 0; asked != NULL && i < list->count; i++) {
-        struct gauge_reading reading = {0};
+        struct peer_metrics reading = {0};
         if (list->members[i].is_learner || &list->members[i] == asked)
             continue;
-        world->gauges(world->self, &address, 1, list->members[i].id, deadline_in_ms(GAUGE_READ_MS), &reading);
+        world->read_peer_metrics(world->self, &address, 1, list->members[i].id, deadline_in_ms(PEER_METRICS_READ_MS),
+                                 &reading);
         if (!reading.was_read || reading.shows_connected)
             continue;
         bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "",
@@ -244,7 +245,7 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
     return count > 0;
 }
 
-void whom_describe_away(const struct usher *usher, const char *address, char *out, size_t out_bytes)
+void wait_details_describe_unavailable(const struct usher *usher, const char *address, char *out, size_t out_bytes)
 {
     struct bounded_text text;
 
@@ -263,13 +264,13 @@ static bool nothing_listens(const struct world *world, const struct url_list *ur
 
     for (size_t i = 0; i < urls->count; i++)
         asked[i] = urls->url[i];
-    world->reach(world->self, asked, urls->count, deadline_in_ms(WAYS_MS), reached);
+    world->reach(world->self, asked, urls->count, deadline_in_ms(REACHABILITY_MS), reached);
     for (size_t i = 0; i < urls->count; i++)
         is_gone &= reached[i] == REACH_REFUSED || reached[i] == REACH_NO_NAME;
     return is_gone;
 }
 
-struct member_id whom_is_gone(struct usher *usher)
+struct member_id wait_details_gone_learner(struct usher *usher)
 {
     const struct world *world = usher->world;
     struct learner_watch *watch = &usher->other_learner;
@@ -291,7 +292,7 @@ struct member_id whom_is_gone(struct usher *usher)
                                                                                        : (struct member_id){0};
 }
 
-void whom_may_have_data(const struct join_facts *facts, struct bounded_text *text)
+void wait_details_add_data_hint(const struct join_facts *facts, struct bounded_text *text)
 {
     const char *before =
         "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
@@ -309,8 +310,8 @@ void whom_may_have_data(const struct join_facts *facts, struct bounded_text *tex
         bounded_text_add_c(text, ". ");
 }
 
-void whom_may_be_another(const struct join_facts *facts, const struct join_decision *decision,
-                         struct bounded_text *text)
+void wait_details_add_owner_warning(const struct join_facts *facts, const struct join_decision *decision,
+                                    struct bounded_text *text)
 {
     const struct member *member = member_list_find(&facts->view->list, decision->target);
 

@@ -47,11 +47,11 @@ static bool template_of(const char *claim, const char *pod, char out[NAME_BYTES]
     return true;
 }
 
-bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
-                        const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out,
+bool kube_older_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
+                        const struct stateful_set_facts *set, struct deadline deadline, struct older_volumes *out,
                         struct usher_error *err)
 {
-    struct elder_volumes older = {0};
+    struct older_volumes older = {0};
     int64_t own_ordinal = stateful_set_ordinal(set->name, own_pod);
     char template[NAME_BYTES], name[3 * NAME_BYTES];
     struct claim ours, other;

@@ -118,13 +118,13 @@ static bool call_once(struct kube_client *client, const char *method, const char
         return false;
     }
     http_batch_add(batch, &request);
-    http_batch_run(batch, client->gives_way);
+    http_batch_run(batch, client->is_interruptible);
     OPENSSL_cleanse(authorization, sizeof authorization);
     return reply->status != 0 ||
            usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, result.problem);
 }
 
-bool kube_says_missing(const json_t *body, const char *path)
+bool kube_status_is_not_found(const json_t *body, const char *path)
 {
     const json_t *details = json_object_get(body, "details");
     const char *kind = json_string_value(json_object_get(body, "kind")),
@@ -182,7 +182,7 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
     if (is_answered && reply->status >= 200 && reply->status < 300 && json_is_object(reply->body))
         return true;
     if (is_answered) {
-        reply->is_missing = reply->status == 404 && kube_says_missing(reply->body, path);
+        reply->is_missing = reply->status == 404 && kube_status_is_not_found(reply->body, path);
         reply->namespace_is_terminating = reply->status == 403 && has_cause(reply->body, "NamespaceTerminating");
         set_api_error(method, path, reply, err);
     }

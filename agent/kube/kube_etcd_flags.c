@@ -37,7 +37,7 @@ static bool parse_variables(const json_t *container, struct etcd_flags *out)
         if (name == NULL || strncmp(name, "ETCD_", 5) != 0)
             continue;
         if (value != NULL && (size_t)snprintf(variable, sizeof variable, "%s=%s", name, value) < sizeof variable)
-            etcd_flags_take_variable(out, variable);
+            etcd_flags_parse_variable(out, variable);
         else
             is_whole = false;
     }
@@ -47,7 +47,7 @@ static bool parse_variables(const json_t *container, struct etcd_flags *out)
 static void parse_args(const json_t *args, struct etcd_flags *out)
 {
     for (size_t i = 0; i < json_array_size(args); i++)
-        etcd_flags_take(out, arg_at(args, i), i + 1 < json_array_size(args) ? arg_at(args, i + 1) : NULL);
+        etcd_flags_parse_argument(out, arg_at(args, i), i + 1 < json_array_size(args) ? arg_at(args, i + 1) : NULL);
 }
 
 void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out)

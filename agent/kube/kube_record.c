@@ -98,7 +98,7 @@ static bool apply_annotation(const json_t *config_map, struct set_record *record
     if (cluster_id_differs(annotated, record->cluster))
         return usher_error_set(err, "the cluster ID in its data differs from that in the annotation " ANNOTATION);
     record->cluster = annotated;
-    set_record_settle(record);
+    set_record_update_state(record);
     return true;
 }
 

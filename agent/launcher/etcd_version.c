@@ -114,7 +114,7 @@ bool report_etcd_version(const char *program)
 
 bool version_query_timed_out(const char *program) { return !version_is_known(our_version(program)) && has_timed_out; }
 
-bool can_bump_revision(const char *program) { return etcd_has(our_version(program), ETCD_RAISES_REVISIONS); }
+bool can_bump_revision(const char *program) { return etcd_has(our_version(program), ETCD_BUMPS_REVISION); }
 
 static const char *advice_for(enum version_conflict conflict)
 {

@@ -167,7 +167,7 @@ static bool fits_quota(const struct launch_plan *plan, const char *actual, bool 
     int64_t quota_bytes;
 
     if (actual != NULL)
-        etcd_flags_take(&flags, "--quota-backend-bytes", actual);
+        etcd_flags_parse_argument(&flags, "--quota-backend-bytes", actual);
     quota_bytes = etcd_flags_quota(&flags);
     if (database_bytes <= 0 || quota_bytes == 0 || quota_bytes > database_bytes)
         return true;
@@ -200,10 +200,10 @@ static bool refuse_forbidden(char **argv)
     const char *config = etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE");
 
     for (size_t i = 1; argv[i] != NULL; i++)
-        if (etcd_flag_misleads(argv[i], argv[i + 1]))
+        if (etcd_flag_overrides_plan(argv[i], argv[i + 1]))
             return refuse_misleading(argv[i], "flags");
     for (char **variable = environ; *variable != NULL; variable++)
-        if (etcd_variable_misleads(*variable))
+        if (etcd_variable_overrides_plan(*variable))
             return refuse_misleading(*variable, "environment");
     if (config != NULL && !etcd_config_is_planned(config, plan_directory())) {
         print_message("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config,

@@ -26,7 +26,7 @@ struct run {
     json_t *defragmented, *unchecked; /* member IDs, for the result line */
 };
 
-static void observe(struct order *admin)
+static void observe(struct admin_command *admin)
 {
     struct run *run = admin->state;
 
@@ -37,11 +37,11 @@ static void observe(struct order *admin)
                                  run->free_bytes);
 }
 
-static struct shrink_facts facts_of(const struct order *admin)
+static struct defrag_facts facts_of(const struct admin_command *admin)
 {
     const struct run *run = admin->state;
 
-    return (struct shrink_facts){.seen = &admin->facts,
+    return (struct defrag_facts){.seen = &admin->facts,
                                  .drops_history = admin->settings->drops_history,
                                  .keep = admin->settings->keep_revisions,
                                  .progress = &admin->defrag,
@@ -50,10 +50,10 @@ static struct shrink_facts facts_of(const struct order *admin)
                                      admin->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, admin)};
 }
 
-static struct order_decision decide(const struct order *admin)
+static struct admin_decision decide(const struct admin_command *admin)
 {
-    const struct shrink_facts facts = facts_of(admin);
-    return shrink_decide(&facts);
+    const struct defrag_facts facts = facts_of(admin);
+    return defrag_decide(&facts);
 }
 
 /* "947 MB, 473 MB in use"; "" where neither is known. */
@@ -69,15 +69,15 @@ static const char *sizes_text(int64_t size, int64_t in_use, char out[SIZES_BYTES
     return out;
 }
 
-static struct deadline deadline_for(const struct order *admin, const struct endpoint_view *endpoint)
+static struct deadline deadline_for(const struct admin_command *admin, const struct endpoint_view *endpoint)
 {
     return deadline_earlier(admin->deadline,
                             deadline_in_ms(MIN_TIMEOUT_MS + endpoint->db_size_bytes / SLOW_BYTES_PER_MS));
 }
 
-static void mark_done(struct order *admin, struct member_id id)
+static void mark_done(struct admin_command *admin, struct member_id id)
 {
-    struct shrink_progress *progress = &admin->defrag;
+    struct defrag_progress *progress = &admin->defrag;
 
     if (progress->done_count < MEMBERS_MAX)
         progress->done[progress->done_count++] = id;
@@ -85,22 +85,23 @@ static void mark_done(struct order *admin, struct member_id id)
     progress->tries = 0;
 }
 
-static bool skip(struct order *admin, const struct order_decision *decision)
+static bool skip(struct admin_command *admin, const struct admin_decision *decision)
 {
-    char member_text[ORDER_TEXT_BYTES];
+    char member_text[ADMIN_TEXT_BYTES];
 
     if (!member_id_is_known(decision->target)) {
         admin->defrag.history_is_settled = true;
-        order_say(admin, "%s", reason_sentence(decision->reason));
+        admin_print(admin, "%s", reason_sentence(decision->reason));
         return true;
     }
-    order_say(admin, "%s: %s", order_describe(admin, decision->target, member_text), reason_sentence(decision->reason));
+    admin_print(admin, "%s: %s", admin_describe_member(admin, decision->target, member_text),
+                reason_sentence(decision->reason));
     mark_done(admin, decision->target);
     return true;
 }
 
 /* The size in use after a compaction cannot be predicted. */
-static void simulate_compaction(struct order *admin)
+static void simulate_compaction(struct admin_command *admin)
 {
     for (size_t i = 0; i < admin->usher.view.endpoint_count; i++)
         admin->usher.view.endpoints[i].db_in_use_bytes = 0;
@@ -108,15 +109,15 @@ static void simulate_compaction(struct order *admin)
 
 /* Calls every voter, so that the space is freed inside each one's database file (world.h). The first call replicates
  * the compaction to the others. */
-static bool compact(struct order *admin)
+static bool compact(struct admin_command *admin)
 {
     const struct cluster_view *view = &admin->usher.view;
-    const struct shrink_facts facts = facts_of(admin);
-    uint64_t revision = shrink_compacts_to(&facts);
+    const struct defrag_facts facts = facts_of(admin);
+    uint64_t revision = defrag_compacts_to(&facts);
 
     if (!admin->is_retry)
-        order_say(admin, "%s the key history up to revision %" PRIu64,
-                  admin->settings->is_dry_run ? "would compact" : "compacting", revision);
+        admin_print(admin, "%s the key history up to revision %" PRIu64,
+                    admin->settings->is_dry_run ? "would compact" : "compacting", revision);
     if (admin->settings->is_dry_run)
         simulate_compaction(admin);
     for (size_t i = 0; i < view->endpoint_count && !admin->settings->is_dry_run; i++) {
@@ -127,7 +128,7 @@ static bool compact(struct order *admin)
         admin->world->compact(admin->world->self, endpoint->address, revision, deadline_for(admin, endpoint), &answer);
         if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_NO_REVISION)
             answer.outcome = CALL_OK;
-        if (!order_took(admin, &answer))
+        if (!admin_step_succeeded(admin, &answer))
             return false;
     }
     admin->defrag.history_is_settled = true;
@@ -136,7 +137,7 @@ static bool compact(struct order *admin)
 
 /* Each member commits a write within a tenth of a second. It takes two commits if a reader still held the freed pages
  * during the first. */
-static bool recount(struct order *admin)
+static bool refresh_free_pages(struct admin_command *admin)
 {
     const char *address = usher_address_of(&admin->usher, admin->facts.leader);
     struct etcd_answer answer = {0};
@@ -144,8 +145,8 @@ static bool recount(struct order *admin)
     if (address == NULL)
         return false;
     for (int i = 0; i < 2 && !admin->settings->is_dry_run; i++) {
-        admin->world->recount(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
-        if (!order_took(admin, &answer))
+        admin->world->refresh_free_pages(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
+        if (!admin_step_succeeded(admin, &answer))
             return false;
         (void)admin->world->wait(admin->world->self, deadline_in_ms(COUNTED_MS));
     }
@@ -153,42 +154,42 @@ static bool recount(struct order *admin)
     return true;
 }
 
-static size_t index_of(const struct order *admin, struct member_id id)
+static size_t index_of(const struct admin_command *admin, struct member_id id)
 {
     const struct member_list *list = &admin->usher.view.list;
 
     return (size_t)(member_list_find(list, id) - list->members);
 }
 
-static void warn_if_unchecked(const struct order *admin, const struct endpoint_view *endpoint)
+static void warn_if_unchecked(const struct admin_command *admin, const struct endpoint_view *endpoint)
 {
     const struct run *run = admin->state;
-    const struct shrink_facts facts = facts_of(admin);
+    const struct defrag_facts facts = facts_of(admin);
     size_t index = index_of(admin, endpoint->member);
 
-    if (shrink_has_space(&facts, index) == TRI_YES)
+    if (defrag_has_space(&facts, index) == TRI_YES)
         return;
     (void)json_array_append_new(run->unchecked, result_line_id(endpoint->member.value));
-    order_say(admin, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
-              run->free_bytes[index] < 0 ? "no agent reports it for this member"
-                                         : "the size of its data in use is unknown",
-              (double)shrink_needs_bytes(endpoint) / 1e6);
+    admin_print(admin, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
+                run->free_bytes[index] < 0 ? "no agent reports it for this member"
+                                           : "the size of its data in use is unknown",
+                (double)defrag_needs_bytes(endpoint) / 1e6);
 }
 
-static void print_step(const struct order *admin, const struct order_decision *decision,
+static void print_step(const struct admin_command *admin, const struct admin_decision *decision,
                        const struct endpoint_view *endpoint)
 {
-    char member_text[ORDER_TEXT_BYTES], sizes[SIZES_BYTES];
+    char member_text[ADMIN_TEXT_BYTES], sizes[SIZES_BYTES];
 
-    order_say(admin, "%s %s: %s", admin->settings->is_dry_run ? "would defragment" : "defragmenting",
-              order_describe(admin, decision->target, member_text),
-              sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
+    admin_print(admin, "%s %s: %s", admin->settings->is_dry_run ? "would defragment" : "defragmenting",
+                admin_describe_member(admin, decision->target, member_text),
+                sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
     warn_if_unchecked(admin, endpoint);
     if (decision->reason == REASON_SHRINK_ALONE)
-        order_say(admin, "  %s", reason_sentence(decision->reason));
+        admin_print(admin, "  %s", reason_sentence(decision->reason));
 }
 
-static void print_result(const struct order *admin, const char *address, int64_t took_ms)
+static void print_result(const struct admin_command *admin, const char *address, int64_t took_ms)
 {
     struct etcd_status status;
     bool is_known = false;
@@ -196,16 +197,16 @@ static void print_result(const struct order *admin, const char *address, int64_t
 
     admin->world->statuses(admin->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
     if (is_known)
-        order_say(admin, "  now %s; the member served no requests for %.1f s",
-                  sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
+        admin_print(admin, "  now %s; the member served no requests for %.1f s",
+                    sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
 }
 
 /* After any result but success the defragmentation may still be running, so the next poll waits for this member. */
-static bool defragment(struct order *admin, const struct order_decision *decision)
+static bool defragment(struct admin_command *admin, const struct admin_decision *decision)
 {
     const struct world *world = admin->world;
     const struct endpoint_view *endpoint =
-        cluster_view_who_answers_as(&admin->usher.view, admin->facts.cluster, decision->target);
+        cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target);
     int64_t began_ms = world->now_ms(world->self);
     struct etcd_answer answer = {0};
     struct run *run = admin->state;
@@ -217,7 +218,7 @@ static bool defragment(struct order *admin, const struct order_decision *decisio
     if (!admin->settings->is_dry_run) {
         world->defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
         maintenance_lock_release(&run->lock, admin);
-        if (!order_took(admin, &answer)) {
+        if (!admin_step_succeeded(admin, &answer)) {
             admin->defrag.open = decision->target;
             admin->defrag.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
             return false;
@@ -229,58 +230,58 @@ static bool defragment(struct order *admin, const struct order_decision *decisio
     return true;
 }
 
-static bool lock(struct order *admin)
+static bool lock(struct admin_command *admin)
 {
     struct run *run = admin->state;
     struct etcd_answer answer = {0};
 
     maintenance_lock_acquire(&run->lock, admin, &answer);
-    return order_took(admin, &answer);
+    return admin_step_succeeded(admin, &answer);
 }
 
-static bool take(struct order *admin, const struct order_decision *decision)
+static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
     switch ((int)decision->action) {
-    case ORDER_LEAVE_ALONE:
+    case ADMIN_SKIP:
         return skip(admin, decision);
-    case ORDER_COMPACT:
+    case ADMIN_COMPACT:
         return compact(admin);
-    case ORDER_RECOUNT:
-        return recount(admin);
-    case ORDER_DEFRAGMENT:
+    case ADMIN_RECOUNT:
+        return refresh_free_pages(admin);
+    case ADMIN_DEFRAGMENT:
         return defragment(admin, decision);
-    case ORDER_LOCK:
+    case ADMIN_LOCK:
         return lock(admin);
     default:
         return false;
     }
 }
 
-static void explain_no_space(const struct order *admin, struct usher_error *err)
+static void explain_no_space(const struct admin_command *admin, struct usher_error *err)
 {
     const struct run *run = admin->state;
     struct member_id id = admin->decision.target;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(&admin->usher.view, admin->facts.cluster, id);
-    char member_text[ORDER_TEXT_BYTES];
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, id);
+    char member_text[ADMIN_TEXT_BYTES];
 
     if (endpoint == NULL)
         return;
     usher_error_set(err, "%s: %s" TEXT_SEEN "%.1f MB are free, and %.1f MB are needed" TEXT_NEXT "%s",
-                    order_describe(admin, id, member_text), reason_sentence(REASON_SHRINK_NO_SPACE),
-                    (double)run->free_bytes[index_of(admin, id)] / 1e6, (double)shrink_needs_bytes(endpoint) / 1e6,
+                    admin_describe_member(admin, id, member_text), reason_sentence(REASON_SHRINK_NO_SPACE),
+                    (double)run->free_bytes[index_of(admin, id)] / 1e6, (double)defrag_needs_bytes(endpoint) / 1e6,
                     reason_remedy(REASON_SHRINK_NO_SPACE));
     err->exit = USHER_EXIT_REFUSED;
 }
 
-static enum usher_exit run_steps(struct order *admin, struct usher_error *err)
+static enum usher_exit run_steps(struct admin_command *admin, struct usher_error *err)
 {
-    static const struct order_kind steps = {.observe = observe, .decide = decide, .take = take};
+    static const struct admin_ops steps = {.observe = observe, .decide = decide, .take = take};
     struct run run = {.defragmented = json_array(), .unchecked = json_array()};
     struct result_line line = result_line_begin(admin, false);
     enum usher_exit result;
 
     admin->state = &run;
-    result = order_run(admin, &steps, err);
+    result = admin_run(admin, &steps, err);
     maintenance_lock_release(&run.lock, admin);
     if (admin->decision.reason == REASON_SHRINK_NO_SPACE)
         explain_no_space(admin, err);
@@ -292,4 +293,4 @@ static enum usher_exit run_steps(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_shrink = {.run = run_steps};
+const struct admin_ops admin_defrag_ops = {.run = run_steps};

@@ -11,9 +11,9 @@
 /* FRESH_MS leaves time to log in again: adding the role invalidates JWT tokens, and logins are seconds apart. */
 enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, BACK_OFF_MS = 300, BODY_BYTES = 128 };
 
-static int64_t now_ms(const struct order *admin) { return admin->world->now_ms(admin->world->self); }
+static int64_t now_ms(const struct admin_command *admin) { return admin->world->now_ms(admin->world->self); }
 
-static void note_leader(struct maintenance_lock *lock, const struct order *admin)
+static void note_leader(struct maintenance_lock *lock, const struct admin_command *admin)
 {
     const char *address = usher_address_of(&admin->usher, admin->facts.leader);
 
@@ -22,10 +22,10 @@ static void note_leader(struct maintenance_lock *lock, const struct order *admin
 }
 
 /* Returns the response, which the caller releases, or NULL with the error's text in out->message. */
-static json_t *call(const struct maintenance_lock *lock, const struct order *admin, const char *path, const char *body,
-                    struct etcd_answer *out)
+static json_t *call(const struct maintenance_lock *lock, const struct admin_command *admin, const char *path,
+                    const char *body, struct etcd_answer *out)
 {
-    struct plain_answer answer = {0};
+    struct plain_response answer = {0};
     json_t *response;
     const char *error;
 
@@ -44,8 +44,8 @@ static json_t *call(const struct maintenance_lock *lock, const struct order *adm
     return response;
 }
 
-static bool change(const struct maintenance_lock *lock, const struct order *admin, const char *path, const char *body,
-                   struct etcd_answer *out)
+static bool change(const struct maintenance_lock *lock, const struct admin_command *admin, const char *path,
+                   const char *body, struct etcd_answer *out)
 {
     json_t *response = call(lock, admin, path, body, out);
     bool is_done = response != NULL;
@@ -61,7 +61,7 @@ static bool is_taken(struct etcd_answer *out)
     return false;
 }
 
-static void delete_role(const struct maintenance_lock *lock, const struct order *admin, const char *role)
+static void delete_role(const struct maintenance_lock *lock, const struct admin_command *admin, const char *role)
 {
     struct etcd_answer ignored;
     char body[BODY_BYTES];
@@ -71,7 +71,7 @@ static void delete_role(const struct maintenance_lock *lock, const struct order 
 }
 
 /* A role does not expire, and clocks differ, so the run that has waited for it for the whole TTL deletes it. */
-static void expire_role(struct maintenance_lock *lock, const struct order *admin, const char *role)
+static void expire_role(struct maintenance_lock *lock, const struct admin_command *admin, const char *role)
 {
     if (strcmp(role, lock->other_role) != 0) {
         snprintf(lock->other_role, sizeof lock->other_role, "%s", role);
@@ -89,7 +89,7 @@ static bool is_lock_role(const char *role)
            strspn(role + length, "0123456789abcdef") == 16;
 }
 
-static bool has_no_other_role(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
+static bool has_no_other_role(struct maintenance_lock *lock, const struct admin_command *admin, struct etcd_answer *out)
 {
     json_t *response = call(lock, admin, "/v3/auth/role/list", "{}", out);
     const json_t *roles = json_object_get(response, "roles");
@@ -108,7 +108,8 @@ static bool has_no_other_role(struct maintenance_lock *lock, const struct order 
 
 /* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. During a CORRUPT alarm it cannot revoke an expired
  * lease, whose TTL becomes negative. */
-static bool has_no_lease(const struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
+static bool has_no_lease(const struct maintenance_lock *lock, const struct admin_command *admin,
+                         struct etcd_answer *out)
 {
     json_t *response = call(lock, admin, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
     const char *ttl = json_string_value(json_object_get(response, "TTL"));
@@ -119,7 +120,7 @@ static bool has_no_lease(const struct maintenance_lock *lock, const struct order
     return is_free;
 }
 
-static bool acquire_role(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
+static bool acquire_role(struct maintenance_lock *lock, const struct admin_command *admin, struct etcd_answer *out)
 {
     const struct world *world = admin->world;
     char body[BODY_BYTES];
@@ -137,7 +138,7 @@ static bool acquire_role(struct maintenance_lock *lock, const struct order *admi
     return false;
 }
 
-void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
+void maintenance_lock_acquire(struct maintenance_lock *lock, const struct admin_command *admin, struct etcd_answer *out)
 {
     char body[BODY_BYTES];
 
@@ -156,12 +157,12 @@ void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order 
         maintenance_lock_release(lock, admin);
 }
 
-bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct order *admin)
+bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin)
 {
     return lock->is_held && now_ms(admin) - lock->since_ms < FRESH_MS;
 }
 
-void maintenance_lock_release(struct maintenance_lock *lock, const struct order *admin)
+void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin)
 {
     struct etcd_answer ignored;
 

@@ -23,10 +23,11 @@ struct maintenance_lock { /* zeroed = not held */
 };
 
 /* Tries once, after releasing what this run still holds. `out` is CALL_OK, or has the cause as its message. */
-void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out);
+void maintenance_lock_acquire(struct maintenance_lock *lock, const struct admin_command *admin,
+                              struct etcd_answer *out);
 /* Is it held, and recent enough that a step started now is visible before the lock expires? */
-bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct order *admin);
+bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin);
 /* Best effort: a lock that stays behind expires. */
-void maintenance_lock_release(struct maintenance_lock *lock, const struct order *admin);
+void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin);
 
 #endif

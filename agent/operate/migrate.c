@@ -21,7 +21,7 @@ enum {
 };
 
 /* Parses "REPLICAS:FULL_SIZE:agent" or "REPLICAS:FULL_SIZE:plain". */
-static bool parse_site(const char *text, struct move_side *out)
+static bool parse_site(const char *text, struct migrate_site *out)
 {
     char *end;
 
@@ -36,7 +36,7 @@ static bool parse_site(const char *text, struct move_side *out)
     return out->has_agent || strcmp(end, ":plain") == 0;
 }
 
-static bool parse_argument(const char *argument, struct move_facts *out)
+static bool parse_argument(const char *argument, struct migrate_facts *out)
 {
     if (strncmp(argument, "source=", 7) == 0)
         return parse_site(argument + 7, &out->source);
@@ -55,12 +55,12 @@ static bool parse_argument(const char *argument, struct move_facts *out)
     return false;
 }
 
-static bool parse_arguments(const struct settings *settings, struct move_facts *out, struct usher_error *err)
+static bool parse_arguments(const struct settings *settings, struct migrate_facts *out, struct usher_error *err)
 {
-    out->source = out->target = (struct move_side){.replicas = -1};
+    out->source = out->target = (struct migrate_site){.replicas = -1};
     for (size_t i = 0; i < settings->word_count; i++)
         if (!parse_argument(settings->words[i], out)) {
-            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MOVE_WORDS);
+            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MIGRATE_USAGE);
             err->exit = USHER_EXIT_USAGE;
             return false;
         }
@@ -68,18 +68,18 @@ static bool parse_arguments(const struct settings *settings, struct move_facts *
 }
 
 /* A member that exists only in a dry run's plan has no real ID and no URL. */
-static bool names_member(const struct order *admin, struct member_id id)
+static bool names_member(const struct admin_command *admin, struct member_id id)
 {
     const struct member *member = member_list_find(&admin->usher.view.list, id);
 
     return member_id_is_known(id) && (member == NULL || member->peer_urls.count > 0);
 }
 
-static void describe(const struct order *admin, const struct move_facts *facts, const struct move_decision *decision,
-                     char *out, size_t bytes)
+static void describe(const struct admin_command *admin, const struct migrate_facts *facts,
+                     const struct migrate_decision *decision, char *out, size_t bytes)
 {
-    const struct move_counts counts = move_count(facts);
-    char member[ORDER_TEXT_BYTES];
+    const struct migrate_counts counts = migrate_count(facts);
+    char member[ADMIN_TEXT_BYTES];
 
     if (admin->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 &&
         !facts->we_are_source)
@@ -88,17 +88,17 @@ static void describe(const struct order *admin, const struct move_facts *facts, 
                  "assumes %lld healthy "
                  "members there",
                  (long long)facts->source.replicas);
-    else if (admin->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
+    else if (admin->settings->is_dry_run && decision->step == MIGRATE_WAIT && decision->reason != REASON_MOVE_JOINING)
         snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
                  reason_sentence(decision->reason));
     else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its usual message says that nothing was changed */
         snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
-    else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
+    else if (decision->step == MIGRATE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
              decision->reason == REASON_MOVE_NOT_HEALTHY)
         snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
     else if (names_member(admin, decision->member))
         snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason),
-                 order_describe(admin, decision->member, member));
+                 admin_describe_member(admin, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
         snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
                  (long long)facts->target.whole, counts.target_learners);
@@ -115,7 +115,7 @@ static void swap_site_names(char *text)
 }
 
 /* All three are null unless a linearizable read succeeded. */
-static json_t *quorum_json(const struct order *admin)
+static json_t *quorum_json(const struct admin_command *admin)
 {
     const struct member_list *list = &admin->usher.view.list;
     json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters),
@@ -129,23 +129,24 @@ static json_t *quorum_json(const struct order *admin)
                      healthy > needed ? healthy - needed : 0);
 }
 
-static void print_json(const struct order *admin, const struct move_decision *decision, const char *member,
+static void print_json(const struct admin_command *admin, const struct migrate_decision *decision, const char *member,
                        const char *text)
 {
-    json_t *step = json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number",
+    json_t *step = json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", migrate_step_name(decision->step), "number",
                              (json_int_t)decision->number, "member", member[0] != '-' ? member : NULL, "reason",
                              reason_name(decision->reason), "message", foreign_text(text));
     char *line = json_object_update_new(step, quorum_json(admin)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
 
     if (line != NULL)
-        admin->say(admin->say_self, line);
+        admin->say(admin->callback_self, line);
     free(line);
     json_decref(step);
 }
 
-static void print(const struct order *admin, const struct move_facts *facts, const struct move_decision *decision)
+static void print(const struct admin_command *admin, const struct migrate_facts *facts,
+                  const struct migrate_decision *decision)
 {
-    char text[2 * ORDER_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
+    char text[2 * ADMIN_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
 
     describe(admin, facts, decision, text, sizeof text);
     if (names_member(admin, decision->member))
@@ -156,12 +157,12 @@ static void print(const struct order *admin, const struct move_facts *facts, con
     if (admin->settings->output == STATUS_OUTPUT_JSON)
         print_json(admin, decision, member, text);
     else
-        order_say(admin, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member,
-                  reason_name(decision->reason), text);
+        admin_print(admin, "%s %lld %s %s %s", migrate_step_name(decision->step), (long long)decision->number, member,
+                    reason_name(decision->reason), text);
 }
 
 /* A missing response does not prove that a member is dead: only this pod may be unable to reach it. */
-static void find_dead(const struct order *admin, struct move_facts *facts)
+static void find_dead(const struct admin_command *admin, struct migrate_facts *facts)
 {
     const struct member_list *list = &admin->usher.view.list;
     bool is_unresponsive[MEMBERS_MAX] = {false}, is_dead[MEMBERS_MAX] = {false};
@@ -170,30 +171,30 @@ static void find_dead(const struct order *admin, struct move_facts *facts)
     for (size_t i = 0; i < list->count; i++)
         is_unresponsive[i] = !admin->facts.health.is_healthy[i] &&
                              set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
-    order_find_dead(admin, is_unresponsive, is_dead);
+    admin_find_dead(admin, is_unresponsive, is_dead);
     for (size_t i = 0; i < list->count; i++)
         if (is_dead[i])
             facts->dead[facts->dead_count++] = list->members[i].id;
 }
 
 /* Each step runs in a new process. If one gave up on a slow login, the next would have to start that login again. */
-static void poll_logged_in(struct order *admin)
+static void poll_logged_in(struct admin_command *admin)
 {
     const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
 
-    order_look(admin);
+    admin_poll(admin);
     for (int i = 0; i < LOGIN_POLLS_MAX && admin->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
          i++) {
         if (admin->world->wait(admin->world->self, deadline_in_ms(LOGIN_POLL_MS)))
             return;
-        order_look(admin);
+        admin_poll(admin);
     }
 }
 
-enum usher_exit move_next(struct order *admin, struct usher_error *err)
+enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *err)
 {
-    struct move_facts facts = {.seen = &admin->facts, .record = &admin->usher.record};
-    struct move_decision decision;
+    struct migrate_facts facts = {.seen = &admin->facts, .record = &admin->usher.record};
+    struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
     bool reports_network = admin->settings->word_count == 1 && strcmp(admin->settings->words[0], "network") == 0;
 
@@ -202,19 +203,19 @@ enum usher_exit move_next(struct order *admin, struct usher_error *err)
     observe_record(&admin->usher);
     poll_logged_in(admin);
     if (reports_network) {
-        (void)order_say_network(admin);
+        (void)admin_print_connectivity(admin);
         return USHER_EXIT_DONE;
     }
-    decision = move_decide(&facts);
+    decision = migrate_decide(&facts);
     if (decision.reason == REASON_MOVE_LEAVING || decision.reason == REASON_MOVE_NOT_HEALTHY)
         find_dead(admin, &facts);
     for (int i = 0; i < PLAN_STEPS_MAX; i++) {
-        decision = move_decide(&facts);
-        if (decision.step == MOVE_WAIT && decision.reason == previous) /* the plan cannot get past this wait */
+        decision = migrate_decide(&facts);
+        if (decision.step == MIGRATE_WAIT && decision.reason == previous) /* the plan cannot get past this wait */
             break;
         previous = decision.reason;
         print(admin, &facts, &decision);
-        if (!admin->settings->is_dry_run || !move_pretend(admin, &facts, &decision))
+        if (!admin->settings->is_dry_run || !migrate_simulate(admin, &facts, &decision))
             break;
     }
     return USHER_EXIT_DONE;

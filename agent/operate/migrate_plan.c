@@ -4,22 +4,22 @@
 enum { NEW_IDS = 0x7f000000 };
 
 /* Removes the last members of the site that is being left, until `number` remain. */
-static void simulate_leave(struct order *admin, const struct move_facts *facts, size_t number)
+static void simulate_leave(struct admin_command *admin, const struct migrate_facts *facts, size_t number)
 {
     const struct member_list *list = &admin->usher.view.list;
 
-    for (size_t i = list->count; i-- > 0 && move_count(facts).source > number;)
+    for (size_t i = list->count; i-- > 0 && migrate_count(facts).source > number;)
         if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source)
-            order_pretend_gone(admin, list->members[i].id);
+            admin_simulate_removal(admin, list->members[i].id);
 }
 
 /* Marks members of the site that is being left as dead, as if their pods were deleted, until the wait ends. */
-static void simulate_dead_members(struct order *admin, struct move_facts *facts)
+static void simulate_dead_members(struct admin_command *admin, struct migrate_facts *facts)
 {
     const struct member_list *list = &admin->usher.view.list;
 
     facts->kept_pods = NULL;
-    for (size_t i = list->count; i-- > 0 && move_decide(facts).step == MOVE_WAIT;)
+    for (size_t i = list->count; i-- > 0 && migrate_decide(facts).step == MIGRATE_WAIT;)
         if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source) {
             admin->facts.health.is_healthy[i] = false;
             facts->dead[facts->dead_count++] = list->members[i].id;
@@ -27,7 +27,7 @@ static void simulate_dead_members(struct order *admin, struct move_facts *facts)
 }
 
 /* Adds a healthy voter that exists only in the plan. */
-static bool add_voter(struct order *admin, bool is_in_our_record)
+static bool add_voter(struct admin_command *admin, bool is_in_our_record)
 {
     struct cluster_view *view = &admin->usher.view;
     struct set_record *record = &admin->usher.record;
@@ -49,7 +49,7 @@ static bool add_voter(struct order *admin, bool is_in_our_record)
 }
 
 /* Adds a voter to the site that stays, by promoting a learner or adding a member. */
-static bool simulate_join(struct order *admin, const struct move_facts *facts)
+static bool simulate_join(struct admin_command *admin, const struct migrate_facts *facts)
 {
     struct member_list *list = &admin->usher.view.list;
 
@@ -65,7 +65,7 @@ static bool simulate_join(struct order *admin, const struct move_facts *facts)
 
 /* Replaces what was observed by one healthy voter for each replica of the two StatefulSets, so that the plan continues
  * after a wait. */
-static bool assume_healthy_cluster(struct order *admin, struct move_facts *facts)
+static bool assume_healthy_cluster(struct admin_command *admin, struct migrate_facts *facts)
 {
     struct cluster_view *view = &admin->usher.view;
     bool target_leads = member_list_find(&view->list, admin->facts.leader) != NULL &&
@@ -84,43 +84,43 @@ static bool assume_healthy_cluster(struct order *admin, struct move_facts *facts
     return view->list.count > 0;
 }
 
-static bool simulate_all_joins(struct order *admin, const struct move_facts *facts)
+static bool simulate_all_joins(struct admin_command *admin, const struct migrate_facts *facts)
 {
-    while (move_count(facts).target_voters < (size_t)facts->target.replicas)
+    while (migrate_count(facts).target_voters < (size_t)facts->target.replicas)
         if (!simulate_join(admin, facts))
             return false;
     return true;
 }
 
-bool move_pretend(struct order *admin, struct move_facts *facts, const struct move_decision *decision)
+bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts, const struct migrate_decision *decision)
 {
     switch (decision->step) {
-    case MOVE_PREPARE:
+    case MIGRATE_PREPARE:
         return facts->is_prepared = true;
-    case MOVE_SCALE_TARGET:
+    case MIGRATE_SCALE_TARGET:
         facts->target.replicas = decision->number;
         return simulate_all_joins(admin, facts);
-    case MOVE_WAIT:
+    case MIGRATE_WAIT:
         return decision->reason == REASON_MOVE_JOINING ? simulate_all_joins(admin, facts)
                                                        : assume_healthy_cluster(admin, facts);
-    case MOVE_HANDOVER:
-        order_pretend_leader(admin, decision->member);
+    case MIGRATE_TRANSFER_LEADER:
+        admin_simulate_leader(admin, decision->member);
         return true;
-    case MOVE_CLIENTS:
+    case MIGRATE_CLIENTS:
         return facts->clients_have_moved = true;
-    case MOVE_RETIRE:
-        order_pretend_gone(admin, decision->member);
+    case MIGRATE_REMOVE_MEMBER:
+        admin_simulate_removal(admin, decision->member);
         return true;
-    case MOVE_SCALE_SOURCE:
+    case MIGRATE_SCALE_SOURCE:
         facts->source.replicas = decision->number;
         if (facts->source.has_agent)
             simulate_leave(admin, facts, (size_t)decision->number);
         else
             simulate_dead_members(admin, facts);
         return true;
-    case MOVE_DONE:
-    case MOVE_REFUSE:
-    case MOVE_UNKNOWN:
+    case MIGRATE_DONE:
+    case MIGRATE_REFUSE:
+    case MIGRATE_UNKNOWN:
         break;
     }
     return false;

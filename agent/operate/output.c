@@ -12,87 +12,89 @@
 
 enum { NETWORK_REPORT_AFTER_MS = 20 * 1000 };
 
-void order_say(const struct order *admin, const char *format, ...)
+void admin_print(const struct admin_command *admin, const char *format, ...)
 {
-    char line[2 * ORDER_TEXT_BYTES];
+    char line[2 * ADMIN_TEXT_BYTES];
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
-    admin->say(admin->say_self, line);
+    admin->say(admin->callback_self, line);
 }
 
-const char *order_describe(const struct order *admin, struct member_id id, char out[ORDER_TEXT_BYTES])
+const char *admin_describe_member(const struct admin_command *admin, struct member_id id, char out[ADMIN_TEXT_BYTES])
 {
     const struct member *member = member_list_find(&admin->usher.view.list, id);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(id.value, hex);
     if (member == NULL)
-        snprintf(out, ORDER_TEXT_BYTES, "member %s", hex);
+        snprintf(out, ADMIN_TEXT_BYTES, "member %s", hex);
     else
-        snprintf(out, ORDER_TEXT_BYTES, "%s (%s, %s)", usher_name_of(&admin->usher, member), hex,
+        snprintf(out, ADMIN_TEXT_BYTES, "%s (%s, %s)", usher_name_of(&admin->usher, member), hex,
                  member->client_urls.count > 0 ? member->client_urls.url[0]
                  : member->peer_urls.count > 0 ? member->peer_urls.url[0]
                                                : "no URL");
     return out;
 }
 
-void order_describe_silence(const struct order *admin, char out[ORDER_TEXT_BYTES])
+void admin_describe_endpoints(const struct admin_command *admin, char out[ADMIN_TEXT_BYTES])
 {
     const struct cluster_view *view = &admin->usher.view;
     struct bounded_text text;
 
-    bounded_text_init(&text, ORDER_TEXT_BYTES);
+    bounded_text_init(&text, ADMIN_TEXT_BYTES);
     if (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM || view->access == REASON_ACCESS_LOGIN)
         message_add_endpoints(&text, view);
-    snprintf(out, ORDER_TEXT_BYTES, "%s", bounded_text_c(&text));
+    snprintf(out, ADMIN_TEXT_BYTES, "%s", bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
 /* --- Disconnected members, according to the voters' peer metrics --- */
-static size_t print_disconnected_voters(const struct order *admin, const struct member *to, struct gauge_asked *asked)
+static size_t print_disconnected_voters(const struct admin_command *admin, const struct member *to,
+                                        struct connectivity_sample *asked)
 {
     const struct cluster_view *view = &admin->usher.view;
-    char member_text[ORDER_TEXT_BYTES];
+    char member_text[ADMIN_TEXT_BYTES];
     size_t line_count = 0;
 
     memset(asked, 0, sizeof *asked);
-    gauge_choose(asked, view, to->id);
-    admin->world->gauges(admin->world->self, asked->addresses, asked->count, to->id, deadline_in_ms(GAUGE_READ_MS),
-                         asked->readings);
+    peer_connectivity_choose(asked, view, to->id);
+    admin->world->read_peer_metrics(admin->world->self, asked->addresses, asked->count, to->id,
+                                    deadline_in_ms(PEER_METRICS_READ_MS), asked->readings);
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;
-        order_say(admin, "%s has no peer connection to %s", order_describe(admin, asked->voters[i], member_text),
-                  to->peer_urls.count > 0 ? to->peer_urls.url[0] : "a member without a URL");
+        admin_print(admin, "%s has no peer connection to %s",
+                    admin_describe_member(admin, asked->voters[i], member_text),
+                    to->peer_urls.count > 0 ? to->peer_urls.url[0] : "a member without a URL");
         line_count++;
     }
     return line_count;
 }
 
-bool order_say_network(const struct order *admin)
+bool admin_print_connectivity(const struct admin_command *admin)
 {
     const struct cluster_view *view = &admin->usher.view;
-    struct gauge_asked *asked = calloc(1, sizeof *asked);
-    char member_text[ORDER_TEXT_BYTES];
+    struct connectivity_sample *asked = calloc(1, sizeof *asked);
+    char member_text[ADMIN_TEXT_BYTES];
     size_t line_count = 0;
 
     for (size_t i = 0; i < view->list.count && asked != NULL; i++) {
         const struct member *to = &view->list.members[i];
         line_count += print_disconnected_voters(admin, to, asked);
-        if (to->is_learner || cluster_view_who_answers_as(view, view->cluster, to->id) != NULL)
+        if (to->is_learner || cluster_view_find_endpoint(view, view->cluster, to->id) != NULL)
             continue;
         /* The leader may still receive traffic from it. */
-        order_say(admin, "this pod gets no response from %s", order_describe(admin, to->id, member_text));
+        admin_print(admin, "this pod gets no response from %s", admin_describe_member(admin, to->id, member_text));
         line_count++;
     }
     free(asked);
     return line_count > 0;
 }
 
-void order_linger(struct order *admin, enum reason reason)
+void admin_note_waiting(struct admin_command *admin, enum reason reason)
 {
     int64_t now_ms = admin->world->now_ms(admin->world->self);
 
@@ -104,8 +106,9 @@ void order_linger(struct order *admin, enum reason reason)
     if (admin->has_reported_network || now_ms - admin->waiting_since_ms < NETWORK_REPORT_AFTER_MS)
         return;
     admin->has_reported_network = true;
-    if (order_say_network(admin))
-        order_say(admin, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
-                         "`kubectl usher "
-                         "hosts` lists the names and addresses that each one needs");
+    if (admin_print_connectivity(admin))
+        admin_print(admin,
+                    "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
+                    "`kubectl usher "
+                    "hosts` lists the names and addresses that each one needs");
 }

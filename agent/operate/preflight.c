@@ -28,13 +28,13 @@ static void read_local_flags(struct preflight *preflight)
         return;
     flags->is_whole = true;
     flags->has_file = false;
-    etcd_flags_take_text(flags, given_flags);
+    etcd_flags_parse_command_line(flags, given_flags);
 }
 
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
                     const struct record_store *store_or_null)
 {
-    order_init(&preflight->order, settings, world, store_or_null);
+    admin_init(&preflight->order, settings, world, store_or_null);
     preflight->facts.join = &preflight->order.usher.facts;
     preflight->facts.client_urls = &settings->client_urls;
     preflight->facts.given = settings->endpoints;
@@ -78,7 +78,7 @@ static void read_certificates(struct preflight *preflight)
             certificate_read(path, host, &preflight->facts.certificates[i]);
     }
     check_peer_file(preflight, FLAG_PEER_KEY);
-    check_peer_file(preflight, FLAG_PEER_AUTHORITY);
+    check_peer_file(preflight, FLAG_PEER_CA);
 }
 
 /* --- Reachability of the local peer port --- */
@@ -103,7 +103,7 @@ static void listen_on_peer_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
     const struct world *world = preflight->order.world;
-    const struct way_facts *ways = &preflight->order.usher.facts.ways;
+    const struct reachability_facts *ways = &preflight->order.usher.facts.ways;
     const char *url = settings->join.peer_urls.url[0];
     struct port_answer answer = {0};
     struct usher_error err = {0};
@@ -122,7 +122,7 @@ static void listen_on_peer_port(struct preflight *preflight)
         return;
     }
     to_plain_http(url, plain);
-    world->ask_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
+    world->probe_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
     preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
                                 : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
                                     ? OWN_PORT_LEADS_HERE
@@ -151,12 +151,12 @@ static void announce_port(const struct preflight *preflight)
     char *line = json_dumps(event, JSON_COMPACT);
 
     if (line != NULL)
-        order_say(&preflight->order, "%s", line);
+        admin_print(&preflight->order, "%s", line);
     else
-        order_say(&preflight->order,
-                  "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher "
-                  "preflight --reach=%s",
-                  (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
+        admin_print(&preflight->order,
+                    "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher "
+                    "preflight --reach=%s",
+                    (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
     free(line);
     json_decref(event);
 }
@@ -176,14 +176,14 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     announce_port(preflight);
     while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) &&
            !world->is_stopping(world->self) && !is_planned(settings)) {
-        char found[CALLERS_MAX][PLACE_BYTES];
+        char found[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
         size_t more = world->callers(world->self, found, CALLERS_MAX);
         for (size_t i = 0; i < more; i++) {
             size_t at = 0;
             while (at < *count && strcmp(preflight->callers[at], found[i]) != 0)
                 at++;
             if (at == *count && at < CALLERS_MAX)
-                memcpy(preflight->callers[(*count)++], found[i], PLACE_BYTES);
+                memcpy(preflight->callers[(*count)++], found[i], RESOLVED_ADDRESS_BYTES);
         }
         (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(CALLERS_EVERY_MS)));
     }
@@ -233,15 +233,15 @@ static void ask_peers(struct preflight *preflight)
 {
     const struct world *world = preflight->order.world;
     const struct etcd_flags *flags = &preflight->facts.flags;
-    const struct tls_files files = {flags->value[FLAG_PEER_AUTHORITY], flags->value[FLAG_PEER_CERTIFICATE],
+    const struct tls_files files = {flags->value[FLAG_PEER_CA], flags->value[FLAG_PEER_CERTIFICATE],
                                     flags->value[FLAG_PEER_KEY]};
     struct asked asked = peers_of(preflight);
     struct port_answer answers[MEMBERS_MAX];
 
-    if (world->ask_ports == NULL || asked.count == 0)
+    if (world->probe_ports == NULL || asked.count == 0)
         return;
-    world->ask_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
-                     deadline_in_ms(REQUEST_MS), answers);
+    world->probe_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
+                       deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < asked.count; i++)
         preflight->facts.members[asked.member[i]].peer = answers[i].word;
 }
@@ -261,12 +261,12 @@ static void measure_round(struct preflight *preflight, struct asked *asked, int6
     struct port_answer answers[MEMBERS_MAX];
     size_t left = 0;
 
-    world->ask_ports(world->self, asked->url, asked->count, NULL, deadline_in_ms(ROUND_TRIP_MS), answers);
+    world->probe_ports(world->self, asked->url, asked->count, NULL, deadline_in_ms(ROUND_TRIP_MS), answers);
     for (size_t i = 0; i < asked->count; i++) {
         size_t member = asked->member[i];
         if (answers[i].word != PORT_ETCD)
             continue;
-        preflight->facts.members[member].clock_off_ms = answers[i].clock_off_ms;
+        preflight->facts.members[member].clock_skew_ms = answers[i].clock_skew_ms;
         if (is_counted)
             took_ms[member][counts[member]++] = answers[i].took_ms;
         asked->member[left] = member;
@@ -307,11 +307,11 @@ static void ask_clients(struct preflight *preflight)
 {
     const struct world *world = preflight->order.world;
     struct asked asked = clients_of(preflight);
-    struct started_how *how = calloc(MEMBERS_MAX, sizeof *how);
+    struct member_settings *how = calloc(MEMBERS_MAX, sizeof *how);
 
-    if (how != NULL && world->ask_ports != NULL && asked.count > 0) {
+    if (how != NULL && world->probe_ports != NULL && asked.count > 0) {
         measure_round_trips(preflight, asked);
-        world->ask_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
+        world->read_member_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
         for (size_t i = 0; i < asked.count; i++)
             preflight->facts.members[asked.member[i]].how = how[i];
     }
@@ -331,12 +331,13 @@ static void find_local_member(struct preflight *preflight)
 
 /* Polls the configured endpoints, the local etcd if it runs, and the client URLs of all known members. The configured
  * endpoints stay included, because the advertised URLs may be unreachable from here, which must be reported. */
-static void poll_all_endpoints(struct preflight *preflight, bool first_barrier_is_enough)
+static void poll_all_endpoints(struct preflight *preflight, bool first_linearizable_read_is_enough)
 {
     struct usher *usher = &preflight->order.usher;
-    bool is_member = usher->facts.etcd_lives_here == TRI_YES && usher->facts.wal.state == WAL_IDS;
-    struct look_request request = {
-        .first_barrier_is_enough = first_barrier_is_enough, .includes_own = is_member, .wanted = usher->view.cluster};
+    bool is_member = usher->facts.etcd_runs_here == TRI_YES && usher->facts.wal.state == WAL_IDS;
+    struct poll_request request = {.first_linearizable_read_is_enough = first_linearizable_read_is_enough,
+                                   .includes_own = is_member,
+                                   .wanted = usher->view.cluster};
     char(*known)[URL_BYTES] = preflight->order.known; /* copies, because the poll overwrites the member list */
     struct usher_error err = {0};
     size_t count = 0;
@@ -349,10 +350,11 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_barrier_i
             memcpy(known[count], usher->view.list.members[i].client_urls.url[k], URL_BYTES);
             observe_add_address(&request, known[count++], false);
         }
-    if (!usher->world->look(usher->world->self, &request,
-                            deadline_in_ms(first_barrier_is_enough ? LOOK_MS : REQUEST_MS), &usher->view, &err))
+    if (!usher->world->poll_cluster(usher->world->self, &request,
+                                    deadline_in_ms(first_linearizable_read_is_enough ? LOOK_MS : REQUEST_MS),
+                                    &usher->view, &err))
         usher->view.live = LIVE_UNKNOWN;
-    leave_believe_voters(&usher->view, (struct member_id){0});
+    leave_correct_learner_flags(&usher->view, (struct member_id){0});
 }
 
 /* `kubectl usher migrate` runs preflight in a helper pod that has the first member's name and settings, but its own
@@ -374,7 +376,7 @@ static void collect_facts(struct preflight *preflight)
     read_local_flags(preflight);
     observe_join(usher);
     preflight->facts.decision = join_decide(&usher->facts);
-    if (usher->facts.etcd_lives_here == TRI_YES) /* observe_join() did not poll the cluster */
+    if (usher->facts.etcd_runs_here == TRI_YES) /* observe_join() did not poll the cluster */
         poll_all_endpoints(preflight, true);
     if (usher->view.live == LIVE_REACHABLE)
         poll_all_endpoints(preflight, false);
@@ -383,7 +385,7 @@ static void collect_facts(struct preflight *preflight)
     find_local_member(preflight);
     if (is_on_another_volume(usher->world))
         usher->facts.free_bytes = -1;
-    usher->facts.ways = (struct way_facts){0};
+    usher->facts.ways = (struct reachability_facts){0};
     observe_reach(usher, deadline_in_ms(REQUEST_MS));
     if (usher->view.live == LIVE_REACHABLE)
         usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
@@ -408,7 +410,7 @@ static void try_urls(struct preflight *preflight)
     }
     preflight->reach.count = urls->count;
     world->reach(world->self, asked, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
-    world->ask_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
+    world->probe_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < urls->count; i++)
         preflight->reach.word[i] = answers[i].word;
 }

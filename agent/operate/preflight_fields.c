@@ -11,10 +11,10 @@
 static void write_members(struct writer *to)
 {
     const struct member *member;
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
-        preflight_add_item(to, order_describe(&to->preflight->order, member->id, text));
+        preflight_add_item(to, admin_describe_member(&to->preflight->order, member->id, text));
 }
 
 static void write_id(struct writer *to)
@@ -147,7 +147,7 @@ static void write_their_versions(struct writer *to)
 
     member_versions(view_of(to), &range);
     add_version(to, range.lowest);
-    if (range.highest.minor != range.lowest.minor || range.highest.patch_and_one != range.lowest.patch_and_one)
+    if (range.highest.minor != range.lowest.minor || range.highest.patch_plus_one != range.lowest.patch_plus_one)
         add_version(to, range.highest);
 }
 
@@ -176,19 +176,19 @@ static void write_known_bad(struct writer *to)
 static void write_alarms(struct writer *to)
 {
     const struct cluster_view *view = view_of(to);
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     for (size_t i = 0; i < view->endpoint_count && to->count == 0; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
         for (size_t k = 0; k < endpoint->no_space.count; k++) {
             preflight_add_item(to, "NOSPACE alarm on ");
-            preflight_add(to, order_describe(&to->preflight->order, endpoint->no_space.members[k], text));
+            preflight_add(to, admin_describe_member(&to->preflight->order, endpoint->no_space.members[k], text));
         }
         if (endpoint->is_corrupt) {
             preflight_add_item(to, "CORRUPT alarm");
             if (member_id_is_known(endpoint->corrupt_member)) {
                 preflight_add(to, " on ");
-                preflight_add(to, order_describe(&to->preflight->order, endpoint->corrupt_member, text));
+                preflight_add(to, admin_describe_member(&to->preflight->order, endpoint->corrupt_member, text));
             }
         }
     }
@@ -205,8 +205,8 @@ static void write_defrag_commands(struct writer *to)
 
 static void write_local_member(struct writer *to)
 {
-    char text[ORDER_TEXT_BYTES];
-    preflight_add(to, order_describe(&to->preflight->order, to->preflight->facts.ours, text));
+    char text[ADMIN_TEXT_BYTES];
+    preflight_add(to, admin_describe_member(&to->preflight->order, to->preflight->facts.ours, text));
 }
 
 static void write_disk(struct writer *to)
@@ -227,11 +227,11 @@ static void write_disk(struct writer *to)
 static void write_holder(struct writer *to)
 {
     const struct url_holder *found = &to->preflight->facts.join->ways.holder;
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     (void)bounded_text_printf(to->out, "%s resolves to %s, the address of %s", found->url,
                               found->address[0] != '\0' ? found->address : "the local host",
-                              order_describe(&to->preflight->order, found->member, text));
+                              admin_describe_member(&to->preflight->order, found->member, text));
 }
 
 static void write_own_port(struct writer *to) { preflight_add(to, to->preflight->own_port_text); }
@@ -257,7 +257,7 @@ static void write_certificates(struct writer *to)
         preflight_add_item(to, to->preflight->facts.flags.value[flags[i]]);
         if (one->state == CERTIFICATE_UNREADABLE)
             (void)bounded_text_printf(to->out, ": %s", one->problem);
-        else if (certificate_is_in_time(&one->times, "it", dates))
+        else if (certificate_is_valid_now(&one->times, "it", dates))
             (void)bounded_text_printf(to->out, " (expires in %lld days)", (long long)(one->left_s / (24 * 3600)));
         else
             (void)bounded_text_printf(to->out, " (%s)", dates);

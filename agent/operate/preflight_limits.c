@@ -7,17 +7,17 @@ static const struct preflight_member *member_facts(const struct writer *to, size
 {
     return &to->preflight->facts.members[at - 1];
 }
-static void write_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }
+static void write_database(struct writer *to) { preflight_add_size(to, join_expected_db_bytes(view_of(to))); }
 static void write_needed_space(struct writer *to)
 {
-    preflight_add_size(to, join_room_for_database(to->preflight->facts.join));
+    preflight_add_size(to, join_free_bytes_for_db(to->preflight->facts.join));
 }
 
 /* Twice the current database size, plus two WAL segments. */
 static void write_volume(struct writer *to)
 {
     const long long log_bytes = 2 * 64 * 1000 * 1000, gibibyte = 1LL << 30,
-                    database_bytes = join_size_to_come(view_of(to));
+                    database_bytes = join_expected_db_bytes(view_of(to));
 
     (void)bounded_text_printf(to->out, "%lldGi", (2 * database_bytes + log_bytes) / gibibyte + 1);
 }
@@ -47,7 +47,7 @@ static void write_quotas(struct writer *to)
     const struct member *member;
 
     for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;) {
-        const struct endpoint_view *answer = cluster_view_who_answers_as(view_of(to), view_of(to)->cluster, member->id);
+        const struct endpoint_view *answer = cluster_view_find_endpoint(view_of(to), view_of(to)->cluster, member->id);
         preflight_add_item(to, member->name);
         preflight_add(to, " uses ");
         preflight_add_size(to, answer != NULL ? answer->db_size_bytes : -1);
@@ -98,7 +98,7 @@ static void write_clocks(struct writer *to)
     const struct member *member;
 
     for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;) {
-        int64_t off_ms = member_facts(to, at)->clock_off_ms;
+        int64_t off_ms = member_facts(to, at)->clock_skew_ms;
         preflight_add_item(to, member->name);
         (void)bounded_text_printf(to->out, "'s clock is %.1f s %s the local clock",
                                   (double)(off_ms > 0 ? off_ms : -off_ms) / 1000, off_ms > 0 ? "ahead of" : "behind");
@@ -143,7 +143,7 @@ static void write_their_flags(struct writer *to)
         at++;
     for (int i = 0; at < view_of(to)->list.count && i < FLAGS_SHARED; i++) {
         const char *value = etcd_flags_value(&to->preflight->facts.members[at].how.flags, (enum etcd_flag)i);
-        if (value[0] == '\0' || strcmp(value, etcd_flag_usual((enum etcd_flag)i)) == 0 ||
+        if (value[0] == '\0' || strcmp(value, etcd_flag_default((enum etcd_flag)i)) == 0 ||
             (is_short && (i == FLAG_HEARTBEAT || i == FLAG_ELECTION)))
             continue;
         (void)bounded_text_printf(to->out, " --%s=", etcd_flag_name((enum etcd_flag)i));

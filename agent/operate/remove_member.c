@@ -11,7 +11,7 @@
 enum { AGENTS_MS = 2000 };
 
 /* --- Selecting and checking the members --- */
-static bool is_named(const struct order *admin, struct member_id id)
+static bool is_named(const struct admin_command *admin, struct member_id id)
 {
     for (size_t i = 0; i < admin->whom_count; i++)
         if (member_id_equals(admin->whom[i], id))
@@ -19,7 +19,7 @@ static bool is_named(const struct order *admin, struct member_id id)
     return false;
 }
 
-static void refuse(const struct order *admin, enum reason reason, const char *members, struct usher_error *err)
+static void refuse(const struct admin_command *admin, enum reason reason, const char *members, struct usher_error *err)
 {
     const char *problem = reason == REASON_RETIRE_NO_RECORD ? admin->usher.record_problem.text : "";
 
@@ -29,22 +29,22 @@ static void refuse(const struct order *admin, enum reason reason, const char *me
 }
 
 /* A refusal names all members that have the same objection. */
-static bool check_objections(const struct order *admin, const struct retire_facts *facts,
+static bool check_objections(const struct admin_command *admin, const struct remove_member_facts *facts,
                              const bool is_selected[MEMBERS_MAX], struct usher_error *err)
 {
     const struct member_list *list = &facts->view->list;
     enum reason reason = REASON_UNKNOWN;
     struct bounded_text text;
-    char one[ORDER_TEXT_BYTES];
+    char one[ADMIN_TEXT_BYTES];
 
     bounded_text_init(&text, ERROR_TEXT_BYTES / 2);
     for (size_t i = 0; i < list->count; i++) {
-        enum reason objection = is_selected[i] ? retire_objection(facts, i) : REASON_UNKNOWN;
+        enum reason objection = is_selected[i] ? remove_member_objection(facts, i) : REASON_UNKNOWN;
         if (reason == REASON_UNKNOWN)
             reason = objection;
         if (objection != REASON_UNKNOWN && objection == reason)
             (void)bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "",
-                                      order_describe(admin, list->members[i].id, one));
+                                      admin_describe_member(admin, list->members[i].id, one));
     }
     if (reason != REASON_UNKNOWN)
         refuse(admin, reason, reason == REASON_RETIRE_NO_RECORD ? "" : bounded_text_c(&text), err);
@@ -54,28 +54,30 @@ static bool check_objections(const struct order *admin, const struct retire_fact
 
 /* An ID that is not in the list is accepted, so that the command can be repeated. It may also be a typo, so it is
  * reported. */
-static void print_absent_members(const struct order *admin)
+static void print_absent_members(const struct admin_command *admin)
 {
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     for (size_t i = 0; i < admin->whom_count; i++)
         if (member_list_find(&admin->usher.view.list, admin->whom[i]) == NULL)
-            order_say(admin, "%s is not a member of this cluster: it was already removed, or the ID is wrong",
-                      order_describe(admin, admin->whom[i], text));
+            admin_print(admin, "%s is not a member of this cluster: it was already removed, or the ID is wrong",
+                        admin_describe_member(admin, admin->whom[i], text));
 }
 
-static void print_members(const struct order *admin, const char *verb, const bool is_selected[MEMBERS_MAX], bool which)
+static void print_members(const struct admin_command *admin, const char *verb, const bool is_selected[MEMBERS_MAX],
+                          bool which)
 {
     const struct member_list *list = &admin->usher.view.list;
-    char one[ORDER_TEXT_BYTES];
+    char one[ADMIN_TEXT_BYTES];
 
     for (size_t i = 0; i < list->count; i++)
         if (is_selected[i] == which)
-            order_say(admin, "%s  %s", verb, order_describe(admin, list->members[i].id, one));
+            admin_print(admin, "%s  %s", verb, admin_describe_member(admin, list->members[i].id, one));
 }
 
 /* --other-side names no members, so they are listed first, in case the user runs the command at the wrong site. */
-static bool is_confirmed(const struct order *admin, const bool is_selected[MEMBERS_MAX], struct usher_error *err)
+static bool is_confirmed(const struct admin_command *admin, const bool is_selected[MEMBERS_MAX],
+                         struct usher_error *err)
 {
     size_t count = 0;
 
@@ -85,7 +87,7 @@ static bool is_confirmed(const struct order *admin, const bool is_selected[MEMBE
         return true;
     print_members(admin, "keep  ", is_selected, false);
     print_members(admin, "remove", is_selected, true);
-    if (admin->ask(admin->say_self, "Remove these members from the cluster? Type yes: "))
+    if (admin->ask(admin->callback_self, "Remove these members from the cluster? Type yes: "))
         return true;
     usher_error_set(err, "the removal was not confirmed; nothing was changed. Next: run the command in a pod of the "
                          "site that you want to keep");
@@ -93,63 +95,64 @@ static bool is_confirmed(const struct order *admin, const bool is_selected[MEMBE
     return false;
 }
 
-static bool check(struct order *admin, struct usher_error *err)
+static bool check(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     const struct stateful_set_facts set = stateful_set_named(settings->pod_name);
     const struct member_list *list = &admin->usher.view.list;
-    struct retire_facts facts = {
+    struct remove_member_facts facts = {
         .view = &admin->usher.view,
         .book = {.record = &admin->usher.record, .set = &set, .peer_urls = &settings->join.peer_urls},
         .ours = admin->facts.ours,
-        .by_side = settings->other_side};
+        .by_site = settings->other_side};
     bool is_selected[MEMBERS_MAX] = {false}, is_unresponsive[MEMBERS_MAX] = {false};
 
     observe_record(&admin->usher);
     for (size_t i = 0; i < list->count; i++) {
-        bool is_ours = retire_is_ours(&facts, i);
-        is_selected[i] = facts.by_side ? !is_ours : is_named(admin, list->members[i].id);
+        bool is_ours = remove_member_is_ours(&facts, i);
+        is_selected[i] = facts.by_site ? !is_ours : is_named(admin, list->members[i].id);
         is_unresponsive[i] = is_selected[i] && is_ours &&
-                             cluster_view_who_answers_as(facts.view, facts.view->cluster, list->members[i].id) == NULL;
+                             cluster_view_find_endpoint(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
     if (admin->world->agents != NULL)
         admin->world->agents(admin->world->self, list, deadline_in_ms(AGENTS_MS), facts.has_agent);
     for (size_t i = 0; i < list->count; i++)
         is_unresponsive[i] &= !facts.has_agent[i];
-    order_find_dead(admin, is_unresponsive, facts.is_dead);
-    if (!check_objections(admin, &facts, is_selected, err) || (facts.by_side && !is_confirmed(admin, is_selected, err)))
+    admin_find_dead(admin, is_unresponsive, facts.is_dead);
+    if (!check_objections(admin, &facts, is_selected, err) || (facts.by_site && !is_confirmed(admin, is_selected, err)))
         return false;
     print_absent_members(admin);
-    for (size_t i = 0; i < list->count && facts.by_side; i++)
+    for (size_t i = 0; i < list->count && facts.by_site; i++)
         if (is_selected[i])
             admin->whom[admin->whom_count++] = list->members[i].id;
     admin->skips_unresponsive = true;
-    order_look(admin); /* the checks took time, and the quorum rule needs a fresh member list */
+    admin_poll(admin); /* the checks took time, and the quorum rule needs a fresh member list */
     return true;
 }
-_Static_assert((int)ORDER_WORDS_MAX >= (int)MEMBERS_MAX, "all members of another side have a place in `whom`");
+_Static_assert((int)ADMIN_ARGUMENTS_MAX >= (int)MEMBERS_MAX, "all members of another side have a place in `whom`");
 
 /* --- Steps --- */
-static struct order_decision decide(const struct order *admin)
+static struct admin_decision decide(const struct admin_command *admin)
 {
-    return retire_decide(&admin->facts, admin->whom, admin->whom_count);
+    return remove_member_decide(&admin->facts, admin->whom, admin->whom_count);
 }
 
-static bool take(struct order *admin, const struct order_decision *decision)
+static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
-    struct retire_rest rest = retire_rest_without(&admin->facts, decision->target);
-    bool answers = cluster_view_who_answers_as(&admin->usher.view, admin->facts.cluster, decision->target) != NULL;
+    struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
+    bool answers = cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target) != NULL;
     bool is_dry = admin->settings->is_dry_run;
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     if (!admin->is_retry)
-        order_say(admin, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu",
-                  is_dry ? "would remove" : "removing", order_describe(admin, decision->target, text),
-                  answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
+        admin_print(admin, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu",
+                    is_dry ? "would remove" : "removing", admin_describe_member(admin, decision->target, text),
+                    answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
     if (!is_dry)
-        return order_remove(admin, decision->target);
-    order_pretend_gone(admin, decision->target);
+        return admin_remove_member(admin, decision->target);
+    admin_simulate_removal(admin, decision->target);
     return true;
 }
 
-const struct order_kind order_retire = {.resolves_members = true, .check = check, .decide = decide, .take = take};
+const struct admin_ops admin_remove_member_ops = {
+    .resolves_members = true, .check = check, .decide = decide, .take = take};

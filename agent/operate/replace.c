@@ -18,7 +18,7 @@ struct run {
 };
 
 /* The set record is read after the member list, so it is at least as new. */
-static void observe(struct order *admin)
+static void observe(struct admin_command *admin)
 {
     struct run *run = admin->state;
     const struct world *world = admin->world;
@@ -41,7 +41,7 @@ static const char *state_of(const struct leave_facts *facts, const struct member
 }
 
 /* Without --expect-plan, the target is the first member seen for the pod, never its successor. */
-static bool check(struct order *admin, struct usher_error *err)
+static bool check(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     const struct member *member = replace_member_of(&admin->facts, settings->words[0]);
@@ -60,7 +60,7 @@ static bool check(struct order *admin, struct usher_error *err)
     return true;
 }
 
-static struct order_decision decide(const struct order *admin)
+static struct admin_decision decide(const struct admin_command *admin)
 {
     const struct run *run = admin->state;
     const struct replace_facts facts = {.cluster = &admin->facts,
@@ -73,42 +73,42 @@ static struct order_decision decide(const struct order *admin)
     return replace_decide(&facts);
 }
 
-static bool remove_member(struct order *admin, const struct order_decision *decision)
+static bool remove_member(struct admin_command *admin, const struct admin_decision *decision)
 {
-    struct retire_rest rest = retire_rest_without(&admin->facts, decision->target);
+    struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
     bool is_dry = admin->settings->is_dry_run;
-    char text[ORDER_TEXT_BYTES];
+    char text[ADMIN_TEXT_BYTES];
 
     if (!admin->is_retry)
-        order_say(admin, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
-                  is_dry ? "would remove" : "removing", order_describe(admin, decision->target, text), rest.voters,
-                  rest.may_fail);
+        admin_print(admin, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
+                    is_dry ? "would remove" : "removing", admin_describe_member(admin, decision->target, text),
+                    rest.voters, rest.may_fail);
     if (!is_dry)
-        return order_remove(admin, decision->target);
-    order_pretend_gone(admin, decision->target);
+        return admin_remove_member(admin, decision->target);
+    admin_simulate_removal(admin, decision->target);
     return true;
 }
 
-static bool take(struct order *admin, const struct order_decision *decision)
+static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
     struct run *run = admin->state;
     struct etcd_answer answer = {0};
 
-    if (decision->action != ORDER_LOCK)
+    if (decision->action != ADMIN_LOCK)
         return remove_member(admin, decision);
     maintenance_lock_acquire(&run->lock, admin, &answer);
-    return order_took(admin, &answer);
+    return admin_step_succeeded(admin, &answer);
 }
 
-static enum usher_exit run_steps(struct order *admin, struct usher_error *err)
+static enum usher_exit run_steps(struct admin_command *admin, struct usher_error *err)
 {
-    static const struct order_kind steps = {.check = check, .observe = observe, .decide = decide, .take = take};
+    static const struct admin_ops steps = {.check = check, .observe = observe, .decide = decide, .take = take};
     struct result_line line = result_line_begin(admin, false);
     struct run run = {0};
     enum usher_exit result;
 
     admin->state = &run;
-    result = order_run(admin, &steps, err);
+    result = admin_run(admin, &steps, err);
     maintenance_lock_release(&run.lock, admin);
     admin->state = NULL;
     admin->facts.set = NULL;
@@ -120,4 +120,4 @@ static enum usher_exit run_steps(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_replace = {.run = run_steps};
+const struct admin_ops admin_replace_ops = {.run = run_steps};

@@ -26,7 +26,7 @@ static bool mark_gone(struct rescue *rescue, const char *name_or_id)
     struct member_list *list = &rescue->facts.list;
     struct member_id id = {0};
 
-    if (order_find_member(list, name_or_id, &id) == 1) {
+    if (admin_find_member(list, name_or_id, &id) == 1) {
         rescue->facts.is_given_up[member_list_find(list, id) - list->members] = true;
         return true;
     }
@@ -39,9 +39,9 @@ static bool mark_gone(struct rescue *rescue, const char *name_or_id)
     return false;
 }
 
-static struct order_decision decide(struct order *admin, struct rescue *rescue)
+static struct admin_decision decide(struct admin_command *admin, struct rescue *rescue)
 {
-    order_look(admin);
+    admin_poll(admin);
     observe_record(&admin->usher);
     observe_volumes(&admin->usher, &rescue->asked);
     rescue_gather(rescue->asked.volumes, rescue->asked.count, &admin->usher.record, &rescue->facts);
@@ -50,34 +50,34 @@ static struct order_decision decide(struct order *admin, struct rescue *rescue)
         admin->usher.view.list = rescue->facts.list; /* the shared output functions describe members from this list */
     for (size_t i = 0; i < admin->settings->gone_count; i++)
         if (!mark_gone(rescue, admin->settings->gone[i]))
-            return (struct order_decision){.action = ORDER_REFUSE};
+            return (struct admin_decision){.action = ADMIN_REFUSE};
     return rescue_decide(&rescue->facts);
 }
 
 /* A member that --gone names may still be about to report its volume. */
-static bool is_settled(const struct rescue *rescue, const struct order_decision *decision)
+static bool is_settled(const struct rescue *rescue, const struct admin_decision *decision)
 {
     for (size_t i = 0; i < rescue->facts.list.count; i++)
         if (rescue->facts.fates[i] == VOLUME_UNREAD)
             return false;
-    return decision->action != ORDER_REFUSE;
+    return decision->action != ADMIN_REFUSE;
 }
 
 /* Waits for the agents that have not reported yet. */
-static struct order_decision await(struct order *admin, struct rescue *rescue)
+static struct admin_decision await(struct admin_command *admin, struct rescue *rescue)
 {
     const struct world *world = admin->world;
     struct deadline by = deadline_in_ms(admin->settings->timeout_ms > 0 ? admin->settings->timeout_ms : REPORT_WAIT_MS);
     bool was_printed = false;
 
     for (;;) {
-        struct order_decision decision = decide(admin, rescue);
+        struct admin_decision decision = decide(admin, rescue);
         if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
             rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->is_stopping(world->self))
             return decision;
         if (!was_printed)
-            order_say(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
-                             "their volumes hold");
+            admin_print(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
+                               "their volumes hold");
         was_printed = true;
         (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
     }
@@ -90,7 +90,7 @@ static const char *number_text(uint64_t number, char out[CELL_BYTES])
     return out;
 }
 
-static void print_member(const struct order *admin, const struct rescue_facts *facts, size_t index)
+static void print_member(const struct admin_command *admin, const struct rescue_facts *facts, size_t index)
 {
     static const struct terminal plain = {0};
     static const char *const fates[] = {[VOLUME_SILENT] = "no response",
@@ -104,20 +104,20 @@ static void print_member(const struct order *admin, const struct rescue_facts *f
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
-              is_given_up ? "marked gone" : fates[facts->fates[index]], number_text(facts->applied[index], applied),
-              number_text(facts->revisions[index], revision));
+    admin_print(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
+                is_given_up ? "marked gone" : fates[facts->fates[index]], number_text(facts->applied[index], applied),
+                number_text(facts->revisions[index], revision));
 }
 
 /* Sorted by name, like all member tables. */
-static void print_members(const struct order *admin, const struct rescue_facts *facts)
+static void print_members(const struct admin_command *admin, const struct rescue_facts *facts)
 {
     const struct member_list *list = &facts->list;
     bool was_printed[MEMBERS_MAX] = {false};
 
     if (list->count > 0)
-        order_say(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX",
-                  "REVISION");
+        admin_print(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX",
+                    "REVISION");
     for (size_t printed = 0; printed < list->count; printed++) {
         size_t next = list->count;
         for (size_t i = 0; i < list->count; i++)
@@ -128,23 +128,23 @@ static void print_members(const struct order *admin, const struct rescue_facts *
     }
 }
 
-static void print_last_snapshot(const struct order *admin)
+static void print_last_snapshot(const struct admin_command *admin)
 {
     const struct taken_snapshot *last = &admin->usher.record.snapshot;
 
     if (last->at_s > 0)
-        order_say(admin, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
-                  last->place);
+        admin_print(admin, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
+                    last->place);
 }
 
-static enum usher_exit run(struct order *admin, struct usher_error *err)
+static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct rescue *rescue = calloc(1, sizeof *rescue);
     enum usher_exit result = USHER_EXIT_REFUSED;
     struct result_line line = result_line_begin(admin, false);
     const struct member *listed;
-    struct order_decision decision;
-    char member_text[ORDER_TEXT_BYTES];
+    struct admin_decision decision;
+    char member_text[ADMIN_TEXT_BYTES];
 
     if (rescue == NULL) {
         usher_error_set(err, "out of memory");
@@ -158,13 +158,13 @@ static enum usher_exit run(struct order *admin, struct usher_error *err)
     }
     if (decision.reason == REASON_UNKNOWN) {
         result = err->exit;
-    } else if (decision.action == ORDER_READ) {
+    } else if (decision.action == ADMIN_READ) {
         /* Installed kubectl plugins match this sentence. */
-        order_say(admin, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
-                  order_describe(admin, decision.target, member_text), reason_remedy(decision.reason));
+        admin_print(admin, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
+                    admin_describe_member(admin, decision.target, member_text), reason_remedy(decision.reason));
         result = USHER_EXIT_DONE;
     } else {
-        (void)order_explain(admin, &decision, USHER_EXIT_REFUSED, err);
+        (void)admin_explain(admin, &decision, USHER_EXIT_REFUSED, err);
     }
     listed = member_list_find(&rescue->facts.list, decision.target);
     result_line_print(&line, result, decision.reason, err,
@@ -174,4 +174,4 @@ static enum usher_exit run(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_rescue = {.run = run};
+const struct admin_ops admin_rescue_ops = {.run = run};

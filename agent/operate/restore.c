@@ -82,11 +82,11 @@ static bool write_request(struct restore_run *run, struct usher_error *err)
 
 static bool is_confirmed(const struct restore_run *run)
 {
-    const struct order *admin = run->admin;
+    const struct admin_command *admin = run->admin;
 
-    return !admin->settings->is_dry_run &&
-           (admin->settings->restore.is_confirmed ||
-            (admin->ask != NULL && run->print == NULL && admin->ask(admin->say_self, "Type \"yes\" to restore now: ")));
+    return !admin->settings->is_dry_run && (admin->settings->restore.is_confirmed ||
+                                            (admin->ask != NULL && run->print == NULL &&
+                                             admin->ask(admin->callback_self, "Type \"yes\" to restore now: ")));
 }
 
 static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision,
@@ -125,7 +125,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
     bool has_printed = false;
 
     for (;;) {
-        run->facts.is_patience_over |= deadline_is_over(report_deadline);
+        run->facts.is_wait_over |= deadline_is_over(report_deadline);
         if (!restore_observe(run, err) || is_interrupted(run, err))
             return false;
         *out = restore_decide(&run->facts);
@@ -134,9 +134,9 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
         if (out->step != STEP_STAGE && out->step != STEP_WAIT)
             return true;
         if (out->step == STEP_WAIT && !has_printed)
-            order_say(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
-                      out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
-                                                                : "all members to report their volumes");
+            admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
+                        out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
+                                                                  : "all members to report their volumes");
         has_printed |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
             (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
@@ -223,7 +223,7 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
     }
     for (bool has_printed = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_printed = true) {
         if (!has_printed)
-            order_say(run->admin, "waiting for another `etcd-usher restore` on this member to finish its checks");
+            admin_print(run->admin, "waiting for another `etcd-usher restore` on this member to finish its checks");
         (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
         if (is_interrupted(run, err)) {
             close(fd);
@@ -305,7 +305,7 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
                           USHER_EXIT_FAILED, err);
 }
 
-static enum usher_exit run_restore(struct order *admin, struct usher_error *err)
+static enum usher_exit run_restore(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     struct restore_run *run = calloc(1, sizeof *run);
@@ -334,4 +334,4 @@ static enum usher_exit run_restore(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_restore = {.run = run_restore};
+const struct admin_ops admin_restore_ops = {.run = run_restore};

@@ -13,14 +13,14 @@
 
 void restore_observe_cluster(struct restore_run *run)
 {
-    struct order *admin = run->admin;
+    struct admin_command *admin = run->admin;
     struct cluster_id recorded = admin->usher.record.cluster;
 
     /* The members that earlier polls found are of another cluster. */
     if (!cluster_id_equals(admin->facts.cluster, recorded))
         admin->known_count = 0;
     admin->facts.cluster = recorded;
-    order_look(admin);
+    admin_poll(admin);
 }
 
 void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out)
@@ -58,7 +58,7 @@ static void add_own_answer(struct restore_run *run)
     const struct settings *settings = run->admin->settings;
     const struct join_facts *local = &run->admin->usher.facts;
     struct asked_volumes *asked = &run->asked;
-    struct told_volume *own = &asked->volumes[asked->count];
+    struct volume_report *own = &asked->volumes[asked->count];
 
     for (size_t i = 0; i < asked->count; i++)
         if (asked->volumes[i].has_agent && strcmp(asked->volumes[i].slot, settings->join.slot_name) == 0 &&
@@ -66,7 +66,7 @@ static void add_own_answer(struct restore_run *run)
             return;
     if (!settings->in_kubernetes || asked->count == ASKED_VOLUMES_MAX)
         return;
-    *own = (struct told_volume){.has_agent = true, .takes_requests = true, .is_empty = local->wal.state == WAL_NONE};
+    *own = (struct volume_report){.has_agent = true, .takes_requests = true, .is_empty = local->wal.state == WAL_NONE};
     memcpy(own->slot, settings->join.slot_name, sizeof own->slot);
     if (local->wal.state == WAL_IDS) {
         own->cluster = local->wal.cluster;
@@ -102,12 +102,12 @@ static bool is_our_pod(const struct restore_run *run, const char *slot, const ch
     const struct settings *settings = run->admin->settings;
     const struct world *world = run->admin->world;
     const struct stateful_set_facts set = stateful_set_named(settings->join.slot_name);
-    const struct seat_book owners = {.set = &set, .peer_urls = &settings->client_urls};
+    const struct member_owners owners = {.set = &set, .peer_urls = &settings->client_urls};
     struct member by_url = {.peer_urls.count = 1};
     struct pod_facts pod;
 
     snprintf(by_url.peer_urls.url[0], URL_BYTES, "%s", client_url);
-    if (world->read_pod == NULL || !seat_may_be_ours(&owners, &by_url))
+    if (world->read_pod == NULL || !member_owner_may_be_our_set(&owners, &by_url))
         return false;
     world->read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
     return pod.answer == API_FOUND;
@@ -119,7 +119,7 @@ static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOL
     const struct usher *usher = &run->admin->usher;
 
     for (size_t i = 0; i < run->asked.count; i++) {
-        const struct told_volume *volume = &run->asked.volumes[i];
+        const struct volume_report *volume = &run->asked.volumes[i];
         out[i] = member_id_is_known(volume->member) && !set_record_has_id(&usher->record, volume->member) &&
                  (member_id_equals(volume->member, usher->facts.wal.member) ||
                   is_our_pod(run, volume->slot, run->asked.urls[i]));
@@ -136,7 +136,7 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
     struct member_id id = ours < members->list.count ? members->list.members[ours].id : (struct member_id){0};
 
     /* Our own pod comes first: at another site, its name may be a host name. */
-    if (!member_id_is_known(id) && order_find_member(&members->list, name_or_id, &id) != 1) {
+    if (!member_id_is_known(id) && admin_find_member(&members->list, name_or_id, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
         if (members->list.count == 0 || set_record_is_restoring(record) ||
             (set_record_restore_phase(record) != RESTORE_PHASE_NONE && run->facts.live_revision > 0))

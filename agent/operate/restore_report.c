@@ -18,11 +18,11 @@ static void report_row(const struct restore_run *run, bool is_chosen, const char
                        const char *name)
 {
     static const struct terminal plain = {0};
-    char age[24], clean[PLACE_TEXT_BYTES];
+    char age[24], clean[LOCATION_TEXT_BYTES];
 
     terminal_text_clean(&plain, name, clean, sizeof clean);
-    order_say(run->admin, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision,
-              restore_age_text(at_s, age), clean);
+    admin_print(run->admin, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision,
+                restore_age_text(at_s, age), clean);
 }
 
 static bool is_chosen(const struct restore_run *run, const struct restore_source *source)
@@ -40,10 +40,10 @@ void restore_report_sources(const struct restore_run *run)
 
     if (facts->mode == RESTORE_BY_JOINING || (facts->sources.count == 0 && !facts->is_staged))
         return;
-    order_say(run->admin, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
+    admin_print(run->admin, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
     if (facts->live_revision > 0)
-        order_say(run->admin, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
-                  "the running cluster");
+        admin_print(run->admin, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
+                    "the running cluster");
     for (size_t i = 0; i < facts->sources.count; i++) {
         const struct restore_source *source = &facts->sources.list[i];
         bool is_it = is_chosen(run, source);
@@ -66,25 +66,26 @@ static void report_warnings(const struct restore_run *run)
 
     if (newer != NULL) {
         restore_describe_source(newer, source, sizeof source);
-        order_say(run->admin, "warning: %s is newer than the chosen source", source);
+        admin_print(run->admin, "warning: %s is newer than the chosen source", source);
     }
     if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
-        order_say(run->admin, "warning: this snapshot is from cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
-                  set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before"
-                                                                              : "which never ran here");
+        admin_print(run->admin, "warning: this snapshot is from cluster %" PRIx64 ", %s",
+                    run->facts.chosen.cluster.value,
+                    set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before"
+                                                                                : "which never ran here");
     if (local->snapshot.has_auth == TRI_YES && local->has_credentials == TRI_UNKNOWN)
-        order_say(run->admin, "warning: not checked whether the agent's etcd user exists in this snapshot");
+        admin_print(run->admin, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
-        order_say(run->admin, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
-                              "anonymous clients until "
-                              "you run `etcdctl auth enable`");
-    if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_RAISES_REVISIONS)))
-        order_say(run->admin,
-                  "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
-                  settings->restore_bump == 0 ? "--restore-bump is 0" : "a revision bump needs etcd 3.5.10 or later");
+        admin_print(run->admin, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
+                                "anonymous clients until "
+                                "you run `etcdctl auth enable`");
+    if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_BUMPS_REVISION)))
+        admin_print(run->admin,
+                    "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
+                    settings->restore_bump == 0 ? "--restore-bump is 0" : "a revision bump needs etcd 3.5.10 or later");
     if (local->quota_bytes == 0 || local->restore_tool == RESTORE_TOOL_UNKNOWN)
-        order_say(run->admin, "warning: not checked, because etcd's container has not reported it: %s",
-                  local->quota_bytes == 0 ? "etcd's quota" : "whether etcd's image has etcdutl");
+        admin_print(run->admin, "warning: not checked, because etcd's container has not reported it: %s",
+                    local->quota_bytes == 0 ? "etcd's quota" : "whether etcd's image has etcdutl");
 }
 
 void restore_report_plan(const struct restore_run *run)
@@ -94,20 +95,20 @@ void restore_report_plan(const struct restore_run *run)
 
     id_to_hex(restore_target_cluster(run->facts.local->record).value, cluster);
     if (run->facts.mode == RESTORE_BY_JOINING) {
-        order_say(
+        admin_print(
             run->admin,
             "All members of this site will stop, leave cluster %s, and join the cluster that another site restores.",
             cluster);
     } else {
         report_warnings(run);
-        order_say(run->admin,
-                  "All members will stop, and %s will replace cluster %s with the data at revision %" PRIu64
-                  ". All later writes will be lost. Clients are not served until the new cluster is up.",
-                  settings->join.slot_name, cluster, run->facts.chosen.revision);
+        admin_print(run->admin,
+                    "All members will stop, and %s will replace cluster %s with the data at revision %" PRIu64
+                    ". All later writes will be lost. Clients are not served until the new cluster is up.",
+                    settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
-    order_say(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");
+    admin_print(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");
     if (cluster_id_is_known(settings->join.expected_cluster))
-        order_say(
+        admin_print(
             run->admin,
             "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
             "while it can read the set record");
@@ -212,7 +213,7 @@ static void add_progress(struct bounded_text *text, const struct restore_run *ru
                          const struct restore_decision *decision)
 {
     const struct usher *usher = &run->admin->usher;
-    char endpoints[ORDER_TEXT_BYTES];
+    char endpoints[ADMIN_TEXT_BYTES];
 
     if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
@@ -224,7 +225,7 @@ static void add_progress(struct bounded_text *text, const struct restore_run *ru
     } else if (run->write_problem[0] != '\0') {
         bounded_text_printf(text, TEXT_SEEN "a write was not accepted: %s", run->write_problem);
     } else {
-        order_describe_silence(run->admin, endpoints);
+        admin_describe_endpoints(run->admin, endpoints);
         bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", endpoints[0] != '\0' ? ": " : "",
                             endpoints);
     }
@@ -235,7 +236,7 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
 {
     const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
-    char detail[RESTORE_WORDS_BYTES], age[24];
+    char detail[RESTORE_STATUS_BYTES], age[24];
 
     switch ((int)decision->reason) {
     case REASON_SNAPSHOT_TOO_NEW:
@@ -381,7 +382,7 @@ static void print_json(const struct restore_run *run, const struct restore_decis
         (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
     line = json_dumps(result, JSON_COMPACT);
     if (line != NULL)
-        run->print(run->admin->say_self, line);
+        run->print(run->admin->callback_self, line);
     free(line);
     json_decref(result);
 }
@@ -392,7 +393,7 @@ enum usher_exit restore_finish(const struct restore_run *run, const struct resto
     if (run->print != NULL)
         print_json(run, decision, text);
     if (exit == USHER_EXIT_DONE)
-        order_say(run->admin, "%s", text);
+        admin_print(run->admin, "%s", text);
     else if (text != err->text)
         usher_error_set(err, "%s", text);
     return err->exit = exit;

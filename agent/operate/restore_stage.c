@@ -41,14 +41,14 @@ static bool open_store(struct restore_run *run, const char *argument, struct ush
     const struct store_limits limits = limits_of(run, run->admin->settings->timeout_ms);
     char text[STORE_TEXT_BYTES], newest[STORE_TEXT_BYTES], *path = NULL;
 
-    if (!store_place_is_meant(argument) && (path = realpath(argument, NULL)) == NULL)
+    if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
         return usher_error_errno(err, errno, "cannot read %s", argument);
     snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
     free(path);
     if (!store_open(text, run->admin->settings, environ, &run->store, err) ||
         !store_find_newest(run->store, &limits, newest, err))
         return false;
-    store_place_write(store_place(run->store), run->folder);
+    store_location_format(store_location(run->store), run->folder);
     if (strcmp(run->folder, newest) != 0)
         run->facts.folder = run->folder;
     return name_source(run, newest, err);
@@ -74,20 +74,21 @@ bool restore_open_source(struct restore_run *run, struct usher_error *err)
 
 static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
 {
-    struct whole_file *file = self;
+    struct atomic_file *file = self;
 
-    return whole_file_has_room(file, bytes + left_bytes, err) && whole_file_add(file, piece, bytes, err);
+    return atomic_file_has_space(file, bytes + left_bytes, err) && atomic_file_write(file, piece, bytes, err);
 }
 
 static bool copy_volume(const struct restore_run *run, const char *path, struct deadline deadline,
                         struct usher_error *err)
 {
-    struct whole_file file = {.fd = -1, .directory = -1};
-    const struct volume_taker taker = {&file, take_piece};
-    bool is_copied = whole_file_begin(&file, path, err) &&
-                     volume_copy(run->admin->settings->data_dir, &taker, deadline, err) && whole_file_keep(&file, err);
+    struct atomic_file file = {.fd = -1, .directory = -1};
+    const struct volume_sink taker = {&file, take_piece};
+    bool is_copied = atomic_file_begin(&file, path, err) &&
+                     volume_copy(run->admin->settings->data_dir, &taker, deadline, err) &&
+                     atomic_file_commit(&file, err);
 
-    whole_file_drop(&file);
+    atomic_file_close(&file);
     return is_copied;
 }
 
@@ -116,7 +117,7 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     size_t count = 0;
 
     if (!store_list(store, &limits, &entries, &count, &err))
-        order_say(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
+        admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
     for (size_t i = 0; i < count; i++) {
         if (strcmp(entries[i].location, run->facts.chosen.name) == 0)
             run->facts.chosen.at_s = entries[i].time_s;
@@ -145,11 +146,11 @@ void restore_list_backups(struct restore_run *run)
         return;
     if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
-            order_say(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s",
-                      settings->snapshot_to, err.text);
+            admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s",
+                        settings->snapshot_to, err.text);
         return;
     }
-    store_place_write(store_place(scheduled), text);
+    store_location_format(store_location(scheduled), text);
     if (strcmp(text, run->folder) != 0)
         list_location(run, scheduled, text);
     store_close(scheduled);

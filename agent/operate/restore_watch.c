@@ -34,7 +34,7 @@ static bool agent_answers(struct restore_run *run, const char *slot)
 
     observe_volumes(&run->admin->usher, &run->asked);
     for (size_t i = 0; i < run->asked.count; i++) {
-        const struct told_volume *volume = &run->asked.volumes[i];
+        const struct volume_report *volume = &run->asked.volumes[i];
         if (volume->has_agent && strcmp(volume->slot, slot) == 0 &&
             (member_id_is_known(id) ? member_id_equals(volume->member, id)
                                     : !cluster_id_equals(volume->cluster, record->cluster)))
@@ -66,7 +66,7 @@ static enum tri probe_write(struct restore_run *run)
     struct etcd_answer answer = {0};
 
     if (address != NULL)
-        world->recount(world->self, address, deadline_in_ms(WRITE_MS), &answer);
+        world->refresh_free_pages(world->self, address, deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->admin->usher.record.cluster))
         return TRI_YES;
     snprintf(run->write_problem, sizeof run->write_problem, "%.200s",
@@ -151,7 +151,7 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
                                   deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
         }
         if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
-            order_say(run->admin, "%s", text);
+            admin_print(run->admin, "%s", text);
         memcpy(last_text, text, sizeof last_text);
         (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
     }

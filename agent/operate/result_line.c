@@ -11,9 +11,9 @@ static void print_to_stderr(void *self, const char *line)
     fprintf(stderr, "%s\n", line);
 }
 
-struct result_line result_line_begin(struct order *admin, bool output_carries_data)
+struct result_line result_line_begin(struct admin_command *admin, bool output_carries_data)
 {
-    struct result_line line = {.self = admin->say_self};
+    struct result_line line = {.self = admin->callback_self};
 
     if (admin->settings->output == STATUS_OUTPUT_JSON)
         line.print = output_carries_data ? print_to_stderr : admin->say;

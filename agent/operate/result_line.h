@@ -12,9 +12,9 @@ struct result_line {
     void *self;
 };
 
-/* With --output=json, redirects order_say() to standard error. If the command writes data to standard output, it always
- * does so, and the result line goes there too. */
-struct result_line result_line_begin(struct order *admin, bool output_carries_data);
+/* With --output=json, redirects admin_print() to standard error. If the command writes data to standard output, it
+ * always does so, and the result line goes there too. */
+struct result_line result_line_begin(struct admin_command *admin, bool output_carries_data);
 
 /* Prints `fields`, which it releases and which may be NULL, with "ok", "reason" and "message". The message of a failure
  * is err's text. */

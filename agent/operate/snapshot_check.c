@@ -15,7 +15,7 @@ static bool resolve_location(const char *argument, char out[STORE_TEXT_BYTES], s
 {
     char *path;
 
-    if (store_place_is_meant(argument)) {
+    if (store_location_is_intended(argument)) {
         snprintf(out, STORE_TEXT_BYTES, "%s", argument);
         return true;
     }
@@ -35,8 +35,8 @@ const char *snapshot_size_text(uint64_t bytes, char out[32])
     return out;
 }
 
-bool snapshot_open_location(const struct order *admin, struct store **out_store, struct store_limits *out_limits,
-                            enum reason *out_failure, struct usher_error *err)
+bool snapshot_open_location(const struct admin_command *admin, struct store **out_store,
+                            struct store_limits *out_limits, enum reason *out_failure, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     char location[STORE_TEXT_BYTES];
@@ -47,30 +47,32 @@ bool snapshot_open_location(const struct order *admin, struct store **out_store,
                                         .self = admin->world->self};
     if (resolve_location(settings->words[0], location, err) && store_open(location, settings, environ, out_store, err))
         return true;
-    *out_failure = !store_place_is_meant(settings->words[0]) && access(settings->words[0], F_OK) != 0 && errno == ENOENT
-                       ? REASON_STORE_NOT_FOUND
-                       : REASON_STORE_UNREADABLE;
+    *out_failure =
+        !store_location_is_intended(settings->words[0]) && access(settings->words[0], F_OK) != 0 && errno == ENOENT
+            ? REASON_STORE_NOT_FOUND
+            : REASON_STORE_UNREADABLE;
     return false;
 }
 
 /* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
-static void print_result(const struct order *admin, const char *location, const struct store_result *result,
+static void print_result(const struct admin_command *admin, const char *location, const struct store_result *result,
                          const char *space_warning)
 {
     char sum[STORE_SUM_TEXT_BYTES], size[32];
 
-    order_say(admin, "%s is whole: %s, intact, SHA-256 %s", location, snapshot_size_text(result->bytes, size),
-              store_sum_text(result->sum, sum));
+    admin_print(admin, "%s is whole: %s, intact, SHA-256 %s", location, snapshot_size_text(result->bytes, size),
+                store_sum_text(result->sum, sum));
     if (result->is_bare)
-        order_say(admin, "warning: this is a bare database: it has no checksum of its own, and lacks writes that were "
-                         "only in the member's WAL");
+        admin_print(admin,
+                    "warning: this is a bare database: it has no checksum of its own, and lacks writes that were "
+                    "only in the member's WAL");
     if (result->reason == REASON_STORE_UNVERIFIED)
-        order_say(admin, "warning: %s", reason_sentence(result->reason));
+        admin_print(admin, "warning: %s", reason_sentence(result->reason));
     if (space_warning != NULL)
-        order_say(admin, "warning: %s", space_warning);
+        admin_print(admin, "warning: %s", space_warning);
 }
 
-enum usher_exit snapshot_check(const struct order *admin, struct usher_error *err)
+enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     const char *location = settings->words[0], *space_warning = NULL;
@@ -85,7 +87,7 @@ enum usher_exit snapshot_check(const struct order *admin, struct usher_error *er
         result = *store_result(store);
         location = store_fetched(store);
     }
-    if (is_intact && !restore_has_room(settings->data_dir, result.bytes, &space))
+    if (is_intact && !restore_space_is_sufficient(settings->data_dir, result.bytes, &space))
         space_warning = space.text;
     if (settings->output == STATUS_OUTPUT_JSON && !is_intact)
         store_print_failure(stdout, location, result.reason, err->text);

@@ -5,14 +5,14 @@
 #include "usher/store/store.h"
 
 /* Verifies the snapshot that the command's argument names, or the newest one in that backup location. */
-enum usher_exit snapshot_check(const struct order *admin, struct usher_error *err);
+enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err);
 
 /* Prints the snapshots in the backup location that the command's argument names (snapshot_list.c). */
-enum usher_exit snapshot_list(const struct order *admin, struct usher_error *err);
+enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err);
 
 /* Opens the backup location or local path that the command's argument names, with the command's time limit.
  * *out_failure is set on failure only. */
-USHER_MUST_CHECK bool snapshot_open_location(const struct order *admin, struct store **out_store,
+USHER_MUST_CHECK bool snapshot_open_location(const struct admin_command *admin, struct store **out_store,
                                              struct store_limits *out_limits, enum reason *out_failure,
                                              struct usher_error *err);
 

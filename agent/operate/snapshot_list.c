@@ -86,14 +86,14 @@ static bool print(const struct store *store, bool wants_json, const struct store
 {
     char location[STORE_TEXT_BYTES];
 
-    store_place_write(store_place(store), location);
+    store_location_format(store_location(store), location);
     if (!wants_json)
         print_table(location, entries, count);
     return ((!wants_json || print_json(location, entries, count)) && fflush(stdout) == 0 && ferror(stdout) == 0) ||
            usher_error_set(err, "cannot write the list to standard output");
 }
 
-enum usher_exit snapshot_list(const struct order *admin, struct usher_error *err)
+enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err)
 {
     bool wants_json = admin->settings->output == STATUS_OUTPUT_JSON;
     enum reason failure = REASON_UNKNOWN;

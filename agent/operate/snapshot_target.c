@@ -58,18 +58,18 @@ bool snapshot_target_open(struct snapshot_target *target, const char *path, cons
 {
     *target = (struct snapshot_target){
         .path = path, .file = {.fd = -1, .directory = -1}, .shows_progress = isatty(STDERR_FILENO) == 1};
-    target->kind = strcmp(path, "-") == 0 ? TO_OUTPUT : store_place_is_meant(path) ? TO_STORE : TO_FILE;
+    target->kind = strcmp(path, "-") == 0 ? TO_OUTPUT : store_location_is_intended(path) ? TO_STORE : TO_FILE;
     if (target->kind == TO_OUTPUT)
         return open_standard_output(err);
     if (target->kind == TO_STORE)
         return store_open(path, settings, environ, &target->store, err);
-    return !is_directory(path, err) && whole_file_begin(&target->file, path, err);
+    return !is_directory(path, err) && atomic_file_begin(&target->file, path, err);
 }
 
 void snapshot_target_close(struct snapshot_target *target)
 {
     bolt_stream_free(target->check);
-    whole_file_drop(&target->file);
+    atomic_file_close(&target->file);
     store_close(target->store);
 }
 
@@ -81,7 +81,7 @@ static bool begin(struct snapshot_target *target, uint64_t database_bytes, struc
         return false;
     if (target->kind == TO_STORE)
         return store_write_begin(target->store, &target->name, database_bytes + STORE_SUM_BYTES, &target->limits, err);
-    return target->kind == TO_OUTPUT || whole_file_has_room(&target->file, database_bytes, err);
+    return target->kind == TO_OUTPUT || atomic_file_has_space(&target->file, database_bytes, err);
 }
 
 static bool write_bytes(struct snapshot_target *target, const void *piece, size_t bytes, struct usher_error *err)
@@ -89,7 +89,7 @@ static bool write_bytes(struct snapshot_target *target, const void *piece, size_
     if (target->kind == TO_STORE)
         return store_write_add(target->store, piece, bytes, err);
     if (target->kind == TO_FILE)
-        return whole_file_add(&target->file, piece, bytes, err);
+        return atomic_file_write(&target->file, piece, bytes, err);
     return text_file_write_all(STDOUT_FILENO, piece, bytes) ||
            usher_error_errno(err, errno, "cannot write to standard output");
 }
@@ -143,13 +143,13 @@ enum data_health snapshot_target_verify(struct snapshot_target *target, struct u
     return DATA_DAMAGED;
 }
 
-bool snapshot_target_keep(struct snapshot_target *target, struct usher_error *err)
+bool snapshot_target_commit(struct snapshot_target *target, struct usher_error *err)
 {
     if (!write_bytes(target, target->sum, STORE_SUM_BYTES, err))
         return false;
     if (target->kind == TO_STORE)
-        return store_write_keep(target->store, err);
-    return target->kind == TO_OUTPUT || whole_file_keep(&target->file, err);
+        return store_write_commit(target->store, err);
+    return target->kind == TO_OUTPUT || atomic_file_commit(&target->file, err);
 }
 
 bool snapshot_target_restart(struct snapshot_target *target)
@@ -162,11 +162,11 @@ bool snapshot_target_restart(struct snapshot_target *target)
     target->check = NULL;
     target->bytes = 0;
     if (target->kind == TO_STORE) {
-        store_write_drop(target->store);
+        store_write_end(target->store);
         return true;
     }
-    whole_file_drop(&target->file);
-    return whole_file_begin(&target->file, target->path, &ignored);
+    atomic_file_close(&target->file);
+    return atomic_file_begin(&target->file, target->path, &ignored);
 }
 
 /* A snapshot is taken again if its upload has to restart, or if another one of the same second and revision has its
@@ -186,7 +186,7 @@ bool snapshot_target_rename(struct snapshot_target *target)
 
 bool snapshot_target_is_series(const struct snapshot_target *target)
 {
-    return target->kind == TO_STORE && !store_place(target->store)->is_one;
+    return target->kind == TO_STORE && !store_location(target->store)->is_single;
 }
 
 const char *snapshot_target_text(const struct snapshot_target *target)

@@ -1,6 +1,6 @@
 /* Where `etcd-usher snapshot` writes: a file, standard output, or a backup location. The database is verified as it
- * passes. Its trailing checksum is held back until snapshot_target_keep(), so not even a reader of standard output gets
- * a rejected snapshot that looks complete. */
+ * passes. Its trailing checksum is held back until snapshot_target_commit(), so not even a reader of standard output
+ * gets a rejected snapshot that looks complete. */
 #ifndef USHER_OPERATE_SNAPSHOT_TARGET_H
 #define USHER_OPERATE_SNAPSHOT_TARGET_H
 
@@ -13,7 +13,7 @@ enum snapshot_target_kind { TO_UNKNOWN = 0, TO_OUTPUT, TO_FILE, TO_STORE };
 struct snapshot_target {
     enum snapshot_target_kind kind;
     const char *path; /* borrowed */
-    struct whole_file file;
+    struct atomic_file file;
     struct store *store;
     struct store_limits limits; /* the caller sets these two before the first piece */
     struct snapshot_name name;
@@ -31,12 +31,12 @@ USHER_MUST_CHECK bool snapshot_target_open(struct snapshot_target *target, const
 /* Discards what was not kept. */
 void snapshot_target_close(struct snapshot_target *target);
 
-/* The `take` of struct snapshot_taker and struct volume_taker. */
+/* The `take` of struct snapshot_sink and struct volume_sink. */
 bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
 /* Call once after the last piece. As bolt_stream_end(). */
 USHER_MUST_CHECK enum data_health snapshot_target_verify(struct snapshot_target *target, struct usher_error *err);
 /* Writes the checksum, and makes the snapshot visible under its name. */
-USHER_MUST_CHECK bool snapshot_target_keep(struct snapshot_target *target, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_target_commit(struct snapshot_target *target, struct usher_error *err);
 
 /* Discards what was written, for another attempt. False if that is impossible, as on standard output. */
 USHER_MUST_CHECK bool snapshot_target_restart(struct snapshot_target *target);

@@ -3,9 +3,9 @@
 #include "usher/core/operate/transfer_leader_decision.h"
 #include "usher/operate/admin.h"
 
-static struct order_decision decide(const struct order *admin)
+static struct admin_decision decide(const struct admin_command *admin)
 {
-    return handover_decide(&admin->facts, admin->whom_count > 0 ? admin->whom[0] : (struct member_id){0});
+    return transfer_leader_decide(&admin->facts, admin->whom_count > 0 ? admin->whom[0] : (struct member_id){0});
 }
 
-const struct order_kind order_handover = {.resolves_members = true, .decide = decide};
+const struct admin_ops admin_transfer_leader_ops = {.resolves_members = true, .decide = decide};

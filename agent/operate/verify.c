@@ -30,11 +30,11 @@ static bool has_two_clusters(const struct cluster_view *view)
 static const struct endpoint_view *serving(const struct cluster_view *view, size_t index)
 {
     const struct endpoint_view *endpoint =
-        cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
+        cluster_view_find_endpoint(view, view->cluster, view->list.members[index].id);
     return endpoint != NULL && endpoint->state == ENDPOINT_SERVING ? endpoint : NULL;
 }
 
-static bool read_list(const struct order *admin, const char *address, struct member_list *out)
+static bool read_list(const struct admin_command *admin, const char *address, struct member_list *out)
 {
     struct cluster_id cluster;
     struct member_id from;
@@ -45,7 +45,7 @@ static bool read_list(const struct order *admin, const char *address, struct mem
 
 /* Compares each member's local list with that of the member that served the linearizable read. The view's list is not
  * used, because it has already been corrected. */
-static void compare_lists(const struct order *admin, struct check *check)
+static void compare_lists(const struct admin_command *admin, struct check *check)
 {
     const struct cluster_view *view = &admin->usher.view;
     bool has_first = read_list(admin, usher_address_of(&admin->usher, view->list_from), &check->first);
@@ -59,7 +59,7 @@ static void compare_lists(const struct order *admin, struct check *check)
 }
 
 /* Before hashing, all members must reach the highest revision of the first poll. */
-static struct order_decision decide_wait(struct order *admin, void *self)
+static struct admin_decision decide_wait(struct admin_command *admin, void *self)
 {
     struct check *check = self;
     const struct cluster_view *view = &admin->usher.view;
@@ -76,7 +76,7 @@ static struct order_decision decide_wait(struct order *admin, void *self)
     return verify_awaits(&check->facts);
 }
 
-static void hash_by_role(const struct order *admin, struct check *check, bool leader)
+static void hash_by_role(const struct admin_command *admin, struct check *check, bool leader)
 {
     const struct cluster_view *view = &admin->usher.view;
 
@@ -95,7 +95,7 @@ static void hash_by_role(const struct order *admin, struct check *check, bool le
 
 /* Hashes one member at a time, the leader last, because a member applies no writes while it hashes. Returns false if a
  * compaction happened in between. */
-static bool hash_members(const struct order *admin, struct check *check)
+static bool hash_members(const struct admin_command *admin, struct check *check)
 {
     const struct key_hash *keys = check->facts.keys, *first = NULL;
 
@@ -133,28 +133,28 @@ static const char *keys_text(const struct verify_facts *facts, size_t index, cha
     return "no response";
 }
 
-static void print_member(const struct order *admin, const struct check *check, size_t index, int width)
+static void print_member(const struct admin_command *admin, const struct check *check, size_t index, int width)
 {
     static const struct terminal plain = {0};
     static const char *const lists[] = {[TRI_UNKNOWN] = "-", [TRI_NO] = "differs", [TRI_YES] = "same"};
     const struct cluster_view *view = &admin->usher.view;
     const struct member *member = &view->list.members[index];
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
     char name[NAME_BYTES], id[ID_TEXT_BYTES], keys[CELL_BYTES];
     bool leads = member_id_equals(member->id, admin->facts.leader);
 
     terminal_text_clean(&plain, usher_name_of(&admin->usher, member), name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(admin, "%-*s  %-16s  %-7s  %-8s  %10llu  %-7s  %s", width, name, id,
-              leads                ? "leader"
-              : member->is_learner ? "learner"
-                                   : "voter",
-              endpoint != NULL && endpoint->version[0] != '\0' ? endpoint->version : "-",
-              endpoint != NULL ? (unsigned long long)endpoint->revision : 0, lists[check->facts.has_same_list[index]],
-              keys_text(&check->facts, index, keys));
+    admin_print(admin, "%-*s  %-16s  %-7s  %-8s  %10llu  %-7s  %s", width, name, id,
+                leads                ? "leader"
+                : member->is_learner ? "learner"
+                                     : "voter",
+                endpoint != NULL && endpoint->version[0] != '\0' ? endpoint->version : "-",
+                endpoint != NULL ? (unsigned long long)endpoint->revision : 0, lists[check->facts.has_same_list[index]],
+                keys_text(&check->facts, index, keys));
 }
 
-static void print_table(const struct order *admin, const struct check *check)
+static void print_table(const struct admin_command *admin, const struct check *check)
 {
     const struct member_list *list = &admin->usher.view.list;
     size_t width = strlen("MEMBER");
@@ -163,37 +163,37 @@ static void print_table(const struct order *admin, const struct check *check)
         size_t length = strlen(usher_name_of(&admin->usher, &list->members[i]));
         width = length > width ? length : width;
     }
-    order_say(admin, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE",
-              "VERSION", "REVISION", "LIST", (unsigned long long)check->facts.revision);
+    admin_print(admin, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE",
+                "VERSION", "REVISION", "LIST", (unsigned long long)check->facts.revision);
     for (size_t i = 0; i < list->count; i++)
         print_member(admin, check, i, (int)width);
 }
 
-static enum usher_exit report_decision(const struct order *admin, struct order_decision decision,
+static enum usher_exit report_decision(const struct admin_command *admin, struct admin_decision decision,
                                        struct usher_error *err)
 {
     char cluster[ID_TEXT_BYTES];
 
     switch ((int)decision.action) {
-    case ORDER_DONE:
+    case ADMIN_DONE:
         id_to_hex(admin->usher.view.cluster.value, cluster);
-        order_say(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
+        admin_print(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
         return USHER_EXIT_DONE;
-    case ORDER_REFUSE:
-        return order_explain(admin, &decision, USHER_EXIT_REFUSED, err);
-    case ORDER_WAIT:
-        return order_explain(admin, &decision, USHER_EXIT_TIMEOUT, err);
+    case ADMIN_REFUSE:
+        return admin_explain(admin, &decision, USHER_EXIT_REFUSED, err);
+    case ADMIN_WAIT:
+        return admin_explain(admin, &decision, USHER_EXIT_TIMEOUT, err);
     default:
-        return order_explain(admin, &decision, USHER_EXIT_FAILED, err);
+        return admin_explain(admin, &decision, USHER_EXIT_FAILED, err);
     }
 }
 
-static enum usher_exit run(struct order *admin, struct usher_error *err)
+static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct check *check = calloc(1, sizeof *check);
     int64_t timeout_ms = admin->settings->timeout_ms;
     struct result_line line = result_line_begin(admin, false);
-    struct order_decision decision;
+    struct admin_decision decision;
     enum usher_exit result;
 
     if (check == NULL) {
@@ -206,10 +206,10 @@ static enum usher_exit run(struct order *admin, struct usher_error *err)
         /* Leaves the rest of the time for hashing. */
         timeout_ms > 0 && timeout_ms / 2 < SETTLE_MS ? timeout_ms / 2 : SETTLE_MS;
     for (int i = 0; i < TRIES; i++) {
-        struct order_decision awaited;
+        struct admin_decision awaited;
         check->facts.revision = 0;
-        awaited = order_await(admin, decide_wait, check, deadline_in_ms(check->settle_ms));
-        if (admin->usher.view.live != LIVE_REACHABLE || hash_members(admin, check) || awaited.action != ORDER_UNKNOWN ||
+        awaited = admin_await(admin, decide_wait, check, deadline_in_ms(check->settle_ms));
+        if (admin->usher.view.live != LIVE_REACHABLE || hash_members(admin, check) || awaited.action != ADMIN_UNKNOWN ||
             deadline_is_over(check->by))
             break;
     }
@@ -225,4 +225,4 @@ static enum usher_exit run(struct order *admin, struct usher_error *err)
     return result;
 }
 
-const struct order_kind order_verify = {.run = run};
+const struct admin_ops admin_verify_ops = {.run = run};

@@ -149,7 +149,7 @@ static bool read_marked(const json_t *root, struct set_record *out, struct usher
         clear_stale_mark(slot, members);
         if (!member_id_is_known(slot->id) && !slot->is_empty)
             continue; /* nothing is left to record for this slot */
-        out->has_moved_away &= slot->has_left;
+        out->has_migrated_away &= slot->has_left;
         out->slots[kept++] = *slot;
     }
     out->slot_count = members != NULL ? kept : out->slot_count;
@@ -228,7 +228,7 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
         memset(&out->claim, 0, sizeof out->claim);
     read_snapshot(root, out);
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
-           read_bool(root, "moved-away", &out->has_moved_away, err) &&
+           read_bool(root, "moved-away", &out->has_migrated_away, err) &&
            read_bool(root, "others", &out->has_others, err) && read_marks(root, "left", out, true, err) &&
            read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_replaced(root, out, err) &&
            read_restore(root, out, err);
@@ -249,7 +249,7 @@ bool record_json_read(const char *text, size_t length_bytes, struct set_record *
     else
         is_read = read_root(root, record, err);
     if (is_read) {
-        set_record_settle(record);
+        set_record_update_state(record);
         *out = *record;
     }
     json_decref(root);
@@ -272,7 +272,7 @@ static json_t *permits_json(const struct permit_list *permits)
 
     bounded_text_init(&text, PERMITS_MAX * (PERMIT_NAME_BYTES + 16));
     for (size_t i = 0; i < permits->count; i++)
-        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_word(permits->permits[i].kind),
+        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_kind_name(permits->permits[i].kind),
                             permits->permits[i].name);
     value = json_string(bounded_text_c(&text));
     bounded_text_done(&text);
@@ -319,7 +319,7 @@ static bool put_marks(json_t *root, const struct set_record *record)
     is_put &= json_object_set_new(root, "marked", marked) == 0;
     is_put &= json_object_set_new(root, "left", left) == 0;
     is_put &= json_object_set_new(root, "empty", empty) == 0;
-    is_put &= json_object_set_new(root, "moved-away", json_string(record->has_moved_away ? "true" : "false")) == 0;
+    is_put &= json_object_set_new(root, "moved-away", json_string(record->has_migrated_away ? "true" : "false")) == 0;
     return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
 }
 

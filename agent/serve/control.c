@@ -34,7 +34,7 @@ struct control {
     struct sockaddr_un address;
     int listen_fd;
     struct client clients[CONTROL_CLIENTS_MAX];
-    struct snapshot seen; /* for `status` */
+    struct published_status seen; /* for `status` */
 };
 
 static void client_end(struct client *client)
@@ -71,8 +71,8 @@ static void answer_status(struct control *control, struct client *client)
     struct bounded_text json;
     struct usher_error err = {.exit = USHER_EXIT_FAILED};
     bounded_text_init(&json, CONTROL_ANSWER_BYTES - 256);
-    snapshot_board_look(control->parts.board);
-    (void)snapshot_board_read(control->parts.board, &control->seen);
+    status_board_request_round(control->parts.board);
+    (void)status_board_read(control->parts.board, &control->seen);
     net_clients_read("/proc/net", &control->seen.ports, &control->seen.clients);
     if (status_json_write(&control->seen, control->parts.version, monotonic_ms(), false, &json, &err))
         finish(client, USHER_EXIT_DONE, "status", bounded_text_c(&json));
@@ -87,7 +87,7 @@ static void answer_line(struct control *control, struct client *client)
         answer_status(control, client);
         return;
     }
-    bool is_admin = strcmp(client->line, CONTROL_LEAVE_ORDER) == 0;
+    bool is_admin = strcmp(client->line, CONTROL_LEAVE_ADMIN) == 0;
     if (!is_admin && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
         finish(client, USHER_EXIT_USAGE, "unknown",
                "unknown control request; supported: leave asked, leave evaluate exec-hook, status");
@@ -95,7 +95,7 @@ static void answer_line(struct control *control, struct client *client)
     }
     client->state = CLIENT_WAITING;
     client->deadline = deadline_in_ms(control->parts.leave_limit_ms);
-    client->ticket = leave_request_ask(control->parts.leave, is_admin ? LEAVE_ASKED_ORDER : LEAVE_ASKED_HOOK);
+    client->ticket = leave_request_ask(control->parts.leave, is_admin ? LEAVE_ASKED_ADMIN : LEAVE_ASKED_HOOK);
 }
 
 /* Returns false if the client has disconnected, or its line is too long. */

@@ -21,7 +21,7 @@ static void refresh(struct http_server *server)
     uint64_t version = status_board_version(server->parts.board);
     if (version == server->seen_version)
         return;
-    server->seen_version = snapshot_board_read(server->parts.board, &server->seen);
+    server->seen_version = status_board_read(server->parts.board, &server->seen);
 }
 
 static struct MHD_Response *response_of(const char *body, size_t length_bytes, enum content content)
@@ -89,7 +89,7 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
 /* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
 static void read_clients(struct http_server *server)
 {
-    net_clients_renew(&server->connected, "/proc/net", &server->seen.ports, monotonic_ms());
+    net_clients_refresh(&server->connected, "/proc/net", &server->seen.ports, monotonic_ms());
     server->seen.clients = server->connected.clients;
     server->seen.clients.count = 0;
 }
@@ -102,7 +102,7 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
     enum MHD_Result result = MHD_NO;
     /* ?own comes from another sidecar's round, which needs only this pod's data. */
     if (!has_argument(connection, "own"))
-        snapshot_board_look(server->parts.board);
+        status_board_request_round(server->parts.board);
     if (has_argument(connection, "reread"))
         status_board_prompt(server->parts.board);
     read_clients(server);
@@ -157,7 +157,7 @@ static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connec
     struct bounded_text text;
     bounded_text_init(&text, ANSWER_MAX_BYTES);
     enum MHD_Result result = MHD_NO;
-    snapshot_board_look(server->parts.board);
+    status_board_request_round(server->parts.board);
     read_clients(server);
     json_t *status = status_json_new(&server->seen, server->parts.version, monotonic_ms());
     if (status && page_html_write(status, &text))

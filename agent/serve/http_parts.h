@@ -35,8 +35,8 @@ struct http_server {
     struct MHD_Response *ok;
     struct cached_response cached[PROBES][2]; /* [verbose] */
     uint64_t seen_version;
-    struct snapshot seen;
-    struct net_clients_kept connected;
+    struct published_status seen;
+    struct net_clients_cache connected;
     struct http_counters counters;
     unsigned waiting;
     int64_t swept_at_ms;

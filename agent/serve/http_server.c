@@ -191,7 +191,7 @@ bool http_server_new(const struct http_server_parts *parts, int listen_socket, s
     server->parts = *parts;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
         server->entries[i].fd = -1;
-    server->seen_version = snapshot_board_read(parts->board, &server->seen);
+    server->seen_version = status_board_read(parts->board, &server->seen);
     server->ok = http_ok_response();
     unsigned flags =
         MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_SUPPRESS_DATE_NO_CLOCK | MHD_USE_ITC;

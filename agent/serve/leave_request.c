@@ -131,7 +131,7 @@ bool leave_request_pending(struct leave_request *request, enum leave_asked *out_
     return is_pending;
 }
 
-void leave_request_say(struct leave_request *request, const char *text)
+void leave_request_report(struct leave_request *request, const char *text)
 {
     (void)pthread_mutex_lock(&request->lock);
     copy_line(request->progress, sizeof request->progress, text);

@@ -52,7 +52,7 @@ static void add_version(struct bounded_text *text, const char *version)
     }
 }
 
-static void write_probes(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
+static void write_probes(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
 {
     gauge(text, "live", "1 if /livez passes (the agent's main loop is running), otherwise 0.",
           probe_judge(published, PROBE_LIVE, now_ms) == 0);
@@ -73,7 +73,7 @@ static void write_probes(struct bounded_text *text, const struct snapshot *publi
 
     age(text, "loop_turn_age_seconds",
         "Seconds since the last iteration of the agent's main loop. NaN before the first.",
-        published->health.loop_turned_at_ms, now_ms);
+        published->health.last_iteration_at_ms, now_ms);
     age(text, "quorum_read_age_seconds",
         "Seconds since the last successful linearizable read through the local etcd. NaN before the first.",
         published->health.quorum_read_at_ms, now_ms);
@@ -87,10 +87,10 @@ static void write_probes(struct bounded_text *text, const struct snapshot *publi
     age(text, "uptime_seconds", "Seconds since the agent started.", published->started_at_ms, now_ms);
 }
 
-static void write_states(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
+static void write_states(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
 {
-    static const enum snapshot_membership memberships[] = {SNAPSHOT_MEMBERSHIP_UNKNOWN, SNAPSHOT_NOT_LISTED,
-                                                           SNAPSHOT_LEARNER, SNAPSHOT_VOTER};
+    static const enum published_membership memberships[] = {PUBLISHED_MEMBERSHIP_UNKNOWN, PUBLISHED_NOT_LISTED,
+                                                            PUBLISHED_LEARNER, PUBLISHED_VOTER};
     family(text, "membership", "gauge",
            "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, "
            "not-listed or "
@@ -104,7 +104,7 @@ static void write_states(struct bounded_text *text, const struct snapshot *publi
            "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or "
            "unknown.");
     for (size_t i = 0; i < sizeof plans / sizeof plans[0]; i++)
-        labelled(text, "plan_state", "state", plan_state_word(plans[i]), published->plan == plans[i]);
+        labelled(text, "plan_state", "state", plan_state_name(plans[i]), published->plan == plans[i]);
 
     bool is_refused = published->plan == PLAN_REFUSED;
     family(text, "refused", "gauge",
@@ -146,7 +146,7 @@ static void to_go(struct bounded_text *text, const char *name, const char *help,
         (void)bounded_text_printf(text, "etcd_usher_%s %.15g\n", name, is_learner ? value : 0.0);
 }
 
-static void write_learners(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
+static void write_learners(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
 {
     bool is_learner = published->learner.is_known, is_measured = published->learner.is_measured;
 
@@ -154,7 +154,7 @@ static void write_learners(struct bounded_text *text, const struct snapshot *pub
           "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit "
           "index, or the received "
           "fraction of the initial snapshot. 1 for a voter.",
-          is_learner ? published->learner.fraction : (double)(published->membership == SNAPSHOT_VOTER));
+          is_learner ? published->learner.fraction : (double)(published->membership == PUBLISHED_VOTER));
     to_go(text, "learner_entries_to_go",
           "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
           "unknown.",
@@ -188,7 +188,8 @@ static void write_learners(struct bounded_text *text, const struct snapshot *pub
 }
 
 /* Writes NaN if the value depends on voters that were not queried, because 0 triggers an alert. */
-static void write_tolerance(struct bounded_text *text, const struct snapshot *published, size_t healthy, size_t quorum)
+static void write_tolerance(struct bounded_text *text, const struct published_status *published, size_t healthy,
+                            size_t quorum)
 {
     bool is_known = true;
 
@@ -205,13 +206,13 @@ static void write_tolerance(struct bounded_text *text, const struct snapshot *pu
 }
 
 /* Uses the last member list regardless of health: the metric is about the effect of losing a site. */
-static void write_sites(struct bounded_text *text, const struct snapshot *published)
+static void write_sites(struct bounded_text *text, const struct published_status *published)
 {
     struct site_member members[MEMBERS_MAX];
     struct sites sites;
 
     for (size_t i = 0; i < published->member_count; i++) {
-        const struct snapshot_member *member = &published->members[i];
+        const struct published_member *member = &published->members[i];
         members[i] = (struct site_member){member->name, member->slot, member->peer_url, !member->is_learner};
     }
     sites_find(members, published->member_count, &sites);
@@ -222,7 +223,7 @@ static void write_sites(struct bounded_text *text, const struct snapshot *publis
           sites_find_majority(&sites) < sites.count);
 }
 
-static void write_cluster(struct bounded_text *text, const struct snapshot *published)
+static void write_cluster(struct bounded_text *text, const struct published_status *published)
 {
     size_t voters, learners, healthy;
     published_status_count_members(published, &voters, &learners, &healthy);
@@ -276,7 +277,7 @@ static void write_certificates(struct bounded_text *text, int64_t until_s)
 }
 
 /* With a schedule but no known snapshot the timestamp is 0 (1970), so that an alert on its age fires. */
-static void write_schedule(struct bounded_text *text, const struct snapshot_schedule *schedule)
+static void write_schedule(struct bounded_text *text, const struct published_schedule *schedule)
 {
     family(text, "snapshot_timestamp_seconds", "gauge",
            "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN "
@@ -319,7 +320,7 @@ static void write_archives(struct bounded_text *text, const struct archive_usage
     labelled(text, "archive_bytes", "kind", "other", usage->bytes - usage->replaced_bytes);
 }
 
-static void write_counters(struct bounded_text *text, const struct snapshot_counters *counters)
+static void write_counters(struct bounded_text *text, const struct published_counters *counters)
 {
     counter(text, "turns_total", "Total number of iterations of the agent's main loop.", counters->turns);
     counter(text, "member_adds_total", "Total number of times that this agent has added its member to the cluster.",
@@ -345,7 +346,7 @@ static void write_counters(struct bounded_text *text, const struct snapshot_coun
     labelled(text, "leave_evaluations_total", "result", "failed", counters->leaves_failed);
 }
 
-bool metrics_text_write(const struct snapshot *published, const struct http_counters *http, const char *version,
+bool metrics_text_write(const struct published_status *published, const struct http_counters *http, const char *version,
                         int64_t now_ms, struct bounded_text *out_text)
 {
     family(out_text, "build_info", "gauge", "Always 1. Label version: the version of etcd-usher.");

@@ -20,7 +20,7 @@ struct port_holder {
     struct MHD_Response *answer;
     pthread_mutex_t lock; /* protects the fields below */
     size_t caller_count;
-    char callers[CALLERS_MAX][PLACE_BYTES];
+    char callers[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
 };
 
 static void note_caller(struct port_holder *holder, const struct sockaddr *address)
@@ -36,7 +36,7 @@ static void note_caller(struct port_holder *holder, const struct sockaddr *addre
     pthread_mutex_lock(&holder->lock);
     while (at < holder->caller_count && strcmp(holder->callers[at], plain) != 0)
         at++;
-    if (at == holder->caller_count && at < CALLERS_MAX && strlen(plain) < PLACE_BYTES)
+    if (at == holder->caller_count && at < CALLERS_MAX && strlen(plain) < RESOLVED_ADDRESS_BYTES)
         memcpy(holder->callers[holder->caller_count++], plain, strlen(plain) + 1);
     pthread_mutex_unlock(&holder->lock);
 }
@@ -63,7 +63,7 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 }
 
 /* Returns the socket, or -1 with errno set. */
-static int bind_at(const char *url, const struct url_place *place)
+static int bind_at(const char *url, const struct resolved_url *place)
 {
     struct listen_address address;
     const char *colon = strrchr(url, ':');
@@ -80,7 +80,7 @@ static int bind_at(const char *url, const struct url_place *place)
     return listen_address_parse(port, &address, NULL) ? listen_address_bind(&address) : -1;
 }
 
-enum tri port_is_called(const char *url, const struct url_place *place, int wait_ms)
+enum tri port_holder_await_connection(const char *url, const struct resolved_url *place, int wait_ms)
 {
     struct pollfd port = {.fd = bind_at(url, place), .events = POLLIN};
     enum tri is_called;
@@ -92,7 +92,7 @@ enum tri port_is_called(const char *url, const struct url_place *place, int wait
     return is_called;
 }
 
-bool port_holder_new(const char *url, const struct url_place *place, const char *answer,
+bool port_holder_new(const char *url, const struct resolved_url *place, const char *answer,
                      struct port_holder **out_holder, bool *out_is_taken, struct usher_error *err)
 {
     int fd = bind_at(url, place);
@@ -134,7 +134,7 @@ void port_holder_free(struct port_holder *holder)
     free(holder);
 }
 
-size_t port_holder_callers(struct port_holder *holder, char (*out_addresses)[PLACE_BYTES], size_t max)
+size_t port_holder_callers(struct port_holder *holder, char (*out_addresses)[RESOLVED_ADDRESS_BYTES], size_t max)
 {
     size_t count;
 

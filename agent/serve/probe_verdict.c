@@ -78,13 +78,13 @@ static struct health_facts all_healthy(int64_t now_ms)
 {
     return (struct health_facts){
         .now_ms = now_ms,
-        .loop_turned_at_ms = now_ms,
+        .last_iteration_at_ms = now_ms,
         .quorum_read_at_ms = now_ms,
         .port_accepted_at_ms = now_ms,
         .etcd_expected_since_ms = -1,
         .is_voter = true,
         .is_reached = true,
-        .founder_is_recorded = true,
+        .bootstrap_is_recorded = true,
         .plan_was_written = true,
     };
 }
@@ -95,7 +95,7 @@ static struct health_verdict judge_part(const struct health_facts *seen, enum pa
     struct health_facts facts = all_healthy(now_ms);
     switch (part) {
     case PART_LOOP:
-        facts.loop_turned_at_ms = seen->loop_turned_at_ms;
+        facts.last_iteration_at_ms = seen->last_iteration_at_ms;
         break;
     case PART_MEMBERSHIP:
         facts.has_left = seen->has_left;
@@ -107,7 +107,7 @@ static struct health_verdict judge_part(const struct health_facts *seen, enum pa
         facts.is_learner = seen->is_learner;
         break;
     case PART_RECORD:
-        facts.founder_is_recorded = seen->founder_is_recorded;
+        facts.bootstrap_is_recorded = seen->bootstrap_is_recorded;
         break;
     case PART_QUORUM:
         facts.quorum_read_at_ms = seen->quorum_read_at_ms;
@@ -169,7 +169,7 @@ static bool passes(const struct health_facts *seen, enum probe probe, int64_t no
     return false;
 }
 
-uint32_t probe_judge(const struct snapshot *published, enum probe probe, int64_t now_ms)
+uint32_t probe_judge(const struct published_status *published, enum probe probe, int64_t now_ms)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
     if (passes(&published->health, probe, now_ms))
@@ -184,7 +184,7 @@ uint32_t probe_judge(const struct snapshot *published, enum probe probe, int64_t
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
 
-static const char *why_failed(const struct snapshot *published, enum part part)
+static const char *why_failed(const struct published_status *published, enum part part)
 {
     if (part == PART_PLAN)
         return "the agent has not written the start plan yet";
@@ -195,14 +195,14 @@ static const char *why_failed(const struct snapshot *published, enum part part)
     /* Evaluate at time 0 with the timestamp set to "never": only the kind of failure matters, not its age. */
     struct health_facts facts = published->health;
     if (part == PART_LOOP)
-        facts.loop_turned_at_ms = -1;
+        facts.last_iteration_at_ms = -1;
     if (part == PART_QUORUM)
         facts.quorum_read_at_ms = -1;
     struct health_verdict verdict = judge_part(&facts, part, 0);
     return reason_sentence(verdict.ready_reason);
 }
 
-bool probe_part(const struct snapshot *published, enum probe probe, unsigned part, const char **out_name,
+bool probe_part(const struct published_status *published, enum probe probe, unsigned part, const char **out_name,
                 const char **out_why_failed)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
@@ -213,7 +213,7 @@ bool probe_part(const struct snapshot *published, enum probe probe, unsigned par
     return true;
 }
 
-void probe_text(const struct snapshot *published, enum probe probe, uint32_t failed_parts, bool is_verbose,
+void probe_text(const struct published_status *published, enum probe probe, uint32_t failed_parts, bool is_verbose,
                 struct bounded_text *out_text)
 {
     if (failed_parts == 0 && !is_verbose) {

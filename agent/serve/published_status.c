@@ -13,21 +13,21 @@
 #include "usher/core/cluster/known_bad.h"
 #include "usher/util/deadline.h"
 
-struct snapshot_board {
+struct status_board {
     pthread_mutex_t lock;
     _Atomic uint64_t version;
     _Atomic int64_t next_round_at_ms;
     atomic_bool is_prompted;
     int round_fd;
-    struct snapshot value, round; /* protected by the lock */
+    struct published_status value, round; /* protected by the lock */
 };
 
-void snapshot_init(struct snapshot *published)
+void published_status_init(struct published_status *published)
 {
     memset(published, 0, sizeof *published);
     published->published_at_ms = -1;
     published->started_at_ms = -1;
-    published->health.loop_turned_at_ms = -1;
+    published->health.last_iteration_at_ms = -1;
     published->health.quorum_read_at_ms = -1;
     published->health.port_accepted_at_ms = -1;
     published->health.etcd_expected_since_ms = -1;
@@ -38,7 +38,7 @@ void snapshot_init(struct snapshot *published)
     published->learner.learner_since_ms = -1;
 }
 
-void snapshot_add_warning(struct snapshot *published, const char *format, ...)
+void published_status_add_warning(struct published_status *published, const char *format, ...)
 {
     if (published->warning_count >= PUBLISHED_WARNINGS_MAX)
         return;
@@ -48,12 +48,12 @@ void snapshot_add_warning(struct snapshot *published, const char *format, ...)
     va_end(values);
 }
 
-void published_status_count_members(const struct snapshot *published, size_t *out_voters, size_t *out_learners,
+void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
                                     size_t *out_healthy_voters)
 {
     size_t voters = 0, learners = 0, healthy_voters = 0;
     for (size_t i = 0; i < published->member_count; i++) {
-        const struct snapshot_member *member = &published->members[i];
+        const struct published_member *member = &published->members[i];
         learners += member->is_learner;
         voters += !member->is_learner;
         healthy_voters += !member->is_learner && member->is_healthy == TRI_YES;
@@ -63,24 +63,24 @@ void published_status_count_members(const struct snapshot *published, size_t *ou
     *out_healthy_voters = healthy_voters;
 }
 
-const char *published_membership_name(enum snapshot_membership membership)
+const char *published_membership_name(enum published_membership membership)
 {
     switch (membership) {
-    case SNAPSHOT_NOT_LISTED:
+    case PUBLISHED_NOT_LISTED:
         return "not-listed";
-    case SNAPSHOT_LEARNER:
+    case PUBLISHED_LEARNER:
         return "learner";
-    case SNAPSHOT_VOTER:
+    case PUBLISHED_VOTER:
         return "voter";
-    case SNAPSHOT_MEMBERSHIP_UNKNOWN:
+    case PUBLISHED_MEMBERSHIP_UNKNOWN:
         break;
     }
     return "unknown";
 }
 
-bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *err)
+bool status_board_new(struct status_board **out_board, struct usher_error *err)
 {
-    struct snapshot_board *board = calloc(1, sizeof *board);
+    struct status_board *board = calloc(1, sizeof *board);
     if (!board)
         return usher_error_errno(err, ENOMEM, "cannot allocate the agent's status");
     int number = pthread_mutex_init(&board->lock, NULL);
@@ -91,16 +91,16 @@ bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *e
     board->round_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (board->round_fd < 0) {
         number = errno;
-        snapshot_board_free(board);
+        status_board_free(board);
         return usher_error_errno(err, number, "cannot create an eventfd");
     }
-    snapshot_init(&board->value);
-    snapshot_init(&board->round);
+    published_status_init(&board->value);
+    published_status_init(&board->round);
     *out_board = board;
     return true;
 }
 
-void snapshot_board_free(struct snapshot_board *board)
+void status_board_free(struct status_board *board)
 {
     if (!board)
         return;
@@ -110,24 +110,24 @@ void snapshot_board_free(struct snapshot_board *board)
     free(board);
 }
 
-void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *published)
+void status_board_publish(struct status_board *board, const struct published_status *published)
 {
     int64_t now_ms = monotonic_ms();
     (void)pthread_mutex_lock(&board->lock);
     board->value = *published;
     board->value.published_at_ms = now_ms;
-    if (board->value.health.loop_turned_at_ms < 0)
-        board->value.health.loop_turned_at_ms = now_ms;
+    if (board->value.health.last_iteration_at_ms < 0)
+        board->value.health.last_iteration_at_ms = now_ms;
     atomic_fetch_add_explicit(&board->version, 1, memory_order_release);
     (void)pthread_mutex_unlock(&board->lock);
 }
 
-uint64_t status_board_version(const struct snapshot_board *board)
+uint64_t status_board_version(const struct status_board *board)
 {
     return atomic_load_explicit(&board->version, memory_order_acquire);
 }
 
-static size_t index_of(const struct snapshot *published, struct member_id id)
+static size_t index_of(const struct published_status *published, struct member_id id)
 {
     size_t i = 0;
     while (i < published->member_count && !member_id_equals(published->members[i].id, id))
@@ -136,7 +136,7 @@ static size_t index_of(const struct snapshot *published, struct member_id id)
 }
 
 /* Merges a member's data from a round. The loop's own data wins if it is newer. */
-static void merge_member(const struct snapshot_member *polled, struct snapshot_member *row)
+static void merge_member(const struct published_member *polled, struct published_member *row)
 {
     if (polled->heard_at_ms > row->heard_at_ms) {
         row->is_healthy = polled->is_healthy;
@@ -157,7 +157,7 @@ static void merge_member(const struct snapshot_member *polled, struct snapshot_m
 }
 
 /* Matches members by ID, because the list may have changed since the round. */
-static void add_round(const struct snapshot *round, struct snapshot *out, int64_t now_ms)
+static void add_round(const struct published_status *round, struct published_status *out, int64_t now_ms)
 {
     out->asked_at_ms = round->asked_at_ms;
     if (round->asked_at_ms < 0 || now_ms - round->asked_at_ms > ROUND_KEPT_MS)
@@ -176,7 +176,7 @@ static void add_round(const struct snapshot *round, struct snapshot *out, int64_
 }
 
 /* Warns once per version, for the first member that runs it. */
-static void warn_of_version(struct snapshot *out, size_t first)
+static void warn_of_version(struct published_status *out, size_t first)
 {
     const char *version = out->members[first].version, *fault = known_bad_etcd(version);
     char names[512] = "";
@@ -192,10 +192,10 @@ static void warn_of_version(struct snapshot *out, size_t first)
                 (size_t)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
     }
     if (fault != NULL)
-        snapshot_add_warning(out, "etcd %s (%s): %s", version, names, fault);
+        published_status_add_warning(out, "etcd %s (%s): %s", version, names, fault);
 }
 
-uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_published)
+uint64_t status_board_read(struct status_board *board, struct published_status *out_published)
 {
     (void)pthread_mutex_lock(&board->lock);
     *out_published = board->value;
@@ -207,11 +207,11 @@ uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_
     return version;
 }
 
-void status_board_prompt(struct snapshot_board *board) { atomic_store(&board->is_prompted, true); }
+void status_board_prompt(struct status_board *board) { atomic_store(&board->is_prompted, true); }
 
-bool snapshot_board_take_prompt(struct snapshot_board *board) { return atomic_exchange(&board->is_prompted, false); }
+bool status_board_take_prompt(struct status_board *board) { return atomic_exchange(&board->is_prompted, false); }
 
-void snapshot_board_look(struct snapshot_board *board)
+void status_board_request_round(struct status_board *board)
 {
     const uint64_t one = 1;
     int64_t now_ms = monotonic_ms(), due_ms = atomic_load(&board->next_round_at_ms);
@@ -222,9 +222,9 @@ void snapshot_board_look(struct snapshot_board *board)
         return;
 }
 
-int snapshot_board_look_fd(const struct snapshot_board *board) { return board->round_fd; }
+int status_board_round_fd(const struct status_board *board) { return board->round_fd; }
 
-void snapshot_board_take_round(struct snapshot_board *board, const struct snapshot *round)
+void status_board_store_round(struct status_board *board, const struct published_status *round)
 {
     (void)pthread_mutex_lock(&board->lock);
     board->round = *round;

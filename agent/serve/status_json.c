@@ -55,8 +55,8 @@ static json_t *seconds_since(int64_t at_ms, int64_t now_ms)
 
 static json_t *count_of(uint64_t value) { return json_integer((json_int_t)value); }
 
-static void put_probe(struct document *document, json_t *root, const struct snapshot *published, enum probe probe,
-                      const char *key, json_t *checks, int64_t now_ms)
+static void put_probe(struct document *document, json_t *root, const struct published_status *published,
+                      enum probe probe, const char *key, json_t *checks, int64_t now_ms)
 {
     uint32_t failed = probe_judge(published, probe, now_ms);
     put(document, root, key, json_boolean(failed == 0));
@@ -71,7 +71,8 @@ static void put_probe(struct document *document, json_t *root, const struct snap
     }
 }
 
-static void put_health(struct document *document, json_t *root, const struct snapshot *published, int64_t now_ms)
+static void put_health(struct document *document, json_t *root, const struct published_status *published,
+                       int64_t now_ms)
 {
     struct health_facts facts = published->health;
     facts.now_ms = now_ms;
@@ -88,7 +89,7 @@ static void put_health(struct document *document, json_t *root, const struct sna
 
     json_t *ages = json_object();
     put(document, ages, "snapshot", seconds_since(published->published_at_ms, now_ms));
-    put(document, ages, "loop_turn", seconds_since(facts.loop_turned_at_ms, now_ms));
+    put(document, ages, "loop_turn", seconds_since(facts.last_iteration_at_ms, now_ms));
     put(document, ages, "quorum_read", seconds_since(facts.quorum_read_at_ms, now_ms));
     put(document, ages, "etcd_port_accepted", seconds_since(facts.port_accepted_at_ms, now_ms));
     put(document, ages, "member_list_read", seconds_since(published->list_read_at_ms, now_ms));
@@ -107,10 +108,11 @@ static json_t *reason_object(struct document *document, enum reason reason)
     return object;
 }
 
-static void put_decisions(struct document *document, json_t *root, const struct snapshot *published, int64_t now_ms)
+static void put_decisions(struct document *document, json_t *root, const struct published_status *published,
+                          int64_t now_ms)
 {
     json_t *plan = json_object();
-    put(document, plan, "state", json_string(plan_state_word(published->plan)));
+    put(document, plan, "state", json_string(plan_state_name(published->plan)));
     put(document, root, "plan", plan);
 
     json_t *last = reason_object(document, published->last_reason);
@@ -128,7 +130,7 @@ static void put_decisions(struct document *document, json_t *root, const struct 
     put(document, root, "waiting", waiting);
 }
 
-static json_t *learner_object(struct document *document, const struct snapshot_learner *learner)
+static json_t *learner_object(struct document *document, const struct published_learner *learner)
 {
     bool is_measured = learner->is_measured;
     if (!learner->is_known)
@@ -148,8 +150,8 @@ static json_t *learner_object(struct document *document, const struct snapshot_l
  * Returns whether `member` reaches each other member, keyed by ID. An unknown entry is null, and so is the whole object
  * if all are unknown.
  */
-static json_t *reaches_object(struct document *document, const struct snapshot *published,
-                              const struct snapshot_member *member)
+static json_t *reaches_object(struct document *document, const struct published_status *published,
+                              const struct published_member *member)
 {
     bool is_known = false;
     for (size_t i = 0; i < published->member_count; i++)
@@ -167,8 +169,8 @@ static json_t *reaches_object(struct document *document, const struct snapshot *
 }
 
 /* Adds what the member's sidecar reports. For our own member, the local values are used. */
-static void put_reported(struct document *document, json_t *object, const struct snapshot *published,
-                         const struct snapshot_member *member)
+static void put_reported(struct document *document, json_t *object, const struct published_status *published,
+                         const struct published_member *member)
 {
     bool is_own = member->id.value != 0 && member->id.value == published->member.value;
     bool has_connections = is_own ? published->clients.was_read : member->has_connections;
@@ -183,8 +185,8 @@ static void put_reported(struct document *document, json_t *object, const struct
     put(document, object, "reaches", reaches_object(document, published, member));
 }
 
-static json_t *member_object(struct document *document, const struct snapshot *published,
-                             const struct snapshot_member *member, int64_t now_ms)
+static json_t *member_object(struct document *document, const struct published_status *published,
+                             const struct published_member *member, int64_t now_ms)
 {
     json_t *object = json_object(), *alarms = json_array();
     if (member->is_corrupt)
@@ -216,7 +218,8 @@ static json_t *member_object(struct document *document, const struct snapshot *p
     return object;
 }
 
-static void put_cluster(struct document *document, json_t *root, const struct snapshot *published, int64_t now_ms)
+static void put_cluster(struct document *document, json_t *root, const struct published_status *published,
+                        int64_t now_ms)
 {
     size_t voters, learners, healthy_voters;
     published_status_count_members(published, &voters, &learners, &healthy_voters);
@@ -260,7 +263,8 @@ static void put_clients(struct document *document, json_t *root, const struct tc
     put(document, root, "clients", value);
 }
 
-static void put_learners(struct document *document, json_t *root, const struct snapshot *published, int64_t now_ms)
+static void put_learners(struct document *document, json_t *root, const struct published_status *published,
+                         int64_t now_ms)
 {
     put(document, root, "learner", learner_object(document, &published->learner));
     json_t *other = published->other_learner.id.value != 0 ? json_object() : json_null();
@@ -287,7 +291,7 @@ static json_t *last_snapshot(struct document *document, const struct taken_snaps
     return object;
 }
 
-static void put_schedule(struct document *document, json_t *root, const struct snapshot_schedule *schedule)
+static void put_schedule(struct document *document, json_t *root, const struct published_schedule *schedule)
 {
     if (schedule->every_ms == 0) {
         put(document, root, "snapshots", json_null());
@@ -324,7 +328,7 @@ static void put_last_data(struct document *document, json_t *root, const struct 
     put(document, value, "members", members);
 }
 
-static void put_other_clusters(struct document *document, json_t *root, const struct snapshot *published)
+static void put_other_clusters(struct document *document, json_t *root, const struct published_status *published)
 {
     const struct other_cluster *other = &published->other_cluster;
     json_t *found = cluster_id_is_known(other->id) ? json_object() : json_null();
@@ -368,7 +372,7 @@ static void put_archives(struct document *document, json_t *root, const struct a
     put(document, root, "archives", archives);
 }
 
-static void put_restore(struct document *document, json_t *root, const struct snapshot *published)
+static void put_restore(struct document *document, json_t *root, const struct published_status *published)
 {
     json_t *restore = json_object(), *replaced = json_array();
 
@@ -382,7 +386,7 @@ static void put_restore(struct document *document, json_t *root, const struct sn
     put(document, root, "restore", restore);
 }
 
-static void put_rest(struct document *document, json_t *root, const struct snapshot *published)
+static void put_rest(struct document *document, json_t *root, const struct published_status *published)
 {
     json_t *leave = json_object();
     put(document, leave, "is_stopping", json_boolean(published->is_stopping));
@@ -401,7 +405,7 @@ static void put_rest(struct document *document, json_t *root, const struct snaps
         append(document, warnings, text_or_null(published->warnings[i]));
     put(document, root, "warnings", warnings);
 
-    const struct snapshot_counters *counters = &published->counters;
+    const struct published_counters *counters = &published->counters;
     json_t *counts = json_object();
     put(document, counts, "turns", count_of(counters->turns));
     put(document, counts, "adds", count_of(counters->adds));
@@ -420,7 +424,7 @@ static const char *volume_name(enum wal_state state)
     return state == WAL_UNKNOWN ? "unknown" : state == WAL_NONE ? "empty" : "data";
 }
 
-json_t *status_json_new(const struct snapshot *published, const char *version, int64_t now_ms)
+json_t *status_json_new(const struct published_status *published, const char *version, int64_t now_ms)
 {
     struct document document = {.is_complete = true};
     json_t *root = json_object();
@@ -464,7 +468,7 @@ static int on_dump(const char *bytes, size_t length_bytes, void *text)
     return bounded_text_add(text, bytes, length_bytes) ? 0 : -1;
 }
 
-bool status_json_write(const struct snapshot *published, const char *version, int64_t now_ms, bool is_pretty,
+bool status_json_write(const struct published_status *published, const char *version, int64_t now_ms, bool is_pretty,
                        struct bounded_text *out_text, struct usher_error *err)
 {
     json_t *root = status_json_new(published, version, now_ms);

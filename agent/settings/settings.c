@@ -19,11 +19,11 @@ static const struct {
     [SETTINGS_FOR_SIDECAR] = {FOR_SIDECAR, 0, ""},
     [SETTINGS_FOR_LEAVE] = {FOR_CLIENT, 0, ""},
     [SETTINGS_FOR_STATUS] = {FOR_CLIENT | FOR_STATUS, 0, ""},
-    [SETTINGS_FOR_HANDOVER] = {FOR_ORDER, 1, " [MEMBER]"},
-    [SETTINGS_FOR_RETIRE] = {FOR_ORDER | FOR_RETIRE, ORDER_WORDS_MAX, " [MEMBER...]"},
-    [SETTINGS_FOR_REPLACE] = {FOR_ORDER | FOR_REPLACE, 1, " POD"},
-    [SETTINGS_FOR_SHRINK] = {FOR_ORDER | FOR_SHRINK, 0, ""},
-    [SETTINGS_FOR_MOVE] = {FOR_ORDER | FOR_MOVE, 8, " source=STATE target=STATE [FACT...]"},
+    [SETTINGS_FOR_TRANSFER_LEADER] = {FOR_ADMIN, 1, " [MEMBER]"},
+    [SETTINGS_FOR_REMOVE_MEMBER] = {FOR_ADMIN | FOR_REMOVE_MEMBER, ADMIN_ARGUMENTS_MAX, " [MEMBER...]"},
+    [SETTINGS_FOR_REPLACE] = {FOR_ADMIN | FOR_REPLACE, 1, " POD"},
+    [SETTINGS_FOR_DEFRAG] = {FOR_ADMIN | FOR_DEFRAG, 0, ""},
+    [SETTINGS_FOR_MIGRATE] = {FOR_ADMIN | FOR_MIGRATE, 8, " source=STATE target=STATE [FACT...]"},
     [SETTINGS_FOR_SNAPSHOT] = {FOR_READER | FOR_SNAPSHOT, 2, " FILE|LOCATION [MEMBER]"},
     [SETTINGS_FOR_RESCUE] = {FOR_READER | FOR_RESCUE, 0, ""},
     [SETTINGS_FOR_RESTORE] = {FOR_INIT | FOR_RESTORE, 1, " [FILE|LOCATION|-]"},
@@ -316,7 +316,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     struct usher_error problems = {0};
     struct settings_given given = {0};
 
-    settings->leaves_by_grace = true;
+    settings->uses_grace_period = true;
     settings->argument_count = argc;
     settings->arguments = argv;
     read_flags(command, argc, argv, values, settings, &problems);
@@ -326,7 +326,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         if (!setting_is_for(command, &settings_table[i]))
             continue;
         value = find_value(i, values, environment, source, &problems);
-        settings->leaves_by_grace &= value == NULL || !is(i, "leave-timeout");
+        settings->uses_grace_period &= value == NULL || !is(i, "leave-timeout");
         if (value == NULL)
             value = settings_table[i].fallback;
         if (value != NULL)

@@ -140,7 +140,7 @@ void settings_check(enum settings_command command, const struct settings *settin
         settings_problem(problems, "--enable-auth needs --user and --password-file");
     if (command == SETTINGS_FOR_SECRETS)
         check_secrets(&settings->secrets, problems);
-    if (command == SETTINGS_FOR_RETIRE)
+    if (command == SETTINGS_FOR_REMOVE_MEMBER)
         check_remove_member(settings, problems);
     if (command == SETTINGS_FOR_REPLACE)
         check_replace(settings, problems);

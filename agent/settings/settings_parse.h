@@ -24,14 +24,14 @@ enum {
     FOR_SIDECAR = 2,
     FOR_CLIENT = 4, /* clients of the sidecar: status, leave */
     FOR_STATUS = 8,
-    FOR_ORDER = 16,  /* admin commands that change the cluster, such as transfer-leader */
+    FOR_ADMIN = 16,  /* admin commands that change the cluster, such as transfer-leader */
     FOR_READER = 32, /* read-only admin commands: snapshot, verify */
     FOR_PREFLIGHT = 256,
     FOR_ARCHIVES = 512,
     FOR_RESTORE = 1 << 20,
-    FOR_RETIRE = 64,
-    FOR_MOVE = 128,
-    FOR_SHRINK = 1024,
+    FOR_REMOVE_MEMBER = 64,
+    FOR_MIGRATE = 128,
+    FOR_DEFRAG = 1024,
     FOR_SNAPSHOT = 2048,
     FOR_RESCUE = 4096,
     FOR_IMPORT = 8192,
@@ -39,12 +39,12 @@ enum {
     FOR_REPLACE = 1 << 24,
     FOR_SECRETS = 1 << 25,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
-    FOR_ETCD = FOR_AGENT | FOR_ORDER | FOR_READER, /* commands that connect to etcd */
+    FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
     /* Commands that need to know the local StatefulSet. */
-    FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE | FOR_REPLACE,
+    FOR_SET = FOR_AGENT | FOR_REMOVE_MEMBER | FOR_MIGRATE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
     FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* commands that write or read snapshots in S3 */
-    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ORDER | FOR_READER | FOR_SECRETS,
+    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS,
 };
 
 struct setting {

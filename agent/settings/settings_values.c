@@ -130,7 +130,7 @@ bool set_snapshot_every(struct settings *settings, const char *text, struct ushe
 {
     int64_t every_ms = 0;
 
-    if (strcmp(text, "off") != 0 && (!duration_parse(text, &every_ms, NULL) || every_ms < SCHEDULE_LEAST_MS))
+    if (strcmp(text, "off") != 0 && (!duration_parse(text, &every_ms, NULL) || every_ms < SCHEDULE_MIN_MS))
         return usher_error_set(err, "off, or a duration such as 6h");
     settings->snapshot_every_ms = every_ms;
     return true;
@@ -158,7 +158,7 @@ bool set_defrag_at(struct settings *settings, const char *text, struct usher_err
     const char *at = text;
     struct day_span span = {0, 0};
 
-    settings->shrink_at = span;
+    settings->defrag_at = span;
     if (strcmp(text, "off") == 0)
         return true;
     span.from = read_minute(&at);
@@ -166,7 +166,7 @@ bool set_defrag_at(struct settings *settings, const char *text, struct usher_err
     if (span.until < 0 || *at != '\0' || span.from >= DAY_MINUTES || span.until > DAY_MINUTES ||
         span.from == span.until)
         return usher_error_set(err, "off, or a daily window in UTC, such as 02:00-05:00");
-    settings->shrink_at = span;
+    settings->defrag_at = span;
     return true;
 }
 
@@ -216,7 +216,7 @@ bool set_janitor_after(struct settings *settings, const char *text, struct usher
 {
     int64_t after_ms = 0;
 
-    if (strcmp(text, "off") != 0 && (!duration_parse(text, &after_ms, NULL) || after_ms < JANITOR_LEAST_MS))
+    if (strcmp(text, "off") != 0 && (!duration_parse(text, &after_ms, NULL) || after_ms < JANITOR_MIN_MS))
         return usher_error_set(err, "off, or a duration of at least 1m, such as 24h");
     settings->janitor_after_ms = after_ms;
     return true;

@@ -24,18 +24,18 @@ struct memory {
 };
 
 /* NULL also while no member list is known. */
-static const struct member *find_member(const struct turn *turn, struct member_id id)
+static const struct member *find_member(const struct iteration *iteration, struct member_id id)
 {
-    return iteration_is_listed(turn) ? member_list_find(&turn->usher->view.list, id) : NULL;
+    return iteration_is_listed(iteration) ? member_list_find(&iteration->usher->view.list, id) : NULL;
 }
 
-static bool has_left(const struct turn *turn, struct member_id id)
+static bool has_left(const struct iteration *iteration, struct member_id id)
 {
-    return iteration_is_listed(turn) && member_id_is_known(id) && find_member(turn, id) == NULL;
+    return iteration_is_listed(iteration) && member_id_is_known(id) && find_member(iteration, id) == NULL;
 }
 
 /* Lists the members that the alarms of this type name. Returns true if all of them have left. */
-static bool name_members(const struct turn *turn, const struct alarm_list *list, enum alarm_type type,
+static bool name_members(const struct iteration *iteration, const struct alarm_list *list, enum alarm_type type,
                          char out[NAMES_BYTES])
 {
     bool all_have_left = true;
@@ -47,27 +47,28 @@ static bool name_members(const struct turn *turn, const struct alarm_list *list,
         char hex[ID_TEXT_BYTES];
         if (alarm->type != type)
             continue;
-        all_have_left &= has_left(turn, alarm->member);
+        all_have_left &= has_left(iteration, alarm->member);
         id_to_hex(alarm->member.value, hex);
         if (used < NAMES_BYTES)
             used += (size_t)snprintf(out + used, NAMES_BYTES - used, "%s%s%s", used > 0 ? ", " : "", hex,
-                                     has_left(turn, alarm->member) ? " (no longer in the cluster)" : "");
+                                     has_left(iteration, alarm->member) ? " (no longer in the cluster)" : "");
     }
     return all_have_left;
 }
 
 /* Our own etcd, and the remaining members that a NOSPACE alarm names. Returns 0 if one of them has no address. */
-static size_t choose_addresses(const struct turn *turn, const struct alarm_list *list, const char *out[ASKED_MAX])
+static size_t choose_addresses(const struct iteration *iteration, const struct alarm_list *list,
+                               const char *out[ASKED_MAX])
 {
     size_t count = 0;
 
-    out[count++] = turn->usher->settings->local_endpoint;
+    out[count++] = iteration->usher->settings->local_endpoint;
     for (size_t i = 0; i < list->count; i++) {
         const struct alarm *alarm = &list->alarms[i];
-        if (alarm->type != ALARM_NO_SPACE || member_id_equals(alarm->member, turn->id) ||
-            find_member(turn, alarm->member) == NULL)
+        if (alarm->type != ALARM_NO_SPACE || member_id_equals(alarm->member, iteration->id) ||
+            find_member(iteration, alarm->member) == NULL)
             continue;
-        out[count] = usher_address_of(turn->usher, alarm->member);
+        out[count] = usher_address_of(iteration->usher, alarm->member);
         if (out[count++] == NULL)
             return 0;
     }
@@ -75,30 +76,30 @@ static size_t choose_addresses(const struct turn *turn, const struct alarm_list 
 }
 
 /* False also if a size or a quota is unknown. */
-static bool are_below_quota(const struct turn *turn, const struct alarm_list *list)
+static bool are_below_quota(const struct iteration *iteration, const struct alarm_list *list)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     const char *addresses[ASKED_MAX];
-    size_t count = choose_addresses(turn, list, addresses);
+    size_t count = choose_addresses(iteration, list, addresses);
     struct etcd_status statuses[ASKED_MAX];
-    struct started_how *how = calloc(ASKED_MAX, sizeof *how);
+    struct member_settings *how = calloc(ASKED_MAX, sizeof *how);
     bool known[ASKED_MAX] = {false},
-         is_below = how != NULL && count > 0 && world->ask_flags != NULL && iteration_is_listed(turn);
+         is_below = how != NULL && count > 0 && world->read_member_flags != NULL && iteration_is_listed(iteration);
 
     if (is_below) {
         world->statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
-        world->ask_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
+        world->read_member_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
     }
     for (size_t i = 0; i < count && is_below; i++)
         is_below = known[i] && statuses[i].db_size_bytes > 0 && how[i].quota_bytes > 0 &&
-                   !quota_is_taken(statuses[i].db_size_bytes, how[i].quota_bytes, NEARLY_FULL_PERCENT);
+                   !quota_usage_reaches(statuses[i].db_size_bytes, how[i].quota_bytes, NEARLY_FULL_PERCENT);
     free(how);
     return is_below;
 }
 
-static void describe_no_space(struct memory *memory, const struct turn *turn)
+static void describe_no_space(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
     char names[NAMES_BYTES];
     enum reason reason;
 
@@ -110,8 +111,8 @@ static void describe_no_space(struct memory *memory, const struct turn *turn)
     if (memory->no_space != REASON_UNKNOWN && now_ms < memory->measure_at_ms)
         return;
     memory->measure_at_ms = now_ms + MEASURE_EVERY_MS;
-    reason = are_below_quota(turn, &memory->list) ? REASON_ALARM_OUTDATED : REASON_ALARM_NO_SPACE;
-    (void)name_members(turn, &memory->list, ALARM_NO_SPACE, names);
+    reason = are_below_quota(iteration, &memory->list) ? REASON_ALARM_OUTDATED : REASON_ALARM_NO_SPACE;
+    (void)name_members(iteration, &memory->list, ALARM_NO_SPACE, names);
     snprintf(memory->no_space_text, sizeof memory->no_space_text, "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s",
              reason_sentence(reason), names, reason_remedy(reason));
     if (reason != memory->no_space)
@@ -120,10 +121,10 @@ static void describe_no_space(struct memory *memory, const struct turn *turn)
 }
 
 /* poll.c logs this alarm, because readiness depends on it. */
-static void describe_corrupt(struct memory *memory, const struct turn *turn)
+static void describe_corrupt(struct memory *memory, const struct iteration *iteration)
 {
     char names[NAMES_BYTES];
-    bool all_have_left = name_members(turn, &memory->list, ALARM_CORRUPT, names);
+    bool all_have_left = name_members(iteration, &memory->list, ALARM_CORRUPT, names);
 
     memory->corrupt_text[0] = '\0';
     if (names[0] != '\0')
@@ -133,16 +134,16 @@ static void describe_corrupt(struct memory *memory, const struct turn *turn)
                                : reason_remedy(REASON_UNREADY_CORRUPT));
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct alarm_list list = alarm_list_of(&turn->usher->view.endpoints[0]);
+    struct alarm_list list = alarm_list_of(&iteration->usher->view.endpoints[0]);
 
-    if (!turn->own.answered || !list.is_known)
+    if (!iteration->own.answered || !list.is_known)
         return;
     memory->list = list;
-    describe_corrupt(memory, turn);
-    describe_no_space(memory, turn);
+    describe_corrupt(memory, iteration);
+    describe_no_space(memory, iteration);
 }
 
 static void report(const void *own, struct report *out)
@@ -154,4 +155,4 @@ static void report(const void *own, struct report *out)
     out->corrupt_alarm = memory->corrupt_text;
 }
 
-const struct duty duty_alarms = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_alarms = {run_iteration, report, sizeof(struct memory)};

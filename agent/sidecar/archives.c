@@ -15,11 +15,11 @@ struct memory {
     struct archive_usage usage;
 };
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct settings *settings = turn->usher->settings;
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    const struct settings *settings = iteration->usher->settings;
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
     struct usher_error err = {0};
     struct archive_list list;
     struct stat directory;
@@ -46,4 +46,4 @@ static void report(const void *own, struct report *out)
     out->archives = memory->usage;
 }
 
-const struct duty task_archives = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_archives = {run_iteration, report, sizeof(struct memory)};

@@ -22,9 +22,9 @@ static enum tri check(const struct usher *usher)
 }
 
 /* Returns the state afterwards. If that is TRI_NO, `problem` says why. Another member may do the same concurrently. */
-static enum tri enable(const struct turn *turn, struct usher_error *problem)
+static enum tri enable(const struct iteration *iteration, struct usher_error *problem)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     bool is_done;
     enum tri is_enabled;
 
@@ -40,15 +40,16 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
 }
 
 /* Returns the state afterwards. If --enable-auth leaves it at TRI_NO, `problem` says why. */
-static enum tri decide_and_act(const struct turn *turn, const struct auth_facts *facts, struct usher_error *problem)
+static enum tri decide_and_act(const struct iteration *iteration, const struct auth_facts *facts,
+                               struct usher_error *problem)
 {
     enum auth_action action = auth_decide(facts);
 
-    if (action == AUTH_POSTPONE && turn->usher->record_store.read != NULL && iteration_read_record(turn))
+    if (action == AUTH_POSTPONE && iteration->usher->record_store.read != NULL && iteration_read_record(iteration))
         action = auth_decide(facts);
     if (action == AUTH_POSTPONE)
         usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
-    return action == AUTH_ENABLE ? enable(turn, problem) : facts->is_enabled;
+    return action == AUTH_ENABLE ? enable(iteration, problem) : facts->is_enabled;
 }
 
 static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
@@ -61,17 +62,17 @@ static void warn(struct memory *memory, const struct usher *usher, const struct 
     usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
     struct usher_error problem = {0};
     struct auth_facts facts = {
         .has_credentials = usher->settings->tls.user[0] != '\0',
         .may_enable = usher->settings->enables_auth,
-        .is_voter = turn->membership == MEMBERSHIP_VOTER,
-        .has_quorum = turn->own.has_quorum,
+        .is_voter = iteration->membership == MEMBERSHIP_VOTER,
+        .has_quorum = iteration->own.has_quorum,
         .view = &usher->view,
         .record = &usher->record,
     };
@@ -79,11 +80,11 @@ static void take_turn(void *own, const struct turn *turn)
 
     if (usher->world->auth_is_enabled == NULL || !auth_is_monitored(&facts))
         return;
-    if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, turn->cluster))
+    if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, iteration->cluster))
         return;
     facts.is_enabled = check(usher);
-    is_enabled = decide_and_act(turn, &facts, &problem);
-    memory->cluster = turn->cluster;
+    is_enabled = decide_and_act(iteration, &facts, &problem);
+    memory->cluster = iteration->cluster;
     memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
     if (is_enabled == TRI_UNKNOWN || is_enabled == memory->is_enabled)
         return;
@@ -104,4 +105,4 @@ static void report(const void *own, struct report *out)
     out->auth_warning = memory->warning;
 }
 
-const struct duty task_auth = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_auth = {run_iteration, report, sizeof(struct memory)};

@@ -13,10 +13,10 @@ struct memory {
     struct member_id reported; /* the learner that was reported */
 };
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct learner_watch *watch = &usher->other_learner;
     char text[LEARNER_TEXT_BYTES], line[LEARNER_TEXT_BYTES + 256], hex[ID_TEXT_BYTES];
 
@@ -24,7 +24,7 @@ static void take_turn(void *own, const struct turn *turn)
         memory->reported = (struct member_id){0};
         return;
     }
-    if (member_id_equals(memory->reported, watch->id) || turn->membership != MEMBERSHIP_VOTER ||
+    if (member_id_equals(memory->reported, watch->id) || iteration->membership != MEMBERSHIP_VOTER ||
         usher->world->now_ms(usher->world->self) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
         return;
     memory->reported = watch->id;
@@ -35,8 +35,8 @@ static void take_turn(void *own, const struct turn *turn)
              "start its pod, or remove it with `etcd-usher remove-member %s`",
              text, hex);
     log_warn("%s", line);
-    if (member_id_equals(turn->own.leader, turn->id))
+    if (member_id_equals(iteration->own.leader, iteration->id))
         usher_event(usher, true, "LearnerBlocks", line);
 }
 
-const struct duty duty_blocker = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_blocker = {run_iteration, NULL, sizeof(struct memory)};

@@ -43,16 +43,16 @@ static void keep_earliest(struct memory *memory, const struct certificate_times 
         return;
     snprintf(name, sizeof name, "%s (%.250s)", label, where);
     certificate_write_time(times->until_s, until);
-    if (certificate_is_in_time(times, "it", dates))
+    if (certificate_is_valid_now(times, "it", dates))
         snprintf(memory->text, sizeof memory->text, "%s expires on %s" NEXT, name, until);
     else
         snprintf(memory->text, sizeof memory->text, "%s is not valid: %s" NEXT, name, dates);
 }
 
-static void check_certificates(struct memory *memory, const struct turn *turn)
+static void check_certificates(struct memory *memory, const struct iteration *iteration)
 {
-    const struct settings *settings = turn->usher->settings;
-    const struct world *world = turn->usher->world;
+    const struct settings *settings = iteration->usher->settings;
+    const struct world *world = iteration->usher->world;
     const char *urls[SERVED] = {settings->local_endpoint, settings->join.peer_urls.url[0]};
     static const char *const label[SERVED] = {"etcd's server certificate", "etcd's peer certificate"};
     const char *const files[FILES] = {settings->tls.cert, settings->tls.cacert};
@@ -66,7 +66,7 @@ static void check_certificates(struct memory *memory, const struct turn *turn)
     for (size_t i = 0; i < SERVED; i++)
         keep_earliest(memory, &served[i], label[i], urls[i]);
     for (size_t i = 0; i < FILES; i++) {
-        struct certificate_facts facts = {.state = CERTIFICATE_NOT_TOLD};
+        struct certificate_facts facts = {.state = CERTIFICATE_NOT_GIVEN};
         if (files[i][0] != '\0')
             certificate_read(files[i], "", &facts);
         if (facts.state == CERTIFICATE_READ)
@@ -74,21 +74,21 @@ static void check_certificates(struct memory *memory, const struct turn *turn)
     }
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
-    if (!turn->own.answered || now_ms < memory->again_at_ms)
+    if (!iteration->own.answered || now_ms < memory->again_at_ms)
         return;
     memory->again_at_ms = now_ms + CHECK_EVERY_MS;
-    check_certificates(memory, turn);
+    check_certificates(memory, iteration);
     if (memory->text[0] == '\0' || memory->reported_s == memory->until_s)
         return;
     memory->reported_s = memory->until_s;
     log_warn("%s", memory->text);
-    usher_event(turn->usher, true, "CertificateEnds", memory->text);
+    usher_event(iteration->usher, true, "CertificateEnds", memory->text);
 }
 
 static void report(const void *own, struct report *out)
@@ -96,7 +96,7 @@ static void report(const void *own, struct report *out)
     const struct memory *memory = own;
 
     out->certificate_until_s = memory->until_s;
-    out->certificate_ends = memory->text;
+    out->certificate_warning = memory->text;
 }
 
-const struct duty duty_certificates = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_certificates = {run_iteration, report, sizeof(struct memory)};

@@ -7,42 +7,42 @@
 #include "usher/util/text_parts.h"
 
 struct memory {
-    bool may_found_again;
+    bool may_bootstrap_again;
 };
 
 /*
  * While our member is the only voter, its volume is the whole cluster, and a new bootstrap after its loss is intended.
  */
-static bool may_found_again(const struct turn *turn)
+static bool may_bootstrap_again(const struct iteration *iteration)
 {
-    const struct join_settings *join = &turn->usher->settings->join;
+    const struct join_settings *join = &iteration->usher->settings->join;
     const char *bootstrap_name = join->bootstrap_once_name;
 
     return join->bootstrap == BOOTSTRAP_ONCE &&
            (strcmp(bootstrap_name, join->slot_name) == 0 || strcmp(bootstrap_name, join->name) == 0) &&
-           member_list_voter_count(&turn->usher->view.list) > 1;
+           member_list_voter_count(&iteration->usher->view.list) > 1;
 }
 
-static void warn_bootstrap_member(struct memory *memory, const struct turn *turn)
+static void warn_bootstrap_member(struct memory *memory, const struct iteration *iteration)
 {
-    bool was_reported = memory->may_found_again;
+    bool was_reported = memory->may_bootstrap_again;
 
-    memory->may_found_again = may_found_again(turn);
-    if (memory->may_found_again && !was_reported)
+    memory->may_bootstrap_again = may_bootstrap_again(iteration);
+    if (memory->may_bootstrap_again && !was_reported)
         log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_FOUND_AGAIN), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_MAY_FOUND_AGAIN), reason_remedy(REASON_MAY_FOUND_AGAIN));
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
-    if (turn->usher->record_store.read == NULL && iteration_is_listed(turn))
-        warn_bootstrap_member(own, turn);
+    if (iteration->usher->record_store.read == NULL && iteration_is_listed(iteration))
+        warn_bootstrap_member(own, iteration);
 }
 
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
-    out->may_found_again = memory->may_found_again;
+    out->may_bootstrap_again = memory->may_bootstrap_again;
 }
 
-const struct duty duty_clusters = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_clusters = {run_iteration, report, sizeof(struct memory)};

@@ -22,7 +22,7 @@ struct memory {
     bool was_read;
     struct usher_error damage;
     enum reason reported;
-    char log_tail[LAST_WORDS_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
+    char log_tail[EXIT_LOG_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
 };
 
 /*
@@ -31,17 +31,17 @@ struct memory {
  */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
-static bool is_down(struct memory *memory, const struct turn *turn)
+static bool is_down(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
-    bool should_run = turn->plan == PLAN_START && turn->usher->facts.wal.state == WAL_IDS && !turn->is_stopping &&
-                      !turn->standing.was_removed && !turn->standing.has_left;
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
+                      !iteration->is_stopping && !iteration->standing.was_removed && !iteration->standing.has_left;
 
-    if (turn->own.answered) {
-        last_words_forget(turn->usher->settings);
-        question_withdraw(turn->usher);
+    if (iteration->own.answered) {
+        exit_log_clear(iteration->usher->settings);
+        question_withdraw(iteration->usher);
     }
-    if (!should_run || turn->own.answered) {
+    if (!should_run || iteration->own.answered) {
         memory->is_down = memory->was_read = false;
         memory->reported = REASON_UNKNOWN;
         return false;
@@ -71,52 +71,53 @@ static void describe(const struct memory *memory, const struct usher *usher, cha
         snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", free_space);
 }
 
-static void report_decision(struct memory *memory, const struct turn *turn, const struct join_decision *decision,
-                            const char log_tail[LAST_WORDS_BYTES])
+static void report_decision(struct memory *memory, const struct iteration *iteration,
+                            const struct join_decision *decision, const char log_tail[EXIT_LOG_BYTES])
 {
     bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
     char text[2000], seen[1000], hex[ID_TEXT_BYTES];
 
     memory->reported = decision->reason;
-    memcpy(memory->log_tail, log_tail, LAST_WORDS_BYTES);
-    describe(memory, turn->usher, seen, sizeof seen);
+    memcpy(memory->log_tail, log_tail, EXIT_LOG_BYTES);
+    describe(memory, iteration->usher, seen, sizeof seen);
     id_to_hex(decision->target.value, hex);
     snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s. The member ID is %s", reason_sentence(decision->reason), seen,
              reason_remedy(decision->reason), hex);
-    question_publish(turn->usher, decision, text);
+    question_publish(iteration->usher, decision, text);
     if (is_repeated)
         return;
-    iteration_note(turn, join_action_name(decision->action), decision->reason, text);
+    iteration_note(iteration, join_action_name(decision->action), decision->reason, text);
     log_line(LOG_LEVEL_ERROR, reason_name(decision->reason), "%s", text);
-    usher_event(turn->usher, true, "EtcdDoesNotComeUp", text);
+    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", text);
 }
 
-static void apply_decision(struct memory *memory, const struct turn *turn, const struct join_decision *decision)
+static void apply_decision(struct memory *memory, const struct iteration *iteration,
+                           const struct join_decision *decision)
 {
     struct usher_error err = {0};
     int64_t again_in_ms = 0;
 
-    if (apply_join(turn->usher, decision, &again_in_ms, &err) != APPLY_DONE) {
+    if (apply_join(iteration->usher, decision, &again_in_ms, &err) != APPLY_DONE) {
         log_warn("cannot archive the data: %s", err.text);
         return;
     }
     memory->is_down = false;
-    iteration_again_in(turn, 1); /* the join decision now treats it as a lost volume */
+    iteration_again_in(iteration, 1); /* the join decision now treats it as a lost volume */
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct join_decision decision;
-    char log_tail[LAST_WORDS_BYTES];
+    char log_tail[EXIT_LOG_BYTES];
 
-    if (usher->world->read_data == NULL || !is_down(memory, turn))
+    if (usher->world->read_data == NULL || !is_down(memory, iteration))
         return;
     memory->again_at_ms = usher->world->now_ms(usher->world->self) + POLL_AGAIN_MS;
     observe_disk(usher); /* etcd's last start may have changed the data */
     observe_log(usher);
-    if (usher->facts.etcd_lives_here != TRI_NO) {
+    if (usher->facts.etcd_runs_here != TRI_NO) {
         question_withdraw(usher);
         return;
     }
@@ -126,9 +127,9 @@ static void take_turn(void *own, const struct turn *turn)
                                                  deadline_in_ms(READ_MS), &memory->damage);
         memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
     }
-    last_words_of_etcd(usher->settings, log_tail);
+    exit_log_read(usher->settings, log_tail);
     decision = damage_decide(&usher->facts, memory->health);
-    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND &&
+    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_INTACT &&
         log_tail[0] != '\0') /* no action, but the log is worth reporting */
         decision =
             (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
@@ -136,9 +137,9 @@ static void take_turn(void *own, const struct turn *turn)
         question_withdraw(usher);
         return;
     }
-    report_decision(memory, turn, &decision, log_tail);
+    report_decision(memory, iteration, &decision, log_tail);
     if (decision.action == JOIN_ARCHIVE || decision.action == JOIN_DROP)
-        apply_decision(memory, turn, &decision);
+        apply_decision(memory, iteration, &decision);
 }
 
-const struct duty duty_data = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_data = {run_iteration, NULL, sizeof(struct memory)};

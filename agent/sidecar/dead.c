@@ -18,19 +18,20 @@ enum {
     PEER_METRICS_MS = 10 * 1000
 };
 
-bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX])
+bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX])
 {
-    const struct stateful_set_facts set = stateful_set_named(turn->usher->settings->pod_name);
-    const struct seat_book book = {
-        .record = &turn->usher->record, .set = &set, .peer_urls = &turn->usher->settings->join.peer_urls};
-    const struct usher *usher = turn->usher;
+    const struct stateful_set_facts set = stateful_set_named(iteration->usher->settings->pod_name);
+    const struct member_owners book = {
+        .record = &iteration->usher->record, .set = &set, .peer_urls = &iteration->usher->settings->join.peer_urls};
+    const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
     struct member_answers answers;
     bool some_down = false;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        out_is_down[i] = !member_id_equals(member->id, turn->id) && (!only_ours || seat_may_be_ours(&book, member));
+        out_is_down[i] =
+            !member_id_equals(member->id, iteration->id) && (!only_ours || member_owner_may_be_our_set(&book, member));
     }
     ask_members(usher->world, &usher->view, out_is_down, deadline_in_ms(STATUS_MS), &answers);
     for (size_t i = 0; i < list->count; i++) {
@@ -40,7 +41,7 @@ bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[ME
     return some_down;
 }
 
-static void log_decision(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
+static void log_decision(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration,
                          const struct dead_decision *decision)
 {
     char name[NAME_BYTES];
@@ -50,31 +51,31 @@ static void log_decision(struct dead_removal *removal, const struct dead_kind *k
     removal->reported = decision->reason;
     if (decision->reason == REASON_UNKNOWN)
         return;
-    kind->name(kind->memory, turn, removal->watch.target, name);
+    kind->name(kind->memory, iteration, removal->watch.target, name);
     log_line(LOG_LEVEL_INFO, reason_name(decision->reason), "%s: %s", name, reason_sentence(decision->reason));
 }
 
-static void report_removed(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
-                           struct member_id id, const char *name)
+static void report_removed(struct dead_removal *removal, const struct dead_kind *kind,
+                           const struct iteration *iteration, struct member_id id, const char *name)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
 
     removal->asked = (struct member_id){0};
-    turn->usher->counters.removals++;
+    iteration->usher->counters.removals++;
     id_to_hex(id.value, hex);
     snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, name, kind->why);
-    usher_warn(turn->usher, kind->remove, kind->event, text);
+    usher_warn(iteration->usher, kind->remove, kind->event, text);
 }
 
-static void remove_dead(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
+static void remove_dead(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration,
                         struct member_id target)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct etcd_answer answer = {0};
     char hex[ID_TEXT_BYTES], name[NAME_BYTES];
 
-    kind->name(kind->memory, turn, target, name);
+    kind->name(kind->memory, iteration, target, name);
     id_to_hex(target.value, hex);
     world->remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
@@ -86,43 +87,43 @@ static void remove_dead(struct dead_removal *removal, const struct dead_kind *ki
         return;
     }
     removal->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
-    report_removed(removal, kind, turn, target, name);
+    report_removed(removal, kind, iteration, target, name);
 }
 
-static void set_due(struct dead_removal *removal, const struct turn *turn, bool is_due)
+static void set_due(struct dead_removal *removal, const struct iteration *iteration, bool is_due)
 {
     removal->is_due = is_due;
-    iteration_set_wide_poll(turn, is_due);
+    iteration_set_wide_poll(iteration, is_due);
 }
 
 /*
  * Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
  * again right before the removal.
  */
-static void read_peer_metrics(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
-                              int64_t now_ms)
+static void read_peer_metrics(struct dead_removal *removal, const struct dead_kind *kind,
+                              const struct iteration *iteration, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct member_id asked = removal->watch.target, target = asked; /* the metrics are only about `asked` */
-    bool is_second = gauge_is_second(&removal->gauge, asked, now_ms);
-    enum gauge_verdict gauge =
-        gauge_watch_read(&removal->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
+    bool is_second = peer_connectivity_is_second(&removal->gauge, asked, now_ms);
+    enum peer_connectivity gauge = connectivity_watch_read(&removal->gauge, usher->world, &usher->view, asked,
+                                                           deadline_in_ms(PEER_METRICS_READ_MS));
     struct dead_decision decision;
 
-    if (gauge == GAUGE_CONNECTED && !is_second && kind->trusts_traffic_counter)
-        gauge = GAUGE_UNKNOWN;
-    set_due(removal, turn, gauge == GAUGE_UNKNOWN && now_ms - removal->watch.seen_ms < PEER_METRICS_MS);
-    if (gauge == GAUGE_CONNECTED)
+    if (gauge == CONNECTIVITY_CONNECTED && !is_second && kind->trusts_traffic_counter)
+        gauge = CONNECTIVITY_UNKNOWN;
+    set_due(removal, iteration, gauge == CONNECTIVITY_UNKNOWN && now_ms - removal->watch.seen_ms < PEER_METRICS_MS);
+    if (gauge == CONNECTIVITY_CONNECTED)
         removal->watch = (struct dead_watch){0};
-    if (gauge != GAUGE_DOWN)
+    if (gauge != CONNECTIVITY_DISCONNECTED)
         return;
-    iteration_poll_again(turn); /* the quorum rule needs a fresh member list */
-    if (!kind->read_again(turn) || !kind->is_applicable(turn))
+    iteration_poll_again(iteration); /* the quorum rule needs a fresh member list */
+    if (!kind->read_again(iteration) || !kind->is_applicable(iteration))
         return;
-    decision = kind->check(kind->memory, turn, gauge, &target);
-    log_decision(removal, kind, turn, &decision);
+    decision = kind->check(kind->memory, iteration, gauge, &target);
+    log_decision(removal, kind, iteration, &decision);
     if (decision.action == DEAD_REMOVE && member_id_equals(target, asked))
-        remove_dead(removal, kind, turn, target);
+        remove_dead(removal, kind, iteration, target);
 }
 
 static int64_t round_ms(int64_t after_ms)
@@ -132,29 +133,29 @@ static int64_t round_ms(int64_t after_ms)
     return part_ms < ROUND_LEAST_MS ? ROUND_LEAST_MS : part_ms > ROUND_MOST_MS ? ROUND_MOST_MS : part_ms;
 }
 
-void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn)
+void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t now_ms = world->now_ms(world->self);
     struct dead_decision decision;
     struct member_id target;
 
-    if (!kind->is_applicable(turn)) {
-        set_due(removal, turn, false);
+    if (!kind->is_applicable(iteration)) {
+        set_due(removal, iteration, false);
         return;
     }
-    if (member_id_is_known(removal->asked) && member_list_find(&turn->usher->view.list, removal->asked) == NULL)
-        report_removed(removal, kind, turn, removal->asked, removal->asked_name);
+    if (member_id_is_known(removal->asked) && member_list_find(&iteration->usher->view.list, removal->asked) == NULL)
+        report_removed(removal, kind, iteration, removal->asked, removal->asked_name);
     if (kind->is_urgent && removal->again_at_ms > now_ms + ROUND_LEAST_MS)
         removal->again_at_ms = now_ms + ROUND_LEAST_MS;
     if (removal->is_due) {
-        read_peer_metrics(removal, kind, turn, now_ms);
+        read_peer_metrics(removal, kind, iteration, now_ms);
         return;
     }
     if (removal->again_at_ms > now_ms)
         return;
     removal->again_at_ms = now_ms + round_ms(kind->is_urgent ? 0 : kind->after_ms);
-    decision = kind->check(kind->memory, turn, GAUGE_UNKNOWN, &target);
-    log_decision(removal, kind, turn, &decision);
-    set_due(removal, turn, decision.action == DEAD_READ_GAUGES);
+    decision = kind->check(kind->memory, iteration, CONNECTIVITY_UNKNOWN, &target);
+    log_decision(removal, kind, iteration, &decision);
+    set_due(removal, iteration, decision.action == DEAD_READ_PEER_METRICS);
 }

@@ -11,7 +11,7 @@
 
 struct dead_removal { /* part of the task's state */
     struct dead_watch watch;
-    struct gauge_watch gauge;
+    struct connectivity_watch gauge;
     bool is_due; /* the peer metrics are being read, and polls query all members */
     int64_t again_at_ms;
     enum reason reported;
@@ -22,17 +22,18 @@ struct dead_removal { /* part of the task's state */
 struct dead_kind {
     void *memory; /* the task's state, passed to the callbacks */
     /* Returns whether the task applies now. Uses only known facts, and makes no request. */
-    bool (*is_applicable)(const struct turn *turn);
+    bool (*is_applicable)(const struct iteration *iteration);
     /* Refreshes what only this kind needs right before a removal. Returning false postpones the removal. */
-    bool (*read_again)(const struct turn *turn);
+    bool (*read_again)(const struct iteration *iteration);
     /*
-     * Runs one check, and sets *out_target to the member concerned (0 = none). With GAUGE_DOWN it also checks the
-     * health of all members.
+     * Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
+     * checks the health of all members.
      */
-    struct dead_decision (*check)(void *memory, const struct turn *turn, enum gauge_verdict gauge,
+    struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity gauge,
                                   struct member_id *out_target);
     /* Writes the member's name for messages, such as "etcd-2". */
-    void (*name)(const void *memory, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES]);
+    void (*name)(const void *memory, const struct iteration *iteration, struct member_id target,
+                 char out_name[NAME_BYTES]);
     const char *why, *event; /* `why` follows "member X was removed: " */
     enum reason remove;
     int64_t after_ms;
@@ -46,13 +47,13 @@ struct dead_kind {
 };
 
 /* Runs one iteration of the task. */
-void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn);
+void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration);
 
 /*
  * Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
  * that may belong to our set (member_owner.h). A member that never started has no client URL, and counts as down.
  * Returns true if any member is down.
  */
-bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX]);
+bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX]);
 
 #endif

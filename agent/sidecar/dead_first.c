@@ -18,27 +18,28 @@ enum { API_MS = 1000, POD_AGAIN_MS = 1000, OPTIONAL_WAIT_MS = 10 * 1000 };
  * Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
  * "connected".
  */
-static enum gauge_verdict read_connectivity(struct leaving *leaving, const struct turn *turn, struct member_id dead)
+static enum peer_connectivity read_connectivity(struct leaving *leaving, const struct iteration *iteration,
+                                                struct member_id dead)
 {
-    const struct usher *usher = turn->usher;
-    struct gauge_watch *watch = &leaving->gauge;
-    bool is_second = gauge_is_second(watch, dead, usher->world->now_ms(usher->world->self));
-    enum gauge_verdict verdict =
-        gauge_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(GAUGE_READ_MS));
+    const struct usher *usher = iteration->usher;
+    struct connectivity_watch *watch = &leaving->gauge;
+    bool is_second = peer_connectivity_is_second(watch, dead, usher->world->now_ms(usher->world->self));
+    enum peer_connectivity verdict =
+        connectivity_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(PEER_METRICS_READ_MS));
 
-    return verdict == GAUGE_CONNECTED && !is_second ? GAUGE_UNKNOWN : verdict;
+    return verdict == CONNECTIVITY_CONNECTED && !is_second ? CONNECTIVITY_UNKNOWN : verdict;
 }
 
-static void remove_dead(const struct turn *turn, struct member_id dead, const char *pod_name)
+static void remove_dead(const struct iteration *iteration, struct member_id dead, const char *pod_name)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const char *address = usher_some_voter(usher, dead);
     struct etcd_answer answer = {0};
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
 
     if (address == NULL)
         return;
-    iteration_report(turn, "remove", REASON_LEAVE_DEAD_FIRST, "");
+    iteration_report(iteration, "remove", REASON_LEAVE_DEAD_FIRST, "");
     id_to_hex(dead.value, hex);
     usher->world->remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
@@ -53,20 +54,21 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
 }
 
 /* A member that could leave without this removal waits for it only briefly. */
-static bool has_time(const struct leaving *leaving, const struct turn *turn)
+static bool has_time(const struct leaving *leaving, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    return leaving->last.action == LEAVE_WAIT || world->now_ms(world->self) - turn->leaving_since_ms < OPTIONAL_WAIT_MS;
+    const struct world *world = iteration->usher->world;
+    return leaving->last.action == LEAVE_WAIT ||
+           world->now_ms(world->self) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
 /*
  * Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
  * Kubernetes API fails.
  */
-static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct turn *turn, struct member_id dead,
-                                           const char *pod_name)
+static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct iteration *iteration,
+                                           struct member_id dead, const char *pod_name)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct dead_pod *known = &leaving->dead;
     struct pod_facts pod;
 
@@ -81,25 +83,26 @@ static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct
     return &known->pod;
 }
 
-void leaving_remove_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *iteration,
+                               const struct leave_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t ordinal;
     struct member_id dead = leave_choose_dead(facts, &leaving->last, &ordinal);
     const struct pod_facts *pod;
     char pod_name[NAME_BYTES + 24];
     struct leave_decision decision;
 
-    if (!member_id_is_known(dead) || world->read_pod == NULL || !has_time(leaving, turn))
+    if (!member_id_is_known(dead) || world->read_pod == NULL || !has_time(leaving, iteration))
         return;
     snprintf(pod_name, sizeof pod_name, "%s-%lld", leaving->set.name, (long long)ordinal);
-    pod = read_pod_of(leaving, turn, dead, pod_name);
-    decision = leave_take_dead(facts, dead, pod, GAUGE_UNKNOWN);
+    pod = read_pod_of(leaving, iteration, dead, pod_name);
+    decision = leave_decide_dead(facts, dead, pod, CONNECTIVITY_UNKNOWN);
     if (decision.action == LEAVE_WAIT)
-        decision = leave_take_dead(facts, dead, pod, read_connectivity(leaving, turn, dead));
+        decision = leave_decide_dead(facts, dead, pod, read_connectivity(leaving, iteration, dead));
     if (decision.action == LEAVE_ACTION_UNKNOWN)
         return;
     leaving->last = decision;
     if (decision.action == LEAVE_REMOVE_DEAD)
-        remove_dead(turn, dead, pod_name);
+        remove_dead(iteration, dead, pod_name);
 }

@@ -31,12 +31,12 @@ static int minute_of_day(void)
     return gmtime_r(&now, &utc) == NULL ? -1 : utc.tm_hour * 60 + utc.tm_min;
 }
 
-static void check_result(struct memory *memory, const struct turn *turn)
+static void check_result(struct memory *memory, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
     char text[sizeof err.text + 128];
-    enum tri is_done = world->ask_shrink(world->self, &err);
+    enum tri is_done = world->poll_defrag(world->self, &err);
 
     if (is_done == TRI_UNKNOWN)
         return;
@@ -47,16 +47,16 @@ static void check_result(struct memory *memory, const struct turn *turn)
     }
     snprintf(text, sizeof text, "defragmentation failed: %.1500s", err.text);
     log_warn("%s", text);
-    usher_event(turn->usher, true, "ShrinkFailed", text);
+    usher_event(iteration->usher, true, "ShrinkFailed", text);
 }
 
-static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
 
     memory->began_at_ms = now_ms;
-    memory->is_defragmenting = world->begin_shrink(world->self, deadline_in_ms(LIMIT_MS), &err);
+    memory->is_defragmenting = world->begin_defrag(world->self, deadline_in_ms(LIMIT_MS), &err);
     if (memory->is_defragmenting)
         log_info("defragmenting all members, one at a time");
     else
@@ -66,72 +66,73 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
 static int64_t read_quota(const struct usher *usher)
 {
     const char *address = usher->settings->local_endpoint;
-    struct started_how how = {0};
+    struct member_settings how = {0};
 
-    if (usher->world->ask_flags != NULL)
-        usher->world->ask_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    if (usher->world->read_member_flags != NULL)
+        usher->world->read_member_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
     return how.quota_bytes;
 }
 
 /* Polls all members now. */
-static struct leave_facts poll_cluster(const struct turn *turn)
+static struct leave_facts poll_cluster(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct leave_facts cluster = {
-        .view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
+        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
 
-    iteration_poll_all(turn);
-    cluster.leader = turn->own.leader;
+    iteration_poll_all(iteration);
+    cluster.leader = iteration->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
     return cluster;
 }
 
-static bool is_due_by_schedule(struct memory *memory, const struct turn *turn, const struct room_facts *known,
-                               int64_t now_ms)
+static bool is_due_by_schedule(struct memory *memory, const struct iteration *iteration,
+                               const struct defrag_schedule_facts *known, int64_t now_ms)
 {
-    struct room_facts facts = *known;
+    struct defrag_schedule_facts facts = *known;
     struct leave_facts cluster;
 
-    if (now_ms < memory->again_at_ms || !room_is_hour(known))
+    if (now_ms < memory->again_at_ms || !defrag_schedule_is_open(known))
         return false;
     memory->again_at_ms = now_ms + POLL_AGAIN_MS;
-    cluster = poll_cluster(turn);
+    cluster = poll_cluster(iteration);
     facts.cluster = &cluster;
-    facts.snapshot_is_read = snapshot_is_in_progress(turn->usher);
-    facts.quota_bytes = read_quota(turn->usher);
-    return room_wants_shrink(&facts);
+    facts.snapshot_in_progress = snapshot_is_in_progress(iteration->usher);
+    facts.quota_bytes = read_quota(iteration->usher);
+    return defrag_schedule_should_start(&facts);
 }
 
-static bool is_due_by_alarm(struct memory *memory, const struct turn *turn, const struct room_facts *facts,
-                            int64_t now_ms)
+static bool is_due_by_alarm(struct memory *memory, const struct iteration *iteration,
+                            const struct defrag_schedule_facts *facts, int64_t now_ms)
 {
     struct leave_facts cluster;
 
-    if (!no_space_is_due(&memory->no_space, turn, facts->led_ms >= 0, now_ms))
+    if (!no_space_is_due(&memory->no_space, iteration, facts->leader_for_ms >= 0, now_ms))
         return false;
-    cluster = poll_cluster(turn);
-    return no_space_handle(&memory->no_space, turn, &cluster, facts->led_ms, facts->since_last_ms);
+    cluster = poll_cluster(iteration);
+    return no_space_handle(&memory->no_space, iteration, &cluster, facts->leader_for_ms, facts->since_last_ms);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
-    bool leads = turn->own.has_quorum && iteration_is_listed(turn) && member_id_equals(turn->own.leader, turn->id);
-    struct room_facts facts = {.span = settings->shrink_at, .minute = minute_of_day()};
+    bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) &&
+                 member_id_equals(iteration->own.leader, iteration->id);
+    struct defrag_schedule_facts facts = {.span = settings->defrag_at, .minute = minute_of_day()};
 
-    if (settings->shrink_at.from == settings->shrink_at.until || usher->world->begin_shrink == NULL)
+    if (settings->defrag_at.from == settings->defrag_at.until || usher->world->begin_defrag == NULL)
         return;
     if (memory->is_defragmenting)
-        check_result(memory, turn);
+        check_result(memory, iteration);
     memory->leads_since_ms = !leads ? 0 : memory->leads_since_ms == 0 ? now_ms : memory->leads_since_ms;
-    facts.led_ms = leads ? now_ms - memory->leads_since_ms : -1;
+    facts.leader_for_ms = leads ? now_ms - memory->leads_since_ms : -1;
     facts.since_last_ms = memory->began_at_ms == 0 ? -1 : now_ms - memory->began_at_ms;
     if (!memory->is_defragmenting &&
-        (is_due_by_alarm(memory, turn, &facts, now_ms) || is_due_by_schedule(memory, turn, &facts, now_ms)))
-        begin(memory, turn, now_ms);
+        (is_due_by_alarm(memory, iteration, &facts, now_ms) || is_due_by_schedule(memory, iteration, &facts, now_ms)))
+        begin(memory, iteration, now_ms);
 }
 
 static void report(const void *own, struct report *out)
@@ -140,4 +141,4 @@ static void report(const void *own, struct report *out)
     out->database_is_full = memory->no_space.text;
 }
 
-const struct duty duty_room = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_defrag_schedule = {run_iteration, report, sizeof(struct memory)};

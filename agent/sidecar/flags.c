@@ -25,7 +25,7 @@ static void add_difference(struct bounded_text *text, const char *member_name, c
                         member_name, flag, theirs, ours);
 }
 
-static void compare(const struct started_how *ours, const struct started_how *theirs, const char *member_name,
+static void compare(const struct member_settings *ours, const struct member_settings *theirs, const char *member_name,
                     struct bounded_text *text)
 {
     char quota[2][24];
@@ -44,7 +44,7 @@ static void compare(const struct started_how *ours, const struct started_how *th
 }
 
 /* Reports only one member that differs: the others of its site have the same flags. */
-static void warn_differences(const struct turn *turn, const struct bounded_text *differences)
+static void warn_differences(const struct iteration *iteration, const struct bounded_text *differences)
 {
     struct bounded_text text;
 
@@ -56,53 +56,54 @@ static void warn_differences(const struct turn *turn, const struct bounded_text 
                         "behaviour depend on the member that a client connects to",
                         bounded_text_c(differences));
     log_warn("%s", bounded_text_c(&text));
-    usher_event(turn->usher, true, "FlagsDiffer", bounded_text_c(&text));
+    usher_event(iteration->usher, true, "FlagsDiffer", bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
 /* Returns false if our etcd does not report its flags, so that nothing could be compared. */
-static bool ask_and_compare(const struct turn *turn, struct started_how *how)
+static bool ask_and_compare(const struct iteration *iteration, struct member_settings *how)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
     const char *addresses[MEMBERS_MAX + 1] = {usher->settings->local_endpoint}, *names[MEMBERS_MAX + 1] = {""};
     struct bounded_text differences;
     size_t count = 1;
 
     for (size_t i = 0; i < list->count; i++) {
-        if (member_id_equals(list->members[i].id, turn->id) || list->members[i].client_urls.count == 0)
+        if (member_id_equals(list->members[i].id, iteration->id) || list->members[i].client_urls.count == 0)
             continue;
         names[count] = list->members[i].name;
         addresses[count++] = list->members[i].client_urls.url[0];
     }
-    usher->world->ask_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
+    usher->world->read_member_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
     if (how[0].quota_bytes == 0 && !how[0].flags.is_whole)
         return false;
     bounded_text_init(&differences, TEXT_BYTES / 2);
     for (size_t i = 1; i < count && differences.length_bytes == 0; i++)
         compare(&how[0], &how[i], names[i], &differences);
     if (differences.length_bytes > 0)
-        warn_differences(turn, &differences);
+        warn_differences(iteration, &differences);
     bounded_text_done(&differences);
     return true;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct world *world = turn->usher->world;
-    struct started_how *how;
+    const struct world *world = iteration->usher->world;
+    struct member_settings *how;
 
-    memory->has_joined |= turn->membership == MEMBERSHIP_LEARNER;
-    if (!memory->has_joined || turn->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
-        world->ask_flags == NULL || !iteration_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
+    memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
+    if (!memory->has_joined || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
+        world->read_member_flags == NULL || !iteration_is_listed(iteration) ||
+        world->now_ms(world->self) < memory->again_at_ms)
         return;
     memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
     memory->tries++;
     how = calloc(MEMBERS_MAX + 1, sizeof *how);
-    if (how != NULL && ask_and_compare(turn, how))
+    if (how != NULL && ask_and_compare(iteration, how))
         memory->tries = TRIES;
     free(how);
 }
 
-const struct duty duty_flags = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_flags = {run_iteration, NULL, sizeof(struct memory)};

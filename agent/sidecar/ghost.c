@@ -20,20 +20,20 @@ struct memory {
     struct member_id reported; /* the suspect that was already reported */
 };
 
-static bool is_applicable(const struct turn *turn)
+static bool is_applicable(const struct iteration *iteration)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
 
-    return usher->world->read_set != NULL && turn->membership == MEMBERSHIP_VOTER && turn->own.answered &&
-           turn->own.has_quorum && !turn->is_stopping && !turn->standing.other_cluster_is_recorded &&
-           usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, turn->cluster) &&
-           cluster_id_equals(usher->view.cluster, turn->cluster);
+    return usher->world->read_set != NULL && iteration->membership == MEMBERSHIP_VOTER && iteration->own.answered &&
+           iteration->own.has_quorum && !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
+           usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
+           cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
 /* Reads our pod, its StatefulSet, and the scaled-down pod. A failed read proves nothing. */
-static struct member_id ask_api(struct memory *memory, const struct turn *turn, struct ghost_facts *facts)
+static struct member_id ask_api(struct memory *memory, const struct iteration *iteration, struct ghost_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
     struct pod_facts pod = {0};
     int64_t ordinal;
@@ -61,7 +61,8 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
 /*
  * Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's pod.
  */
-static struct dead_decision warn_suspect(struct memory *memory, const struct turn *turn, struct member_id target)
+static struct dead_decision warn_suspect(struct memory *memory, const struct iteration *iteration,
+                                         struct member_id target)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 512];
 
@@ -74,50 +75,52 @@ static struct dead_decision warn_suspect(struct memory *memory, const struct tur
         "%s`",
         hex, memory->slot, hex);
     log_warn("%s", text);
-    usher_event(turn->usher, true, "GhostUnproven", text);
+    usher_event(iteration->usher, true, "GhostUnproven", text);
     memory->reported = target;
     return dead_forget(&memory->removal.watch);
 }
 
-static struct dead_decision check(void *own, const struct turn *turn, enum gauge_verdict gauge,
+static struct dead_decision check(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
                                   struct member_id *out_target)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct ghost_facts facts = {
         .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
         .record = &usher->record,
         .peer_urls = &usher->settings->join.peer_urls,
-        .ours = turn->id,
+        .ours = iteration->id,
         .our_uid = usher->settings->pod_uid};
     struct dead_decision decision;
 
-    *out_target = dead_find_down(turn, true, facts.is_down) ? ask_api(memory, turn, &facts) : (struct member_id){0};
+    *out_target =
+        dead_find_down(iteration, true, facts.is_down) ? ask_api(memory, iteration, &facts) : (struct member_id){0};
     if (!member_id_is_known(*out_target))
         memory->reported = (struct member_id){0};
     if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
         return dead_forget(&memory->removal.watch);
-    if (gauge == GAUGE_DOWN)
+    if (gauge == CONNECTIVITY_DISCONNECTED)
         observe_health(usher, &facts.dead.health);
     decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
     if (!memory->is_suspect)
         return decision;
     if (decision.action == DEAD_REMOVE)
-        return warn_suspect(memory, turn, *out_target);
+        return warn_suspect(memory, iteration, *out_target);
     decision.reason = REASON_UNKNOWN; /* the reason would announce a removal */
     return decision;
 }
 
-static void name_slot(const void *own, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES])
+static void name_slot(const void *own, const struct iteration *iteration, struct member_id target,
+                      char out_name[NAME_BYTES])
 {
     const struct memory *memory = own;
 
-    (void)turn;
+    (void)iteration;
     (void)target;
     snprintf(out_name, NAME_BYTES, "%s", memory->slot);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct dead_kind kind = {
@@ -129,12 +132,13 @@ static void take_turn(void *own, const struct turn *turn)
         .why = "it was scaled down, and its pod no longer exists",
         .event = "GhostRemoved",
         .remove = REASON_GHOST_REMOVE,
-        .after_ms = turn->usher->settings->ghost_after_ms,
-        .is_urgent = member_id_is_known(turn->usher->other_learner.id) && !turn->usher->other_learner.is_started,
+        .after_ms = iteration->usher->settings->ghost_after_ms,
+        .is_urgent =
+            member_id_is_known(iteration->usher->other_learner.id) && !iteration->usher->other_learner.is_started,
         .trusts_traffic_counter = true, /* its pod is gone */
     };
 
-    dead_run(&memory->removal, &kind, turn);
+    dead_run(&memory->removal, &kind, iteration);
 }
 
-const struct duty duty_ghost = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_ghost = {run_iteration, NULL, sizeof(struct memory)};

@@ -15,47 +15,48 @@ int64_t grace_for_leaving_ms(int64_t grace_ms)
     return grace_ms - STOP_RESERVE_MS > FINAL_EVALUATION_MS ? grace_ms - STOP_RESERVE_MS : FINAL_EVALUATION_MS;
 }
 
-static int64_t final_evaluation_ms(const struct turn *turn)
+static int64_t final_evaluation_ms(const struct iteration *iteration)
 {
-    return turn->leave_limit_ms < FINAL_EVALUATION_MS ? turn->leave_limit_ms : FINAL_EVALUATION_MS;
+    return iteration->leave_limit_ms < FINAL_EVALUATION_MS ? iteration->leave_limit_ms : FINAL_EVALUATION_MS;
 }
 
-void grace_begin_stop(struct turn *turn, int64_t now_ms)
+void grace_begin_stop(struct iteration *iteration, int64_t now_ms)
 {
-    turn->stopping_since_ms = now_ms;
-    if (turn->end_since_ms < 0 || now_ms - turn->end_since_ms >= turn->leave_limit_ms + ETCD_STOPS_MS)
-        turn->end_since_ms = now_ms; /* any earlier hook was unrelated: a liveness restart runs it too */
+    iteration->stopping_since_ms = now_ms;
+    if (iteration->end_since_ms < 0 || now_ms - iteration->end_since_ms >= iteration->leave_limit_ms + ETCD_STOPS_MS)
+        iteration->end_since_ms = now_ms; /* any earlier hook was unrelated: a liveness restart runs it too */
 }
 
-void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms)
+void grace_begin_request(struct iteration *iteration, enum leave_asked how, int64_t now_ms)
 {
-    int64_t last_ms = turn->stopping_since_ms + final_evaluation_ms(turn) - turn->leave_limit_ms;
+    int64_t last_ms = iteration->stopping_since_ms + final_evaluation_ms(iteration) - iteration->leave_limit_ms;
 
-    if (how == LEAVE_ASKED_ORDER) { /* an admin command, not a termination */
-        turn->leaving_since_ms = now_ms;
+    if (how == LEAVE_ASKED_ADMIN) { /* an admin command, not a termination */
+        iteration->leaving_since_ms = now_ms;
         return;
     }
-    if (!turn->is_stopping)
-        turn->end_since_ms = now_ms;
-    turn->leaving_since_ms = turn->is_stopping && turn->end_since_ms < last_ms ? last_ms : turn->end_since_ms;
+    if (!iteration->is_stopping)
+        iteration->end_since_ms = now_ms;
+    iteration->leaving_since_ms =
+        iteration->is_stopping && iteration->end_since_ms < last_ms ? last_ms : iteration->end_since_ms;
 }
 
-int64_t grace_limit_ms(const struct turn *turn)
+int64_t grace_limit_ms(const struct iteration *iteration)
 {
-    int64_t admin_ms = turn->usher->settings->leave_timeout_ms;
-    bool is_admin = turn->asked == LEAVE_ASKED_ORDER && !turn->standing.pod_ends;
+    int64_t admin_ms = iteration->usher->settings->leave_timeout_ms;
+    bool is_admin = iteration->asked == LEAVE_ASKED_ADMIN && !iteration->standing.pod_is_terminating;
 
-    return is_admin && admin_ms < turn->leave_limit_ms ? admin_ms : turn->leave_limit_ms;
+    return is_admin && admin_ms < iteration->leave_limit_ms ? admin_ms : iteration->leave_limit_ms;
 }
 
-bool grace_is_over(const struct turn *turn, int64_t now_ms)
+bool grace_is_over(const struct iteration *iteration, int64_t now_ms)
 {
-    return turn->end_since_ms >= 0 && now_ms - turn->end_since_ms >= turn->leave_limit_ms;
+    return iteration->end_since_ms >= 0 && now_ms - iteration->end_since_ms >= iteration->leave_limit_ms;
 }
 
-bool grace_stop_is_over(const struct turn *turn, int64_t now_ms)
+bool grace_stop_is_over(const struct iteration *iteration, int64_t now_ms)
 {
-    return grace_is_over(turn, now_ms) && now_ms - turn->stopping_since_ms >= final_evaluation_ms(turn);
+    return grace_is_over(iteration, now_ms) && now_ms - iteration->stopping_since_ms >= final_evaluation_ms(iteration);
 }
 
 /* --- the task that reads the pod's grace period --- */
@@ -68,23 +69,23 @@ struct memory {
  * Reads the grace period once: it is constant for the pod's life. A deletion with another period is noticed during the
  * termination, if the Kubernetes API responds then.
  */
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct pod_facts pod = {0};
 
-    if (memory->is_known || !usher->settings->leaves_by_grace || world->read_pod == NULL ||
-        !iteration_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
+    if (memory->is_known || !usher->settings->uses_grace_period || world->read_pod == NULL ||
+        !iteration_is_listed(iteration) || world->now_ms(world->self) < memory->again_at_ms)
         return;
     memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
     world->read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
     if (pod.answer != API_FOUND || pod.grace_ms <= 0 || strcmp(pod.uid, usher->settings->pod_uid) != 0)
         return;
     memory->is_known = true;
-    if (!turn->standing.pod_ends)
-        iteration_limit_leave(turn, grace_for_leaving_ms(pod.grace_ms));
+    if (!iteration->standing.pod_is_terminating)
+        iteration_limit_leave(iteration, grace_for_leaving_ms(pod.grace_ms));
 }
 
-const struct duty duty_grace = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_grace = {run_iteration, NULL, sizeof(struct memory)};

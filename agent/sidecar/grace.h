@@ -8,17 +8,17 @@
 #include "usher/sidecar/iteration.h"
 
 /* The loop calls these when a stop signal arrives, and when a leave request begins. */
-void grace_begin_stop(struct turn *turn, int64_t now_ms);
-void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms);
+void grace_begin_stop(struct iteration *iteration, int64_t now_ms);
+void grace_begin_request(struct iteration *iteration, enum leave_asked how, int64_t now_ms);
 
 /* Returns the time limit of the leave request, counted from leaving_since_ms. */
-int64_t grace_limit_ms(const struct turn *turn);
+int64_t grace_limit_ms(const struct iteration *iteration);
 
 /* Returns true if the current termination has used up its time, so that no more requests are made for it. */
-bool grace_is_over(const struct turn *turn, int64_t now_ms);
+bool grace_is_over(const struct iteration *iteration, int64_t now_ms);
 
 /* Like grace_is_over(), but allows a short extra time after the stop signal for a last evaluation. */
-bool grace_stop_is_over(const struct turn *turn, int64_t now_ms);
+bool grace_stop_is_over(const struct iteration *iteration, int64_t now_ms);
 
 /* Returns the part of the kubelet's grace period that a leave may use. etcd needs the rest to stop. */
 int64_t grace_for_leaving_ms(int64_t grace_ms);

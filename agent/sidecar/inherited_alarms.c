@@ -25,19 +25,19 @@ struct memory {
     bool has_marker, is_pending, is_done, has_warned;
 };
 
-static void marker_path(const struct turn *turn, char out[MARKER_PATH_BYTES])
+static void marker_path(const struct iteration *iteration, char out[MARKER_PATH_BYTES])
 {
-    snprintf(out, MARKER_PATH_BYTES, "%s/" MARKER_FILE, turn->usher->settings->data_dir);
+    snprintf(out, MARKER_PATH_BYTES, "%s/" MARKER_FILE, iteration->usher->settings->data_dir);
 }
 
-static bool marker_names_our_cluster(const struct turn *turn)
+static bool marker_names_our_cluster(const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
     struct bounded_text text;
     bool is_ours;
 
-    marker_path(turn, path);
-    id_to_hex(turn->cluster.value, hex);
+    marker_path(iteration, path);
+    id_to_hex(iteration->cluster.value, hex);
     bounded_text_init(&text, ID_TEXT_BYTES);
     is_ours =
         text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
@@ -53,26 +53,26 @@ static void warn_once(struct memory *memory, const char *problem)
     memory->has_warned = true;
 }
 
-static void write_marker(struct memory *memory, const struct turn *turn)
+static void write_marker(struct memory *memory, const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
     struct usher_error err = {0};
 
     if (memory->has_marker)
         return;
-    marker_path(turn, path);
-    id_to_hex(turn->cluster.value, hex);
+    marker_path(iteration, path);
+    id_to_hex(iteration->cluster.value, hex);
     memory->has_marker = text_file_write(path, hex, strlen(hex), 0600, true, &err);
     if (!memory->has_marker)
         warn_once(memory, err.text);
 }
 
-static void finish(struct memory *memory, const struct turn *turn)
+static void finish(struct memory *memory, const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES];
     struct usher_error err = {0};
 
-    marker_path(turn, path);
+    marker_path(iteration, path);
     if (!text_file_remove(path, &err))
         log_warn("%s", err.text);
     memory->is_done = true;
@@ -80,17 +80,17 @@ static void finish(struct memory *memory, const struct turn *turn)
 }
 
 /* Reduces the list to the inherited alarms. False, with an empty list, if our etcd did not return its member list. */
-static bool select_inherited(const struct turn *turn, struct alarm_list *list)
+static bool select_inherited(const struct iteration *iteration, struct alarm_list *list)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct member_list *members = calloc(1, sizeof *members);
     struct cluster_id cluster = {0};
     struct member_id from = {0};
     size_t count = 0;
     bool is_read = members != NULL &&
-                   world->own_list(world->self, turn->usher->settings->local_endpoint, deadline_in_ms(CALL_MS),
+                   world->own_list(world->self, iteration->usher->settings->local_endpoint, deadline_in_ms(CALL_MS),
                                    &cluster, &from, members) &&
-                   cluster_id_equals(cluster, turn->cluster) && member_list_find(members, turn->id) != NULL;
+                   cluster_id_equals(cluster, iteration->cluster) && member_list_find(members, iteration->id) != NULL;
 
     for (size_t i = 0; is_read && i < list->count; i++)
         if (alarm_is_inherited(list->alarms[i], members))
@@ -100,9 +100,9 @@ static bool select_inherited(const struct turn *turn, struct alarm_list *list)
     return is_read;
 }
 
-static void disarm_all(struct memory *memory, const struct turn *turn, const struct alarm_list *list)
+static void disarm_all(struct memory *memory, const struct iteration *iteration, const struct alarm_list *list)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     char hex[ID_TEXT_BYTES], text[256];
 
     for (size_t i = 0; i < list->count; i++) {
@@ -118,31 +118,32 @@ static void disarm_all(struct memory *memory, const struct turn *turn, const str
                  reason_sentence(REASON_ALARM_CLEARED), alarm_type_name(list->alarms[i].type), hex);
         usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", text);
     }
-    iteration_again_in(turn, CONFIRM_MS);
+    iteration_again_in(iteration, CONFIRM_MS);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     struct alarm_list list;
 
-    if (usher->world->disarm == NULL || !turn->own.answered)
+    if (usher->world->disarm == NULL || !iteration->own.answered)
         return;
-    if (!cluster_id_equals(memory->cluster, turn->cluster))
-        *memory = (struct memory){.cluster = turn->cluster, .has_marker = marker_names_our_cluster(turn)};
+    if (!cluster_id_equals(memory->cluster, iteration->cluster))
+        *memory = (struct memory){.cluster = iteration->cluster, .has_marker = marker_names_our_cluster(iteration)};
     memory->is_pending |=
-        !memory->is_done && (memory->has_marker || founding_is_unconfirmed(usher->notes.nonce, usher->notes.was_voter));
+        !memory->is_done &&
+        (memory->has_marker || bootstrap_is_unconfirmed(usher->state_file.nonce, usher->state_file.was_voter));
     if (!memory->is_pending)
         return;
     list = alarm_list_of(&usher->view.endpoints[0]);
-    if (list.is_known && (list.count == 0 || select_inherited(turn, &list)) && list.count == 0) {
-        finish(memory, turn);
+    if (list.is_known && (list.count == 0 || select_inherited(iteration, &list)) && list.count == 0) {
+        finish(memory, iteration);
         return;
     }
-    write_marker(memory, turn);
+    write_marker(memory, iteration);
     if (list.count > 0)
-        disarm_all(memory, turn, &list);
+        disarm_all(memory, iteration, &list);
 }
 
 static void report(const void *own, struct report *out)
@@ -151,4 +152,4 @@ static void report(const void *own, struct report *out)
     out->may_have_inherited_alarms = memory->is_pending;
 }
 
-const struct duty duty_inherited_alarms = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_inherited_alarms = {run_iteration, report, sizeof(struct memory)};

@@ -11,72 +11,74 @@
 
 struct memory {
     struct dead_removal removal;
-    struct ear ear; /* peer traffic counters from the last check */
+    struct traffic_counters ear; /* peer traffic counters from the last check */
 };
 
-static bool is_applicable(const struct turn *turn)
+static bool is_applicable(const struct iteration *iteration)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
 
-    return usher->settings->janitor_after_ms > 0 && turn->membership == MEMBERSHIP_VOTER && turn->own.answered &&
-           turn->own.has_quorum && member_id_equals(turn->own.leader, turn->id) && !turn->is_stopping &&
-           !turn->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, turn->cluster);
+    return usher->settings->janitor_after_ms > 0 && iteration->membership == MEMBERSHIP_VOTER &&
+           iteration->own.answered && iteration->own.has_quorum &&
+           member_id_equals(iteration->own.leader, iteration->id) && !iteration->is_stopping &&
+           !iteration->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
 /* An unresponsive member counts as down only if our etcd has also received no traffic from it since the last check. */
-static void check_peer_traffic(struct memory *memory, const struct turn *turn, bool is_down[MEMBERS_MAX])
+static void check_peer_traffic(struct memory *memory, const struct iteration *iteration, bool is_down[MEMBERS_MAX])
 {
-    const struct world *world = turn->usher->world;
-    const char *own = turn->usher->settings->local_endpoint;
-    const struct member_list *list = &turn->usher->view.list;
-    struct ear before = memory->ear;
+    const struct world *world = iteration->usher->world;
+    const char *own = iteration->usher->settings->local_endpoint;
+    const struct member_list *list = &iteration->usher->view.list;
+    struct traffic_counters before = memory->ear;
 
-    memory->ear = (struct ear){.raft_term = turn->own.raft_term};
+    memory->ear = (struct traffic_counters){.raft_term = iteration->own.raft_term};
     for (size_t i = 0; i < list->count; i++) {
         struct member_id id = list->members[i].id;
-        struct gauge_reading reading = {0};
+        struct peer_metrics reading = {0};
         if (!is_down[i])
             continue;
-        world->gauges(world->self, &own, 1, id, deadline_in_ms(GAUGE_READ_MS), &reading);
-        is_down[i] = ear_heard_nothing(&before, turn->own.raft_term, id, &reading);
-        ear_note(&memory->ear, id, &reading);
+        world->read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+        is_down[i] = peer_metrics_had_no_traffic(&before, iteration->own.raft_term, id, &reading);
+        peer_metrics_store(&memory->ear, id, &reading);
     }
 }
 
-static struct dead_decision check(void *own, const struct turn *turn, enum gauge_verdict gauge,
+static struct dead_decision check(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
                                   struct member_id *out_target)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct janitor_facts facts = {
         .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
-        .ours = turn->id,
-        .leader = turn->own.leader,
+        .ours = iteration->id,
+        .leader = iteration->own.leader,
         .min_voters = usher->settings->min_voters};
 
-    dead_find_down(turn, false, facts.is_down);
-    check_peer_traffic(memory, turn, facts.is_down);
+    dead_find_down(iteration, false, facts.is_down);
+    check_peer_traffic(memory, iteration, facts.is_down);
     *out_target = janitor_choose(&memory->removal.watch, &facts);
-    if (gauge == GAUGE_DOWN)
+    if (gauge == CONNECTIVITY_DISCONNECTED)
         observe_health(usher, &facts.dead.health);
     return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
 }
 
-static void name_member(const void *own, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES])
+static void name_member(const void *own, const struct iteration *iteration, struct member_id target,
+                        char out_name[NAME_BYTES])
 {
-    const struct member *member = member_list_find(&turn->usher->view.list, target);
+    const struct member *member = member_list_find(&iteration->usher->view.list, target);
 
     (void)own;
     snprintf(out_name, NAME_BYTES, "%s", member == NULL || member->name[0] == '\0' ? "no name" : member->name);
 }
 
-static bool read_nothing(const struct turn *turn)
+static bool read_nothing(const struct iteration *iteration)
 {
-    (void)turn;
+    (void)iteration;
     return true;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct dead_kind kind = {
@@ -88,10 +90,10 @@ static void take_turn(void *own, const struct turn *turn)
         .why = "it was unreachable for longer than --janitor-after",
         .event = "DeadMemberRemoved",
         .remove = REASON_JANITOR_REMOVE,
-        .after_ms = turn->usher->settings->janitor_after_ms,
+        .after_ms = iteration->usher->settings->janitor_after_ms,
     };
 
-    dead_run(&memory->removal, &kind, turn);
+    dead_run(&memory->removal, &kind, iteration);
 }
 
-const struct duty duty_janitor = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_janitor = {run_iteration, NULL, sizeof(struct memory)};

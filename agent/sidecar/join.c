@@ -10,35 +10,35 @@ enum { AGAIN_MS = 500 };
 /*
  * A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a new plan that says `existing`.
  */
-static bool comes_back_by_itself(const struct turn *turn)
+static bool comes_back_by_itself(const struct iteration *iteration)
 {
-    return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_bootstraps &&
-           !turn->standing.was_removed;
+    return iteration->usher->facts.wal.state == WAL_IDS && iteration->plan == PLAN_START &&
+           !iteration->plan_bootstraps && !iteration->standing.was_removed;
 }
 
-static bool may_join(const struct turn *turn)
+static bool may_join(const struct iteration *iteration)
 {
-    const struct standing *standing = &turn->standing;
+    const struct member_state *standing = &iteration->standing;
 
     return !standing->has_left &&
-           (!standing->was_removed || turn->usher->settings->join.rejoin == REJOIN_ALWAYS || standing->rejoins);
+           (!standing->was_removed || iteration->usher->settings->join.rejoin == REJOIN_ALWAYS || standing->rejoins);
 }
 
-static int64_t join(const struct turn *turn)
+static int64_t join(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
-    struct join_turn joined = {0};
+    struct usher *usher = iteration->usher;
+    struct join_iteration joined = {0};
     struct usher_error err = {0};
 
-    if (!join_turn(usher, &joined, &err)) {
-        iteration_report(turn, "failed", joined.decision.reason, err.text);
+    if (!join_iteration(usher, &joined, &err)) {
+        iteration_report(iteration, "failed", joined.decision.reason, err.text);
         return AGAIN_MS;
     }
-    iteration_note(turn, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
+    iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
-        iteration_change_state(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
-                                         ? STANDING_FOUNDS
-                                         : STANDING_JOINS);
+        iteration_change_state(iteration, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
+                                              ? MEMBER_STATE_BOOTSTRAPS
+                                              : MEMBER_STATE_JOINS);
     /*
      * While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
      * second.
@@ -48,16 +48,16 @@ static int64_t join(const struct turn *turn)
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;
 }
 
-static void take_turn(void *memory, const struct turn *turn)
+static void run_iteration(void *memory, const struct iteration *iteration)
 {
     (void)memory;
-    if (turn->own.port_accepts == TRI_YES)
-        turn->usher->waiting_for = REASON_UNKNOWN; /* the join is no longer waiting */
-    if (turn->own.port_accepts != TRI_NO || turn->usher->facts.etcd_lives_here == TRI_YES ||
-        turn->asked != LEAVE_NOT_ASKED)
+    if (iteration->own.port_accepts == TRI_YES)
+        iteration->usher->waiting_for = REASON_UNKNOWN; /* the join is no longer waiting */
+    if (iteration->own.port_accepts != TRI_NO || iteration->usher->facts.etcd_runs_here == TRI_YES ||
+        iteration->asked != LEAVE_NOT_ASKED)
         return;
-    iteration_change_state(turn, STANDING_START_OPEN);
-    iteration_again_in(turn, may_join(turn) && !comes_back_by_itself(turn) ? join(turn) : AGAIN_MS);
+    iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
+    iteration_again_in(iteration, may_join(iteration) && !comes_back_by_itself(iteration) ? join(iteration) : AGAIN_MS);
 }
 
-const struct duty duty_join = {take_turn, NULL, 0};
+const struct sidecar_task task_join = {run_iteration, NULL, 0};

@@ -18,11 +18,12 @@ struct memory {
     struct last_data data;
 };
 
-static bool has_lost_its_quorum(const struct turn *turn, int64_t now_ms)
+static bool has_lost_its_quorum(const struct iteration *iteration, int64_t now_ms)
 {
-    int64_t since_ms = turn->quorum_read_at_ms < 0 ? turn->started_at_ms : turn->quorum_read_at_ms;
+    int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
 
-    return turn->usher->facts.wal.state == WAL_IDS && !turn->own.has_quorum && now_ms - since_ms >= LAST_DATA_AFTER_MS;
+    return iteration->usher->facts.wal.state == WAL_IDS && !iteration->own.has_quorum &&
+           now_ms - since_ms >= LAST_DATA_AFTER_MS;
 }
 
 static bool is_voter(const struct voters *voters, struct member_id id)
@@ -61,13 +62,13 @@ static bool has_intact_database(struct memory *memory, const char *data_dir)
     return memory->is_intact;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
-    if (!has_lost_its_quorum(turn, now_ms)) {
+    if (!has_lost_its_quorum(iteration, now_ms)) {
         memory->read_at_ms = 0;
         memory->is_intact = false;
         memory->data = (struct last_data){0};
@@ -79,10 +80,10 @@ static void take_turn(void *own, const struct turn *turn)
     memory->data = (struct last_data){0};
     if (!has_intact_database(memory, usher->settings->data_dir))
         return;
-    voters_read(turn, &memory->voters);
-    data_read_past(usher->settings->data_dir, &memory->database);
+    voters_read(iteration, &memory->voters);
+    data_read_facts(usher->settings->data_dir, &memory->database);
     if (memory->voters.count == 0 || memory->database.applied_index == 0 ||
-        member_id_equals(memory->database.corrupt, turn->id))
+        member_id_equals(memory->database.corrupt, iteration->id))
         return;
     memory->data.revision = data_newest_revision(usher->settings->data_dir);
     take_members(memory, &memory->data);
@@ -95,4 +96,4 @@ static void report(const void *own, struct report *out)
     out->last_data = &memory->data;
 }
 
-const struct duty task_last_data = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_last_data = {run_iteration, report, sizeof(struct memory)};

@@ -19,48 +19,48 @@ struct memory {
     int64_t again_at_ms;
 };
 
-static bool can_lead(const struct turn *turn)
+static bool can_lead(const struct iteration *iteration)
 {
-    return turn->usher->settings->wants_to_lead && turn->usher->world->told_ends != NULL &&
-           turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && iteration_is_listed(turn) &&
-           !turn->is_stopping && !turn->standing.pod_ends;
+    return iteration->usher->settings->wants_to_lead && iteration->usher->world->read_terminations != NULL &&
+           iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum && iteration_is_listed(iteration) &&
+           !iteration->is_stopping && !iteration->standing.pod_is_terminating;
 }
 
-static void watch(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void watch(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    if (member_id_equals(memory->leader, turn->own.leader) && memory->raft_term == turn->own.raft_term)
+    if (member_id_equals(memory->leader, iteration->own.leader) && memory->raft_term == iteration->own.raft_term)
         return;
-    memory->leader = turn->own.leader;
-    memory->raft_term = turn->own.raft_term;
+    memory->leader = iteration->own.leader;
+    memory->raft_term = iteration->own.raft_term;
     memory->since_ms = now_ms;
     memory->is_settled = memory->is_warned = false;
 }
 
-static enum lead_verdict judge(const struct memory *memory, const struct turn *turn, int64_t now_ms)
+static enum leader_site_verdict judge(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
-    struct leave_facts seen = {.view = &usher->view, .ours = turn->id, .cluster = turn->cluster};
-    struct told_end told[MEMBERS_MAX] = {{.was_heard = false}};
-    struct lead_facts facts = {.seen = &seen, .told = told, .led_for_ms = now_ms - memory->since_ms};
+    struct usher *usher = iteration->usher;
+    struct leave_facts seen = {.view = &usher->view, .ours = iteration->id, .cluster = iteration->cluster};
+    struct termination_report told[MEMBERS_MAX] = {{.was_heard = false}};
+    struct leader_site_facts facts = {.seen = &seen, .told = told, .leader_stable_ms = now_ms - memory->since_ms};
 
-    iteration_poll_all(turn);
-    seen.leader = turn->own.leader;
+    iteration_poll_all(iteration);
+    seen.leader = iteration->own.leader;
     observe_health(usher, &seen.health);
-    usher->world->told_ends(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
-    return lead_decide(&facts);
+    usher->world->read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    return leader_site_decide(&facts);
 }
 
 /* Only the leader can transfer the leadership. */
-static void transfer_to_us(const struct turn *turn, struct member_id leader)
+static void transfer_to_us(const struct iteration *iteration, struct member_id leader)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const char *address = usher_address_of(usher, leader);
     struct etcd_answer answer = {0};
 
     if (address == NULL)
         return;
-    iteration_report(turn, "move-leader", REASON_LEAD_COMES_BACK, "");
-    usher->world->move_leader(usher->world->self, address, turn->id, deadline_in_ms(TRANSFER_MS), &answer);
+    iteration_report(iteration, "move-leader", REASON_LEAD_COMES_BACK, "");
+    usher->world->move_leader(usher->world->self, address, iteration->id, deadline_in_ms(TRANSFER_MS), &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
@@ -77,27 +77,27 @@ static void warn(struct memory *memory)
 }
 
 /* Pauses after every attempt, even a successful one: a site that keeps losing the leadership should not have it. */
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
-    enum lead_verdict verdict;
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    enum leader_site_verdict verdict;
 
-    if (!can_lead(turn)) {
+    if (!can_lead(iteration)) {
         memory->leader.value = 0;
         return;
     }
-    watch(memory, turn, now_ms);
-    if (memory->is_settled || member_id_equals(memory->leader, turn->id) || now_ms - memory->since_ms < LEAD_CALM_MS ||
-        now_ms < memory->again_at_ms)
+    watch(memory, iteration, now_ms);
+    if (memory->is_settled || member_id_equals(memory->leader, iteration->id) ||
+        now_ms - memory->since_ms < LEADER_SITE_STABLE_MS || now_ms < memory->again_at_ms)
         return;
-    verdict = judge(memory, turn, now_ms);
-    memory->is_settled = verdict == LEAD_STAYS;
-    memory->again_at_ms = now_ms + (verdict == LEAD_COMES ? COOLDOWN_MS : ASK_AGAIN_MS);
-    if (verdict == LEAD_UNTOLD)
+    verdict = judge(memory, iteration, now_ms);
+    memory->is_settled = verdict == LEADER_SITE_KEEP;
+    memory->again_at_ms = now_ms + (verdict == LEADER_SITE_TRANSFER ? COOLDOWN_MS : ASK_AGAIN_MS);
+    if (verdict == LEADER_SITE_UNREPORTED)
         warn(memory);
-    if (verdict == LEAD_COMES && member_id_equals(memory->leader, turn->own.leader))
-        transfer_to_us(turn, memory->leader);
+    if (verdict == LEADER_SITE_TRANSFER && member_id_equals(memory->leader, iteration->own.leader))
+        transfer_to_us(iteration, memory->leader);
 }
 
-const struct duty duty_lead = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_leader_site = {run_iteration, NULL, sizeof(struct memory)};

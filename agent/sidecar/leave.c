@@ -33,61 +33,61 @@ static const char *answer_for(enum reason reason, bool is_asked_for, char out[AN
 }
 
 /* Reports each new text once: the evaluation runs many times a second. */
-static void report_progress(struct leaving *leaving, const struct turn *turn, const char *text)
+static void report_progress(struct leaving *leaving, const struct iteration *iteration, const char *text)
 {
     if (strncmp(leaving->last_progress, text, sizeof leaving->last_progress - 1) == 0)
         return;
     snprintf(leaving->last_progress, sizeof leaving->last_progress, "%s", text);
-    iteration_send_progress(turn, text);
+    iteration_send_progress(iteration, text);
     log_line(LOG_LEVEL_INFO, reason_name(leaving->last.reason), "leaving: %s", text);
 }
 
-static bool is_deadline_over(const struct turn *turn)
+static bool is_deadline_over(const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    return world->now_ms(world->self) - turn->leaving_since_ms >= grace_limit_ms(turn);
+    const struct world *world = iteration->usher->world;
+    return world->now_ms(world->self) - iteration->leaving_since_ms >= grace_limit_ms(iteration);
 }
 
-static bool has_lost_quorum(const struct turn *turn)
+static bool has_lost_quorum(const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    int64_t since_ms = turn->quorum_read_at_ms < 0 ? turn->started_at_ms : turn->quorum_read_at_ms;
+    const struct world *world = iteration->usher->world;
+    int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
 
-    return !turn->own.has_quorum && world->now_ms(world->self) - since_ms >= ELECTION_OVER_MS;
+    return !iteration->own.has_quorum && world->now_ms(world->self) - since_ms >= ELECTION_OVER_MS;
 }
 
-static void fill_facts(struct leaving *leaving, const struct turn *turn, struct leave_facts *facts)
+static void fill_facts(struct leaving *leaving, const struct iteration *iteration, struct leave_facts *facts)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct endpoint_view *leader = cluster_view_leader(&usher->view);
 
     facts->policy = usher->settings->leave;
-    facts->asked = turn->asked;
-    facts->client_port_accepts = turn->own.port_accepts;
-    if ((facts->policy == LEAVE_PROVEN || facts->policy == LEAVE_ALWAYS) && turn->asked != LEAVE_ASKED_ORDER) {
-        leaving_read_proof(leaving, turn);
-        facts->api_may_say = leaving->api_may_say;
+    facts->asked = iteration->asked;
+    facts->client_port_accepts = iteration->own.port_accepts;
+    if ((facts->policy == LEAVE_PROVEN || facts->policy == LEAVE_ALWAYS) && iteration->asked != LEAVE_ASKED_ADMIN) {
+        leaving_read_proof(leaving, iteration);
+        facts->api_may_respond = leaving->api_may_respond;
     }
     facts->proof = leave_prove(&leaving->pod, &leaving->set, usher->settings->pod_uid);
     facts->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid);
     facts->set = &leaving->set;
     facts->ordinal = leaving->pod.ordinal;
     facts->peer_urls = &usher->settings->join.peer_urls;
-    facts->is_deadline_over = is_deadline_over(turn);
+    facts->is_deadline_over = is_deadline_over(iteration);
     facts->view = &usher->view;
-    facts->ours = turn->id;
-    facts->cluster = turn->cluster;
+    facts->ours = iteration->id;
+    facts->cluster = iteration->cluster;
     facts->record = &usher->record;
     facts->leader_moves_tried = leaving->leader_moves_tried;
     facts->removals_tried = leaving->removals_tried;
-    facts->list_age_ms = usher->world->now_ms(usher->world->self) - turn->list_read_at_ms;
-    facts->removal_is_open = turn->standing.removal_was_asked && leaving->removals_tried > 0;
-    facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, turn->id);
-    facts->has_lost_quorum = has_lost_quorum(turn);
+    facts->list_age_ms = usher->world->now_ms(usher->world->self) - iteration->list_read_at_ms;
+    facts->removal_may_have_applied = iteration->standing.removal_was_asked && leaving->removals_tried > 0;
+    facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id);
+    facts->has_lost_quorum = has_lost_quorum(iteration);
     facts->has_other_sites = usher->has_seen_other_site;
-    facts->was_last_voter = turn->is_last_voter;
-    for (size_t i = 0; i < usher->notes.voter_count && usher->record.state == RECORD_CLUSTER; i++)
-        facts->outsiders_voted |= !set_record_has_id(&usher->record, usher->notes.voters[i]);
+    facts->was_last_voter = iteration->is_last_voter;
+    for (size_t i = 0; i < usher->state_file.voter_count && usher->record.state == RECORD_CLUSTER; i++)
+        facts->outsiders_voted |= !set_record_has_id(&usher->record, usher->state_file.voters[i]);
     if (leader != NULL)
         facts->leader = leader->member;
     facts->preference_count = usher->settings->leader_preference_count;
@@ -102,22 +102,22 @@ static bool needs_health(const struct leave_facts *facts)
 }
 
 /* Returns the deadline for one call: the time left for this request, but at least one second. */
-static struct deadline call_deadline(const struct turn *turn)
+static struct deadline call_deadline(const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    int64_t left_ms = grace_limit_ms(turn) - (world->now_ms(world->self) - turn->leaving_since_ms);
+    const struct world *world = iteration->usher->world;
+    int64_t left_ms = grace_limit_ms(iteration) - (world->now_ms(world->self) - iteration->leaving_since_ms);
 
     return deadline_in_ms(left_ms < LAST_CALL_MS ? LAST_CALL_MS : left_ms > WRITE_CALL_MS ? WRITE_CALL_MS : left_ms);
 }
 
-static void move_leader(struct leaving *leaving, const struct turn *turn, struct member_id to)
+static void move_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    world->move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(turn), &answer);
+    world->move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(iteration), &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.leader_moves++;
         usher_event(usher, false, "LeaderMoved", "transferred the leadership before this member leaves the cluster");
@@ -130,13 +130,13 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, struct
  * etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
  * etcd exits.
  */
-static void mark_as_left(const struct turn *turn)
+static void mark_as_left(const struct iteration *iteration)
 {
     struct usher_error err = {0};
 
-    turn->usher->notes.left.cluster = turn->cluster;
-    turn->usher->notes.left.member = turn->id;
-    if (!apply_notes(turn->usher, &err))
+    iteration->usher->state_file.left.cluster = iteration->cluster;
+    iteration->usher->state_file.left.member = iteration->id;
+    if (!apply_state(iteration->usher, &err))
         log_error("cannot mark the removed member's data as stale: %s", err.text);
 }
 
@@ -144,11 +144,11 @@ static void mark_as_left(const struct turn *turn)
  * Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
  * stops.
  */
-static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
+static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    const char *address = usher_some_voter(usher, turn->id);
+    const char *address = usher_some_voter(usher, iteration->id);
     struct etcd_answer answer = {0};
 
     leaving->removals_tried++;
@@ -156,19 +156,19 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
         log_warn("cannot remove this member yet: no other voter responds; retrying");
         return;
     }
-    world->remove(world->self, address, turn->id, call_deadline(turn), &answer);
+    world->remove(world->self, address, iteration->id, call_deadline(iteration), &answer);
     if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
-        iteration_change_state(turn, STANDING_REMOVAL_ASKED);
+        iteration_change_state(iteration, MEMBER_STATE_REMOVAL_ASKED);
     if (answer.outcome == CALL_OK) {
         usher->counters.removals++;
-        leaving->acknowledged_removal = turn->id;
-        mark_as_left(turn);
+        leaving->acknowledged_removal = iteration->id;
+        mark_as_left(iteration);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
-        report_progress(leaving, turn,
+        report_progress(leaving, iteration,
                         "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
                         "unhealthy cluster)");
     } else {
-        report_progress(leaving, turn, answer.message);
+        report_progress(leaving, iteration, answer.message);
     }
 }
 
@@ -176,15 +176,15 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
  * No other task reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
  * never replaced by one that does not.
  */
-static void read_record_sometimes(struct leaving *leaving, const struct turn *turn)
+static void read_record_sometimes(struct leaving *leaving, const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    bool names_ours = cluster_id_equals(usher->record.cluster, turn->cluster);
+    bool names_ours = cluster_id_equals(usher->record.cluster, iteration->cluster);
 
     if (usher->record_store.read == NULL || world->now_ms(world->self) < leaving->record_again_at_ms)
         return;
-    if (iteration_read_record(turn) && names_ours && !cluster_id_equals(usher->record.cluster, turn->cluster))
+    if (iteration_read_record(iteration) && names_ours && !cluster_id_equals(usher->record.cluster, iteration->cluster))
         usher->record = usher->edited;
     leaving->record_again_at_ms = world->now_ms(world->self) + RECORD_AGAIN_MS;
 }
@@ -192,13 +192,14 @@ static void read_record_sometimes(struct leaving *leaving, const struct turn *tu
 /* A member that joined just before the request is missing from our copy of the record. It would pass for a member of
  * another site: it would not be removed when dead, and it would count as a voter that carries on after our StatefulSet
  * is scaled to 0. */
-static void refresh_record(struct leaving *leaving, const struct turn *turn)
+static void refresh_record(struct leaving *leaving, const struct iteration *iteration)
 {
-    if (leaving->record_read_for_ms == turn->leaving_since_ms || turn->usher->record.state != RECORD_CLUSTER ||
-        is_deadline_over(turn) || !other_pods_include_other_sites(turn, &turn->usher->view.list))
+    if (leaving->record_read_for_ms == iteration->leaving_since_ms ||
+        iteration->usher->record.state != RECORD_CLUSTER || is_deadline_over(iteration) ||
+        !other_pods_include_other_sites(iteration, &iteration->usher->view.list))
         return;
-    read_record_sometimes(leaving, turn);
-    leaving->record_read_for_ms = turn->leaving_since_ms;
+    read_record_sometimes(leaving, iteration);
+    leaving->record_read_for_ms = iteration->leaving_since_ms;
 }
 
 static bool record_may_end_wait(const struct leave_facts *facts, enum reason reason)
@@ -209,17 +210,17 @@ static bool record_may_end_wait(const struct leave_facts *facts, enum reason rea
 
 static enum usher_exit stay_exit(const struct leave_facts *facts, enum reason reason)
 {
-    if (facts->asked != LEAVE_ASKED_ORDER)
+    if (facts->asked != LEAVE_ASKED_ADMIN)
         return USHER_EXIT_DONE; /* a hook must not fail because the member stays */
     if (reason == REASON_LEAVE_NO_QUORUM || reason == REASON_LEAVE_QUORUM || reason == REASON_STAY_NOT_TAKEN)
         return facts->is_deadline_over ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED;
     return USHER_EXIT_REFUSED;
 }
 
-static void finish(struct leaving *leaving, const struct turn *turn, enum usher_exit exit, enum reason reason,
+static void finish(struct leaving *leaving, const struct iteration *iteration, enum usher_exit exit, enum reason reason,
                    bool is_final)
 {
-    struct usher_counters *counters = &turn->usher->counters;
+    struct usher_counters *counters = &iteration->usher->counters;
     char text[ANSWER_BYTES];
 
     if (is_final)
@@ -228,7 +229,7 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
         counters->leaves_stayed++;
     else
         counters->leaves_failed++;
-    iteration_answer_leave(turn, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
+    iteration_answer_leave(iteration, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
     leaving->leader_moves_tried = leaving->removals_tried = 0;
     leaving->last_progress[0] = '\0';
     leaving->wait = (struct leave_wait){0};
@@ -238,58 +239,58 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
  * Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
  * cluster for its own. Returns false to retry in the next iteration.
  */
-static bool record_migration(struct leaving *leaving, const struct turn *turn)
+static bool record_migration(struct leaving *leaving, const struct iteration *iteration)
 {
-    struct leave_facts facts = {.view = &turn->usher->view,
-                                .record = &turn->usher->record,
+    struct leave_facts facts = {.view = &iteration->usher->view,
+                                .record = &iteration->usher->record,
                                 .set = &leaving->set,
-                                .peer_urls = &turn->usher->settings->join.peer_urls,
-                                .ours = turn->id,
-                                .cluster = turn->cluster};
+                                .peer_urls = &iteration->usher->settings->join.peer_urls,
+                                .ours = iteration->id,
+                                .cluster = iteration->cluster};
     struct usher_error err = {0};
 
-    if (!turn->standing.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
+    if (!iteration->standing.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
         return true;
     leaving->migration_was_recorded =
-        iteration_read_record(turn) && apply_record_moved(turn->usher, call_deadline(turn), &err);
+        iteration_read_record(iteration) && apply_record_migrated(iteration->usher, call_deadline(iteration), &err);
     if (!leaving->migration_was_recorded)
         log_warn("cannot note in the set record that the cluster has migrated to another site: %s", err.text);
-    return leaving->migration_was_recorded || is_deadline_over(turn);
+    return leaving->migration_was_recorded || is_deadline_over(iteration);
 }
 
 /* Events are sent last, so that the caller does not wait for them. */
-static void finish_gone(struct leaving *leaving, const struct turn *turn)
+static void finish_gone(struct leaving *leaving, const struct iteration *iteration)
 {
-    if (!record_migration(leaving, turn))
+    if (!record_migration(leaving, iteration))
         return;
-    finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT,
-           turn->standing.has_left); /* a member that others removed may rejoin */
+    finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT,
+           iteration->standing.has_left); /* a member that others removed may rejoin */
     if (!leaving->left_event_was_sent)
-        usher_event(turn->usher, false, "Left", "this member left the cluster; its data is marked as stale");
+        usher_event(iteration->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->left_event_was_sent = true;
 }
 
 /* After a stop signal this is called many times a second. */
-static void finish_stay(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+static void finish_stay(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
 {
     enum reason reason = leaving->last.reason;
     char text[ANSWER_BYTES];
 
     answer_for(reason, false, text);
     if (leaving->stayed_for != reason)
-        iteration_report(turn, "stay", reason, text);
-    finish(leaving, turn, stay_exit(facts, reason), reason, false);
+        iteration_report(iteration, "stay", reason, text);
+    finish(leaving, iteration, stay_exit(facts, reason), reason, false);
     if (leaving->stayed_for != reason)
-        usher_event(turn->usher, false, "Stayed", text);
+        usher_event(iteration->usher, false, "Stayed", text);
     leaving->stayed_for = reason;
 }
 
 /* Most waits are over within a moment. Only longer ones are worth the requests that find their cause, and an event. */
-static void report_wait(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+static void report_wait(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct leave_wait *wait = &leaving->wait;
-    int64_t waited_ms = world->now_ms(world->self) - turn->leaving_since_ms;
+    int64_t waited_ms = world->now_ms(world->self) - iteration->leaving_since_ms;
 
     if (wait->reason == REASON_UNKNOWN)
         wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AFTER_MS;
@@ -297,52 +298,52 @@ static void report_wait(struct leaving *leaving, const struct turn *turn, const 
         answer_for(leaving->last.reason, false, wait->text);
     wait->reason = leaving->last.reason;
     if (world->now_ms(world->self) >= wait->again_at_ms) {
-        leave_describe(turn, leaving, facts, wait->text);
+        leave_describe(iteration, leaving, facts, wait->text);
         wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AGAIN_MS;
         if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
             wait->has_event = true;
-            usher_event(turn->usher, true, "LeaveHeld", wait->text);
+            usher_event(iteration->usher, true, "LeaveHeld", wait->text);
         }
     }
-    iteration_report(turn, "wait", wait->reason, wait->text);
-    report_progress(leaving, turn, wait->text);
+    iteration_report(iteration, "wait", wait->reason, wait->text);
+    report_progress(leaving, iteration, wait->text);
 }
 
-static void decide_and_act(struct leaving *leaving, const struct turn *turn)
+static void decide_and_act(struct leaving *leaving, const struct iteration *iteration)
 {
     struct leave_facts facts = {0};
 
-    refresh_record(leaving, turn);
-    fill_facts(leaving, turn, &facts);
+    refresh_record(leaving, iteration);
+    fill_facts(leaving, iteration, &facts);
     if (needs_health(&facts))
-        observe_health(turn->usher, &facts.health);
+        observe_health(iteration->usher, &facts.health);
     leaving->last = leave_decide(&facts);
-    leaving_remove_dead_first(leaving, turn, &facts);
+    leaving_remove_dead_first(leaving, iteration, &facts);
     if (leaving->last.action != LEAVE_STAY)
         leaving->stayed_for = REASON_UNKNOWN;
     switch (leaving->last.action) {
     case LEAVE_STAY:
-        if (!leaving_holds_restart(leaving, turn, &facts))
-            finish_stay(leaving, turn, &facts);
+        if (!leaving_holds_restart(leaving, iteration, &facts))
+            finish_stay(leaving, iteration, &facts);
         break;
     case LEAVE_GONE:
-        finish_gone(leaving, turn);
+        finish_gone(leaving, iteration);
         break;
     case LEAVE_MOVE_LEADER:
-        iteration_report(turn, "move-leader", leaving->last.reason, "");
-        report_progress(leaving, turn, reason_sentence(leaving->last.reason));
-        move_leader(leaving, turn, leaving->last.target);
+        iteration_report(iteration, "move-leader", leaving->last.reason, "");
+        report_progress(leaving, iteration, reason_sentence(leaving->last.reason));
+        move_leader(leaving, iteration, leaving->last.target);
         break;
     case LEAVE_REMOVE:
-        iteration_report(turn, "remove", leaving->last.reason, "");
+        iteration_report(iteration, "remove", leaving->last.reason, "");
         if (leaving->removals_tried == 0)
-            report_progress(leaving, turn, reason_sentence(leaving->last.reason));
-        remove_ourselves(leaving, turn);
+            report_progress(leaving, iteration, reason_sentence(leaving->last.reason));
+        remove_ourselves(leaving, iteration);
         break;
     case LEAVE_WAIT:
         if (record_may_end_wait(&facts, leaving->last.reason))
-            read_record_sometimes(leaving, turn);
-        report_wait(leaving, turn, &facts);
+            read_record_sometimes(leaving, iteration);
+        report_wait(leaving, iteration, &facts);
         break;
     case LEAVE_REMOVE_DEAD:
     case LEAVE_ACTION_UNKNOWN:
@@ -350,18 +351,18 @@ static void decide_and_act(struct leaving *leaving, const struct turn *turn)
     }
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct leaving *leaving = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
 
-    if (turn->standing.has_left || turn->standing.was_removed) {
-        finish_gone(leaving, turn);
+    if (iteration->standing.has_left || iteration->standing.was_removed) {
+        finish_gone(leaving, iteration);
         return;
     }
-    leave_believe_voters(&usher->view, turn->id);
-    if (leave_can_be_judged(usher->view.live, is_deadline_over(turn)))
-        decide_and_act(leaving, turn);
+    leave_correct_learner_flags(&usher->view, iteration->id);
+    if (leave_can_be_judged(usher->view.live, is_deadline_over(iteration)))
+        decide_and_act(leaving, iteration);
     /*
      * Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
      * another site, and queries our /status.
@@ -379,4 +380,4 @@ static void report(const void *own, struct report *out)
     memcpy(out->end.set_uid, leaving->pod.set_uid, sizeof out->end.set_uid);
 }
 
-const struct duty duty_leave = {take_turn, report, sizeof(struct leaving)};
+const struct sidecar_task task_leave = {run_iteration, report, sizeof(struct leaving)};

@@ -69,15 +69,15 @@ struct leaving {
     int64_t api_again_at_ms;        /* when to retry after an inconclusive response */
     int64_t api_pause_ms;           /* the last backoff delay */
     int64_t api_forbids_since_ms;   /* since when the API denies us access; 0 = it does not */
-    bool api_may_say;               /* the last response was inconclusive, but a retry may succeed */
+    bool api_may_respond;           /* the last response was inconclusive, but a retry may succeed */
 
     /* -- other members -- */
-    bool termination_is_published; /* /status reports that our pod is terminating */
-    struct gauge_watch gauge;      /* of the dead member that is removed first (dead_first.c) */
-    struct dead_pod dead;          /* its pod */
-    struct restart_hold restart;   /* restart.c */
-    int64_t record_again_at_ms;    /* when the set record may be read again */
-    int64_t record_read_for_ms;    /* the leaving_since_ms of the request for which it was last read */
+    bool termination_is_published;   /* /status reports that our pod is terminating */
+    struct connectivity_watch gauge; /* of the dead member that is removed first (dead_first.c) */
+    struct dead_pod dead;            /* its pod */
+    struct restart_hold restart;     /* restart.c */
+    int64_t record_again_at_ms;      /* when the set record may be read again */
+    int64_t record_read_for_ms;      /* the leaving_since_ms of the request for which it was last read */
 
     /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
@@ -87,13 +87,14 @@ struct leaving {
 };
 
 /* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
-void leaving_read_proof(struct leaving *leaving, const struct turn *turn);
+void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration);
 
 /*
  * dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
  * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again.
  */
-void leaving_remove_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
+void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *iteration,
+                               const struct leave_facts *facts);
 
 /*
  * proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
@@ -105,18 +106,18 @@ bool leaving_is_forbidden(const struct leaving *leaving);
  * restart.c: call this when the decision is STAY. Returns true if the answer must wait, because stopping etcd now would
  * lose the quorum.
  */
-bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
+bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
 
 /* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
  */
-bool other_pods_include_other_sites(const struct turn *turn, const struct member_list *list);
+bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
 /* other_pods.c: continues the round, if one is due. True: it was completed just now, or there is nothing to read. */
-bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn,
+bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct iteration *iteration,
                      const struct leave_facts *facts);
 
 /* other_pods.c: fills `facts->others` and `facts->others_end_for_ms`. Needs `facts->health`. */
-void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts);
+void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts);
 
 /* other_pods.c: NULL if nothing is known about this member's pod. */
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member);
@@ -126,9 +127,10 @@ const struct known_pod *other_pods_find(const struct other_pods *others, struct 
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
  * call them in every iteration.
  */
-void restart_describe(const struct turn *turn, const struct restart_hold *hold, const struct restart_facts *facts,
-                      const struct restart_decision *decision, char out[WAIT_TEXT_BYTES]);
-void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,
+void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
+                      const struct restart_facts *facts, const struct restart_decision *decision,
+                      char out[WAIT_TEXT_BYTES]);
+void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
                     char out[WAIT_TEXT_BYTES]);
 
 #endif

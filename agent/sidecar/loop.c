@@ -28,59 +28,60 @@ enum when {
 
 /* The tasks, in the order in which they run. */
 static const struct {
-    const struct duty *duty;
+    const struct sidecar_task *task;
     enum when when;
 } tasks[] = {
-    {&duty_restore, ALWAYS},              /* a restore request stops etcd; during an outage, name the best source */
-    {&duty_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
-    {&duty_inherited_alarms, ALWAYS},     /* from the snapshot; must run before duty_keep confirms the bootstrap */
-    {&duty_keep, ALWAYS},                 /* updates the plan, usher.json and set record; handles our removal */
-    {&duty_snapshot, ALWAYS},             /* is a scheduled snapshot due, and should this member take it? */
-    {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
-    {&duty_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */
-    {&duty_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
+    {&task_restore, ALWAYS},              /* a restore request stops etcd; during an outage, name the best source */
+    {&task_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
+    {&task_inherited_alarms, ALWAYS},     /* from the snapshot; must run before task_reconcile confirms the bootstrap */
+    {&task_reconcile, ALWAYS},            /* updates the plan, usher.json and set record; handles our removal */
+    {&task_snapshot, ALWAYS},             /* is a scheduled snapshot due, and should this member take it? */
+    {&task_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
+    {&task_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */
+    {&task_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
     {&task_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
-    {&duty_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
-    {&duty_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
-    {&duty_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */
-    {&duty_janitor, AS_TIME_ALLOWS},      /* any dead member, with --janitor-after */
-    {&duty_urls, AS_TIME_ALLOWS},         /* our peer URLs in the member list */
-    {&duty_data, AS_TIME_ALLOWS},         /* etcd keeps exiting: is its data damaged? */
-    {&duty_flags, AS_TIME_ALLOWS},        /* after a join: do our etcd's flags match the others'? */
-    {&duty_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
-    {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
-    {&duty_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
+    {&task_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
+    {&task_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
+    {&task_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */
+    {&task_janitor, AS_TIME_ALLOWS},      /* any dead member, with --janitor-after */
+    {&task_urls, AS_TIME_ALLOWS},         /* our peer URLs in the member list */
+    {&task_data, AS_TIME_ALLOWS},         /* etcd keeps exiting: is its data damaged? */
+    {&task_flags, AS_TIME_ALLOWS},        /* after a join: do our etcd's flags match the others'? */
+    {&task_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
+    {&task_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
+    {&task_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
     {&task_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&task_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
-    {&duty_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
-    {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
-    {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
-    {&duty_room, AS_TIME_ALLOWS},         /* defragments on schedule, or immediately on NOSPACE */
-    {&duty_lead, AS_TIME_ALLOWS},         /* should the leadership return to our site? */
-    {&duty_leave, WHEN_ASKED},            /* may our member leave, and may our etcd stop now? */
+    {&task_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
+    {&task_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
+    {&task_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
+    {&task_defrag_schedule, AS_TIME_ALLOWS}, /* defragments on schedule, or immediately on NOSPACE */
+    {&task_leader_site, AS_TIME_ALLOWS},     /* should the leadership return to our site? */
+    {&task_leave, WHEN_ASKED},               /* may our member leave, and may our etcd stop now? */
 };
 enum { TASKS = sizeof tasks / sizeof tasks[0] };
-_Static_assert(sizeof tasks / sizeof tasks[0] <= DUTIES_MAX, "DUTIES_MAX is too small");
+_Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "DUTIES_MAX is too small");
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
-                  const struct record_store *store_or_null, const struct leave_door *door, struct usher_error *err)
+                  const struct record_store *store_or_null, const struct leave_channel *door, struct usher_error *err)
 {
-    struct turn *turn = &sidecar->turn;
+    struct iteration *iteration = &sidecar->iteration;
 
     usher_init(&sidecar->usher, settings, world, store_or_null);
     sidecar->door = *door;
-    turn->usher = &sidecar->usher;
-    turn->sidecar = sidecar;
-    turn->started_at_ms = world->now_ms(world->self);
-    turn->turned_at_ms = turn->port_accepted_at_ms = turn->quorum_read_at_ms = turn->list_read_at_ms =
-        turn->three_voters_at_ms = -1;
-    turn->etcd_expected_since_ms = turn->stopping_since_ms = turn->leaving_since_ms = turn->end_since_ms = -1;
-    turn->leave_limit_ms = settings->leave_timeout_ms;
+    iteration->usher = &sidecar->usher;
+    iteration->sidecar = sidecar;
+    iteration->started_at_ms = world->now_ms(world->self);
+    iteration->iterated_at_ms = iteration->port_accepted_at_ms = iteration->quorum_read_at_ms =
+        iteration->list_read_at_ms = iteration->three_voters_at_ms = -1;
+    iteration->etcd_expected_since_ms = iteration->stopping_since_ms = iteration->leaving_since_ms =
+        iteration->end_since_ms = -1;
+    iteration->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)
-        standing_change(&turn->standing, STANDING_RECORDED);
+        member_state_change(&iteration->standing, MEMBER_STATE_RECORDED);
     for (size_t i = 0; i < TASKS; i++) {
-        sidecar->memory[i] = calloc(1, tasks[i].duty->memory_bytes);
-        if (sidecar->memory[i] == NULL && tasks[i].duty->memory_bytes > 0)
+        sidecar->memory[i] = calloc(1, tasks[i].task->memory_bytes);
+        if (sidecar->memory[i] == NULL && tasks[i].task->memory_bytes > 0)
             return usher_error_set(err, "out of memory");
     }
     return true;
@@ -100,25 +101,25 @@ static void read_plan(struct sidecar *sidecar)
     enum plan_state state = PLAN_UNKNOWN;
     bool is_new = false;
 
-    sidecar->turn.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
-    sidecar->turn.plan_bootstraps = sidecar->turn.plan == PLAN_START && is_new;
-    if (sidecar->turn.plan != PLAN_START ||
-        wal_is_restored_now(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
-        sidecar->turn.etcd_expected_since_ms = -1;
-    else if (sidecar->turn.etcd_expected_since_ms < 0)
-        sidecar->turn.etcd_expected_since_ms = usher->world->now_ms(usher->world->self);
+    sidecar->iteration.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
+    sidecar->iteration.plan_bootstraps = sidecar->iteration.plan == PLAN_START && is_new;
+    if (sidecar->iteration.plan != PLAN_START ||
+        wal_is_being_restored(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
+        sidecar->iteration.etcd_expected_since_ms = -1;
+    else if (sidecar->iteration.etcd_expected_since_ms < 0)
+        sidecar->iteration.etcd_expected_since_ms = usher->world->now_ms(usher->world->self);
 }
 
 /* Returns true for the first minute in which etcd should be running but does not respond, after a start or an exit. */
 static bool is_coming_up(const struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
-    int64_t since_ms = sidecar->turn.etcd_expected_since_ms;
+    int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
 
-    if (sidecar->turn.own.port_accepts == TRI_NO && sidecar->turn.port_accepted_at_ms > since_ms)
-        since_ms = sidecar->turn.port_accepted_at_ms;
-    return sidecar->turn.plan == PLAN_START && !sidecar->turn.own.answered && !sidecar->turn.is_stopping &&
-           usher->world->now_ms(usher->world->self) - since_ms < COMING_UP_MS;
+    if (sidecar->iteration.own.port_accepts == TRI_NO && sidecar->iteration.port_accepted_at_ms > since_ms)
+        since_ms = sidecar->iteration.port_accepted_at_ms;
+    return sidecar->iteration.plan == PLAN_START && !sidecar->iteration.own.answered &&
+           !sidecar->iteration.is_stopping && usher->world->now_ms(usher->world->self) - since_ms < COMING_UP_MS;
 }
 
 static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
@@ -130,7 +131,7 @@ static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
 static void run_task(struct sidecar *sidecar, size_t task_index)
 {
     sidecar->task_index = task_index;
-    tasks[task_index].duty->take_turn(sidecar->memory[task_index], &sidecar->turn);
+    tasks[task_index].task->run_iteration(sidecar->memory[task_index], &sidecar->iteration);
 }
 
 static void run_tasks(struct sidecar *sidecar, enum when when)
@@ -159,8 +160,8 @@ static void run_time_boxed_tasks(struct sidecar *sidecar)
 static void publish(struct sidecar *sidecar)
 {
     for (size_t i = 0; i < TASKS; i++)
-        if (tasks[i].duty->report != NULL)
-            tasks[i].duty->report(sidecar->memory[i], &sidecar->report);
+        if (tasks[i].task->report != NULL)
+            tasks[i].task->report(sidecar->memory[i], &sidecar->report);
     sidecar->publish(sidecar->publish_self, sidecar);
 }
 
@@ -177,36 +178,36 @@ static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
         run_task(sidecar, sidecar->alone);
     }
     if (sidecar->rerun_at_ms > 0)
-        iteration_again_in(&sidecar->turn, 1);
+        iteration_again_in(&sidecar->iteration, 1);
     sidecar->rerun_at_ms = 0;
 }
 
 /* Publishes early, so that readiness does not wait for the remaining tasks. */
 static void publish_when_serving(struct sidecar *sidecar)
 {
-    bool serves = sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum;
+    bool serves = sidecar->iteration.membership == MEMBERSHIP_VOTER && sidecar->iteration.own.has_quorum;
 
     if (serves && !sidecar->was_serving)
         publish(sidecar);
     sidecar->was_serving = serves;
 }
 
-static void take_turn(struct sidecar *sidecar)
+static void run_iteration(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
     int64_t began_ms = world->now_ms(world->self), polled_at_ms;
 
     sidecar->again_in_ms = 0;
     read_plan(sidecar);
-    sidecar_look(sidecar);
+    sidecar_poll(sidecar);
     polled_at_ms = world->now_ms(world->self);
     if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* the poll was interrupted */
         sidecar->again_in_ms = 1;
         return;
     }
-    sidecar->turn.is_prompted = sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
+    sidecar->iteration.is_prompted = sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
     run_tasks(sidecar, ALWAYS);
-    if (sidecar->turn.asked == LEAVE_NOT_ASKED) {
+    if (sidecar->iteration.asked == LEAVE_NOT_ASKED) {
         run_tasks(sidecar, UNLESS_ASKED);
         rerun_task(sidecar, polled_at_ms);
         publish_when_serving(sidecar);
@@ -216,20 +217,20 @@ static void take_turn(struct sidecar *sidecar)
     read_plan(sidecar);
     if (sidecar->again_in_ms == 0)
         sidecar->again_in_ms = ITERATION_MS;
-    if (is_coming_up(sidecar) && sidecar->turn.own.port_accepts != TRI_NO)
-        iteration_again_in(&sidecar->turn, ITERATION_COMING_UP_MS);
-    if (sidecar->turn.own.port_accepts == TRI_YES && took_long(sidecar, began_ms))
-        iteration_again_in(&sidecar->turn, ITERATION_AFTER_LONG_MS);
+    if (is_coming_up(sidecar) && sidecar->iteration.own.port_accepts != TRI_NO)
+        iteration_again_in(&sidecar->iteration, ITERATION_COMING_UP_MS);
+    if (sidecar->iteration.own.port_accepts == TRI_YES && took_long(sidecar, began_ms))
+        iteration_again_in(&sidecar->iteration, ITERATION_AFTER_LONG_MS);
 }
 
 /* Returns true if no leave request is pending afterwards. */
 static bool answer_leave_request(struct sidecar *sidecar)
 {
-    if (sidecar->turn.asked == LEAVE_NOT_ASKED)
-        sidecar->turn.leaving_since_ms = -1;
+    if (sidecar->iteration.asked == LEAVE_NOT_ASKED)
+        sidecar->iteration.leaving_since_ms = -1;
     else
         run_tasks(sidecar, WHEN_ASKED);
-    return sidecar->turn.leaving_since_ms < 0;
+    return sidecar->iteration.leaving_since_ms < 0;
 }
 
 /*
@@ -247,11 +248,11 @@ static bool may_exit(const struct sidecar *sidecar, bool is_answered)
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
-    if (!sidecar->turn.is_stopping)
+    if (!sidecar->iteration.is_stopping)
         return false;
-    if (grace_stop_is_over(&sidecar->turn, now_ms))
+    if (grace_stop_is_over(&sidecar->iteration, now_ms))
         return true;
-    return is_answered && (sidecar->turn.own.port_accepts == TRI_NO || !waits_for_etcd(usher->settings));
+    return is_answered && (sidecar->iteration.own.port_accepts == TRI_NO || !waits_for_etcd(usher->settings));
 }
 
 static enum leave_asked pending_leave_request(struct sidecar *sidecar)
@@ -259,21 +260,21 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
     const struct usher *usher = &sidecar->usher;
     enum leave_asked how = LEAVE_NOT_ASKED;
 
-    if (!sidecar->turn.is_stopping && usher->world->is_stopping(usher->world->self)) {
-        sidecar->turn.is_stopping = true;
-        grace_begin_stop(&sidecar->turn, usher->world->now_ms(usher->world->self));
+    if (!sidecar->iteration.is_stopping && usher->world->is_stopping(usher->world->self)) {
+        sidecar->iteration.is_stopping = true;
+        grace_begin_stop(&sidecar->iteration, usher->world->now_ms(usher->world->self));
         sidecar->look.seeds_again_at_ms = 0;
         if (waits_for_etcd(usher->settings))
             log_info("received a stop signal; running until etcd's client port closes, for at most %lld s",
-                     (long long)(sidecar->turn.leave_limit_ms / 1000));
+                     (long long)(sidecar->iteration.leave_limit_ms / 1000));
         else
             log_info("received a stop signal; only the agent stops: etcd keeps running and stays a member");
     }
-    if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->turn.is_stopping &&
+    if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->iteration.is_stopping &&
         waits_for_etcd(usher->settings))
         how = LEAVE_ASKED_SIGNAL;
-    if (how != LEAVE_NOT_ASKED && sidecar->turn.leaving_since_ms < 0) {
-        grace_begin_request(&sidecar->turn, how, usher->world->now_ms(usher->world->self));
+    if (how != LEAVE_NOT_ASKED && sidecar->iteration.leaving_since_ms < 0) {
+        grace_begin_request(&sidecar->iteration, how, usher->world->now_ms(usher->world->self));
         if (how != LEAVE_ASKED_SIGNAL) /* retry an unreadable set record for this request */
             sidecar->look.seeds_again_at_ms = 0;
     }
@@ -288,7 +289,7 @@ static void wait_for_iteration(const struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
     struct deadline next_iteration = deadline_in_ms(sidecar->again_in_ms);
-    bool probes = is_coming_up(sidecar) && sidecar->turn.own.port_accepts == TRI_NO;
+    bool probes = is_coming_up(sidecar) && sidecar->iteration.own.port_accepts == TRI_NO;
 
     while (!world->wait(world->self,
                         probes ? deadline_earlier(next_iteration, deadline_in_ms(PROBE_EVERY_MS)) : next_iteration)) {
@@ -309,21 +310,21 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
      * Publish liveness and what the volume holds before the first poll, which may run until its timeout. Neither probes
      * nor agents that ask whether a cluster exists should wait for it.
      */
-    sidecar->turn.turned_at_ms = sidecar->turn.started_at_ms;
-    sidecar_remember(sidecar);
+    sidecar->iteration.iterated_at_ms = sidecar->iteration.started_at_ms;
+    sidecar_read_identity(sidecar);
     publish(sidecar);
     for (;;) {
         bool is_answered;
         sidecar->take_poke(sidecar->take_poke_self);
-        sidecar->turn.asked = pending_leave_request(sidecar);
-        take_turn(sidecar);
+        sidecar->iteration.asked = pending_leave_request(sidecar);
+        run_iteration(sidecar);
         is_answered = answer_leave_request(sidecar);
-        sidecar->turn.turned_at_ms = world->now_ms(world->self);
+        sidecar->iteration.iterated_at_ms = world->now_ms(world->self);
         publish(sidecar);
         if (may_exit(sidecar, is_answered))
             return USHER_EXIT_DONE;
-        if (sidecar->turn.asked != LEAVE_NOT_ASKED)
-            iteration_again_in(&sidecar->turn, ITERATION_LEAVING_MS);
+        if (sidecar->iteration.asked != LEAVE_NOT_ASKED)
+            iteration_again_in(&sidecar->iteration, ITERATION_LEAVING_MS);
         wait_for_iteration(sidecar);
     }
 }

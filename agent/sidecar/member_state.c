@@ -1,44 +1,44 @@
 #include "usher/sidecar/member_state.h"
 
-void standing_change(struct standing *standing, enum standing_change change)
+void member_state_change(struct member_state *standing, enum member_state_change change)
 {
     switch (change) {
-    case STANDING_UNCHANGED:
+    case MEMBER_STATE_UNCHANGED:
         break;
-    case STANDING_REMOVAL_ASKED:
-    case STANDING_REMOVAL_OVER:
-        standing->removal_was_asked = change == STANDING_REMOVAL_ASKED;
+    case MEMBER_STATE_REMOVAL_ASKED:
+    case MEMBER_STATE_REMOVAL_OVER:
+        standing->removal_was_asked = change == MEMBER_STATE_REMOVAL_ASKED;
         break;
-    case STANDING_LEFT:
-    case STANDING_REMOVED:
-    case STANDING_REMOVED_BEFORE:
-        standing->has_left = change == STANDING_LEFT;
-        standing->was_removed = change != STANDING_LEFT;
-        standing->rejoins = change == STANDING_REMOVED_BEFORE;
+    case MEMBER_STATE_LEFT:
+    case MEMBER_STATE_REMOVED:
+    case MEMBER_STATE_REMOVED_BEFORE:
+        standing->has_left = change == MEMBER_STATE_LEFT;
+        standing->was_removed = change != MEMBER_STATE_LEFT;
+        standing->rejoins = change == MEMBER_STATE_REMOVED_BEFORE;
         break;
-    case STANDING_JOINS:
+    case MEMBER_STATE_JOINS:
         standing->was_removed = standing->rejoins = false;
         break;
-    case STANDING_FOUNDS:
+    case MEMBER_STATE_BOOTSTRAPS:
         standing->was_removed = standing->rejoins = standing->is_recorded = false;
         break;
-    case STANDING_START_SETTLED:
-    case STANDING_START_OPEN:
-        standing->start_is_settled = change == STANDING_START_SETTLED;
+    case MEMBER_STATE_START_SETTLED:
+    case MEMBER_STATE_START_OPEN:
+        standing->start_is_settled = change == MEMBER_STATE_START_SETTLED;
         break;
-    case STANDING_RECORDED:
+    case MEMBER_STATE_RECORDED:
         standing->is_recorded = true;
         break;
-    case STANDING_OTHER_RECORDED:
+    case MEMBER_STATE_OTHER_RECORDED:
         standing->is_recorded = false;
         standing->other_cluster_is_recorded = true;
         break;
-    case STANDING_OTHER_GONE:
+    case MEMBER_STATE_OTHER_GONE:
         standing->other_cluster_is_recorded = false;
         break;
-    case STANDING_POD_ENDS:
-    case STANDING_POD_STAYS:
-        standing->pod_ends = change == STANDING_POD_ENDS;
+    case MEMBER_STATE_POD_TERMINATES:
+    case MEMBER_STATE_POD_STAYS:
+        standing->pod_is_terminating = change == MEMBER_STATE_POD_TERMINATES;
         break;
     }
 }

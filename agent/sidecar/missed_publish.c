@@ -13,10 +13,10 @@ struct memory {
 };
 
 /* An etcd that refuses the request, or the connection, answers before the deadline. */
-static bool is_still_silent(const struct turn *turn)
+static bool is_still_silent(const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    const char *own = turn->usher->settings->local_endpoint;
+    const struct world *world = iteration->usher->world;
+    const char *own = iteration->usher->settings->local_endpoint;
     struct deadline deadline = deadline_in_ms(ANSWER_MS);
     struct etcd_status status;
     bool has_answered = false;
@@ -26,10 +26,10 @@ static bool is_still_silent(const struct turn *turn)
 }
 
 /* A small database arrives within moments, so the first iteration waits for it. Later iterations check once. */
-static bool needs_restart(struct memory *memory, const struct turn *turn, struct missed_publish_facts facts)
+static bool needs_restart(struct memory *memory, const struct iteration *iteration, struct missed_publish_facts facts)
 {
-    const struct world *world = turn->usher->world;
-    const char *data_dir = turn->usher->settings->data_dir;
+    const struct world *world = iteration->usher->world;
+    const char *data_dir = iteration->usher->settings->data_dir;
     struct database_facts database;
     enum missed_publish_action action;
 
@@ -37,37 +37,37 @@ static bool needs_restart(struct memory *memory, const struct turn *turn, struct
         memory->watch_until_ms = world->now_ms(world->self) + WATCH_MS;
     facts.database = &database;
     do {
-        data_read_past(data_dir, &database);
+        data_read_facts(data_dir, &database);
         facts.database_bytes = data_dir_snap_bytes(data_dir);
         facts.watch_is_over = world->now_ms(world->self) >= memory->watch_until_ms;
         facts.is_silent = TRI_UNKNOWN;
         if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
-            facts.is_silent = is_still_silent(turn) ? TRI_YES : TRI_NO;
+            facts.is_silent = is_still_silent(iteration) ? TRI_YES : TRI_NO;
         action = missed_publish_decide(&facts);
     } while (action == MISSED_PUBLISH_READ_AGAIN);
     return action == MISSED_PUBLISH_RESTART;
 }
 
-static void take_turn(void *memory, const struct turn *turn)
+static void run_iteration(void *memory, const struct iteration *iteration)
 {
-    const char *plan_dir = turn->usher->settings->plan_dir;
+    const char *plan_dir = iteration->usher->settings->plan_dir;
     const struct missed_publish_facts facts = {
-        .view = &turn->usher->view,
-        .cluster = turn->cluster,
-        .ours = turn->id,
-        .is_learner = turn->membership == MEMBERSHIP_LEARNER,
-        .plan_says_start = turn->plan == PLAN_START,
-        .has_answered = turn->own.answered,
-        .port_accepts = turn->own.port_accepts,
+        .view = &iteration->usher->view,
+        .cluster = iteration->cluster,
+        .ours = iteration->id,
+        .is_learner = iteration->membership == MEMBERSHIP_LEARNER,
+        .plan_says_start = iteration->plan == PLAN_START,
+        .has_answered = iteration->own.answered,
+        .port_accepts = iteration->own.port_accepts,
     };
 
     if (!missed_publish_is_suspected(&facts))
         return;
     /* The launcher accepts one request, and then closes its socket. */
-    if (etcd_restart_is_possible(plan_dir) && needs_restart(memory, turn, facts) && etcd_restart_request(plan_dir))
+    if (etcd_restart_is_possible(plan_dir) && needs_restart(memory, iteration, facts) && etcd_restart_request(plan_dir))
         log_line(LOG_LEVEL_INFO, reason_name(REASON_LEARNER_NOT_STARTED),
                  "restarting etcd once: the learner has its data and does not serve, probably because it missed its "
                  "own publish entry");
 }
 
-const struct duty duty_missed_publish = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_missed_publish = {run_iteration, NULL, sizeof(struct memory)};

@@ -17,9 +17,9 @@ enum {
 
 #define MB(bytes) ((double)(bytes) / 1e6)
 
-bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bool leads, int64_t now_ms)
+bool no_space_is_due(struct no_space_memory *memory, const struct iteration *iteration, bool leads, int64_t now_ms)
 {
-    if (!leads || no_space_alarms(&turn->usher->view) == NULL) {
+    if (!leads || no_space_alarms(&iteration->usher->view) == NULL) {
         memory->reason = REASON_UNKNOWN;
         memory->text[0] = '\0';
         return false;
@@ -32,7 +32,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
 {
     const struct member_list *list = &usher->view.list;
     const char *addresses[MEMBERS_MAX];
-    struct started_how *how = calloc(list->count + 1, sizeof *how);
+    struct member_settings *how = calloc(list->count + 1, sizeof *how);
     bool never_compacts = false;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -40,11 +40,11 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
         if (addresses[i] == NULL)
             addresses[i] = usher->settings->local_endpoint; /* it is unavailable, so its quota is ignored */
     }
-    if (how == NULL || usher->world->ask_flags == NULL) {
+    if (how == NULL || usher->world->read_member_flags == NULL) {
         free(how);
         return false;
     }
-    usher->world->ask_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), how);
+    usher->world->read_member_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), how);
     for (size_t i = 0; i < list->count; i++) {
         const char *retention = etcd_flags_value(&how[i].flags, FLAG_COMPACTION_RETENTION);
         facts->quota_bytes[i] = how[i].quota_bytes > 0 ? how[i].quota_bytes : etcd_flags_quota(&how[i].flags);
@@ -54,12 +54,13 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     return never_compacts;
 }
 
-static void describe(const struct turn *turn, const struct no_space_facts *facts,
+static void describe(const struct iteration *iteration, const struct no_space_facts *facts,
                      const struct no_space_decision *decision, bool never_compacts, char out[SEEN_BYTES])
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct member *member = member_list_find(&usher->view.list, decision->target);
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(&usher->view, turn->cluster, decision->target);
+    const struct endpoint_view *endpoint =
+        cluster_view_find_endpoint(&usher->view, iteration->cluster, decision->target);
     const char *name = member == NULL ? "" : usher_name_of(usher, member);
 
     if (member == NULL)
@@ -75,7 +76,7 @@ static void describe(const struct turn *turn, const struct no_space_facts *facts
 }
 
 /* Logs the problem and emits an event once, after it has persisted for a while. */
-static void warn_if_persistent(struct no_space_memory *memory, const struct turn *turn, enum reason reason,
+static void warn_if_persistent(struct no_space_memory *memory, const struct iteration *iteration, enum reason reason,
                                const char *seen, int64_t now_ms)
 {
     if (memory->reason != reason) {
@@ -89,13 +90,13 @@ static void warn_if_persistent(struct no_space_memory *memory, const struct turn
         return;
     memory->is_reported = true;
     log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", memory->text);
-    usher_event(turn->usher, true, "DatabaseFull", memory->text);
+    usher_event(iteration->usher, true, "DatabaseFull", memory->text);
 }
 
 /* Each alarm names the member that raised it, which may have left since. */
-static void disarm(struct no_space_memory *memory, const struct turn *turn, int64_t now_ms)
+static void disarm(struct no_space_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct alarm_members *alarms = no_space_alarms(&usher->view);
     struct etcd_answer answer = {.outcome = CALL_NOT_SENT};
     char text[SEEN_BYTES + 256];
@@ -123,41 +124,41 @@ static void disarm(struct no_space_memory *memory, const struct turn *turn, int6
 bool snapshot_is_in_progress(const struct usher *usher)
 {
     const struct world *world = usher->world;
-    struct told_snapshot told[MEMBERS_MAX];
+    struct reported_snapshot told[MEMBERS_MAX];
     bool is_read = false;
 
-    if (usher->settings->snapshot_every_ms == 0 || world->told_snapshots == NULL)
+    if (usher->settings->snapshot_every_ms == 0 || world->read_agent_snapshots == NULL)
         return false;
-    world->told_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    world->read_agent_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
     for (size_t i = 0; i < usher->view.list.count; i++)
         is_read |= told[i].is_taking;
     return is_read;
 }
 
-bool no_space_handle(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
-                     int64_t led_ms, int64_t since_shrink_ms)
+bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
+                     const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
 {
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
     struct no_space_facts facts = {
         .cluster = cluster,
-        .snapshot_is_read = snapshot_is_in_progress(turn->usher),
-        .led_ms = led_ms,
-        .since_shrink_ms = since_shrink_ms,
+        .snapshot_in_progress = snapshot_is_in_progress(iteration->usher),
+        .leader_for_ms = leader_for_ms,
+        .since_defrag_ms = since_defrag_ms,
         .since_disarm_ms = memory->disarmed_at_ms == 0 ? -1 : now_ms - memory->disarmed_at_ms,
     };
     struct no_space_decision decision;
-    bool never_compacts = read_quotas(turn->usher, &facts);
+    bool never_compacts = read_quotas(iteration->usher, &facts);
     char seen[SEEN_BYTES];
 
     memory->again_at_ms = now_ms + POLL_AGAIN_MS;
     decision = no_space_decide(&facts);
     if (decision.action == NO_SPACE_DISARM)
-        disarm(memory, turn, now_ms);
-    if (decision.action != NO_SPACE_WAIT && decision.action != NO_SPACE_SHRINK)
+        disarm(memory, iteration, now_ms);
+    if (decision.action != NO_SPACE_WAIT && decision.action != NO_SPACE_DEFRAG)
         return false;
-    describe(turn, &facts, &decision, never_compacts, seen);
+    describe(iteration, &facts, &decision, never_compacts, seen);
     if (decision.action == NO_SPACE_WAIT) {
-        warn_if_persistent(memory, turn, decision.reason, seen, now_ms);
+        warn_if_persistent(memory, iteration, decision.reason, seen, now_ms);
         return false;
     }
     snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s", reason_sentence(decision.reason), seen);

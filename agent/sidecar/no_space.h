@@ -18,13 +18,13 @@ struct no_space_memory {
  * Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,
  * clears the warning and returns false.
  */
-bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bool leads, int64_t now_ms);
+bool no_space_is_due(struct no_space_memory *memory, const struct iteration *iteration, bool leads, int64_t now_ms);
 /*
  * Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
  * be defragmented now.
  */
-bool no_space_handle(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
-                     int64_t led_ms, int64_t since_shrink_ms);
+bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
+                     const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms);
 
 /* Returns true if any member's sidecar is taking a scheduled snapshot. */
 bool snapshot_is_in_progress(const struct usher *usher);

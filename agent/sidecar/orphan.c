@@ -18,14 +18,14 @@ struct memory {
     struct reached reached;
 };
 
-static void promote(const struct memory *memory, const struct turn *turn, struct member_id orphan)
+static void promote(const struct memory *memory, const struct iteration *iteration, struct member_id orphan)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct etcd_answer answer;
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(orphan.value, hex);
-    progress_promote(turn, &memory->leader, orphan, &answer);
+    progress_promote(iteration, &memory->leader, orphan, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN),
@@ -41,50 +41,50 @@ static void promote(const struct memory *memory, const struct turn *turn, struct
  * is not in our copy, read the record again after a few seconds, and then whenever the learner's age has doubled:
  * learners of other sets never appear in it.
  */
-static void reread_record(const struct turn *turn)
+static void reread_record(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct learner_watch *learner = &usher->other_learner;
     int64_t now_ms = usher->world->now_ms(usher->world->self), age_ms = now_ms - learner->since_ms;
 
     if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
         set_record_has_id(&usher->record, learner->id) || age_ms < UNRECORDED_MS ||
-        now_ms - usher->record_read_at_ms < age_ms / 2 || turn->record_again_at_ms <= now_ms)
+        now_ms - usher->record_read_at_ms < age_ms / 2 || iteration->record_again_at_ms <= now_ms)
         return;
-    iteration_update_record_at(turn, now_ms); /* that is, in the next iteration */
+    iteration_update_record_at(iteration, now_ms); /* that is, in the next iteration */
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
     struct promote_decision decision;
     struct member_id orphan;
     struct member_poll member_poll;
 
-    if (!usher->settings->promotes_orphans || turn->membership != MEMBERSHIP_VOTER || !turn->own.has_quorum ||
-        !cluster_id_equals(usher->view.cluster, turn->cluster))
+    if (!usher->settings->promotes_orphans || iteration->membership != MEMBERSHIP_VOTER || !iteration->own.has_quorum ||
+        !cluster_id_equals(usher->view.cluster, iteration->cluster))
         return;
-    orphan = orphan_choose(&usher->view, &usher->record, turn->id);
+    orphan = orphan_choose(&usher->view, &usher->record, iteration->id);
     if (!member_id_is_known(orphan)) {
-        reread_record(turn);
+        reread_record(iteration);
         memory->watch = (struct orphan_watch){0};
         return;
     }
     facts.list_shows_learner = TRI_YES;
     member_poll_begin(&member_poll, orphan, usher_address_of(usher, orphan));
-    progress_read(turn, &memory->leader, &member_poll, &facts);
+    progress_read(iteration, &memory->leader, &member_poll, &facts);
     decision = orphan_decide(&memory->watch, orphan, &facts, usher->settings->orphan_after_ms);
     if (decision.reason == REASON_LEARNER_UNREACHED) { /* promotion is due: only now query the other voters */
-        member_poll_add_voters(&member_poll, turn);
-        member_poll_run(&member_poll, turn);
-        facts.leader_hears = progress_leader_has_traffic(turn, &memory->leader, &member_poll, &facts);
-        facts.is_reached = reached_evaluate(&memory->reached, turn, &member_poll);
+        member_poll_add_voters(&member_poll, iteration);
+        member_poll_run(&member_poll, iteration);
+        facts.leader_has_traffic = progress_leader_has_traffic(iteration, &memory->leader, &member_poll, &facts);
+        facts.is_reached = reached_evaluate(&memory->reached, iteration, &member_poll);
         decision = orphan_decide(&memory->watch, orphan, &facts, usher->settings->orphan_after_ms);
     }
     if (decision.action == PROMOTE_NOW)
-        promote(memory, turn, orphan);
+        promote(memory, iteration, orphan);
 }
 
-const struct duty duty_orphan = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_orphan = {run_iteration, NULL, sizeof(struct memory)};

@@ -8,7 +8,10 @@
 
 enum { POD_MS = 2000, POD_LEAST_MS = 200, ITERATION_BUDGET_MS = 1000, AGENTS_MS = 1000 };
 
-static int64_t now_ms(const struct turn *turn) { return turn->usher->world->now_ms(turn->usher->world->self); }
+static int64_t now_ms(const struct iteration *iteration)
+{
+    return iteration->usher->world->now_ms(iteration->usher->world->self);
+}
 
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
 {
@@ -31,41 +34,43 @@ static struct known_pod *entry_of(struct other_pods *others, struct member_id me
     return NULL;
 }
 
-static bool is_unrecorded(const struct turn *turn, const struct member *member)
+static bool is_unrecorded(const struct iteration *iteration, const struct member *member)
 {
-    return !member_id_equals(member->id, turn->id) && set_record_find(&turn->usher->record, member->id) == NULL;
+    return !member_id_equals(member->id, iteration->id) &&
+           set_record_find(&iteration->usher->record, member->id) == NULL;
 }
 
-bool other_pods_include_other_sites(const struct turn *turn, const struct member_list *list)
+bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_unrecorded(turn, &list->members[i]))
+        if (is_unrecorded(iteration, &list->members[i]))
             return true;
     return false;
 }
 
-static struct deadline pod_deadline(const struct turn *turn)
+static struct deadline pod_deadline(const struct iteration *iteration)
 {
-    int64_t left_ms = turn->leaving_since_ms + grace_limit_ms(turn) - now_ms(turn);
+    int64_t left_ms = iteration->leaving_since_ms + grace_limit_ms(iteration) - now_ms(iteration);
 
     return deadline_in_ms(left_ms > POD_MS ? POD_MS : left_ms < POD_LEAST_MS ? POD_LEAST_MS : left_ms);
 }
 
 /* A failed read keeps the previous result. One that is forbidden will not succeed later, so it is not waited for. */
-static void read_pod(struct known_pod *known, const struct pod_facts *ours, const struct turn *turn, const char *name)
+static void read_pod(struct known_pod *known, const struct pod_facts *ours, const struct iteration *iteration,
+                     const char *name)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct pod_facts pod = {0};
     int64_t ordinal = stateful_set_ordinal(ours->set_name, name);
 
-    world->read_pod(world->self, name, pod_deadline(turn), &pod, NULL);
+    world->read_pod(world->self, name, pod_deadline(iteration), &pod, NULL);
     if (pod.answer == API_UNKNOWN) {
         known->pod.is_unread = !pod.is_forbidden;
         known->pod.ordinal = ordinal;
         return;
     }
     if (pod.answer == API_NOT_FOUND && known->pod.answer != API_NOT_FOUND)
-        known->gone_since_ms = now_ms(turn);
+        known->gone_since_ms = now_ms(iteration);
     known->pod = (struct other_pod){
         .answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
     if (pod.answer != API_FOUND)
@@ -76,17 +81,17 @@ static void read_pod(struct known_pod *known, const struct pod_facts *ours, cons
 }
 
 /* If an agent does not respond, its previous report is kept. */
-static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct turn *turn,
+static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct iteration *iteration,
                        const struct member_list *list)
 {
-    const struct world *world = turn->usher->world;
-    struct told_end reports[MEMBERS_MAX];
+    const struct world *world = iteration->usher->world;
+    struct termination_report reports[MEMBERS_MAX];
 
-    if (world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
+    if (world->read_terminations == NULL || !other_pods_include_other_sites(iteration, list))
         return;
-    world->told_ends(world->self, list, deadline_in_ms(AGENTS_MS), reports);
+    world->read_terminations(world->self, list, deadline_in_ms(AGENTS_MS), reports);
     for (size_t i = 0; i < list->count; i++) {
-        struct known_pod *known = reports[i].was_heard && is_unrecorded(turn, &list->members[i])
+        struct known_pod *known = reports[i].was_heard && is_unrecorded(iteration, &list->members[i])
                                       ? entry_of(others, list->members[i].id)
                                       : NULL;
         if (known != NULL)
@@ -97,40 +102,40 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
     }
 }
 
-bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn,
+bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct iteration *iteration,
                      const struct leave_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    int64_t began_ms = now_ms(turn);
+    int64_t began_ms = now_ms(iteration);
 
-    if (turn->usher->world->read_pod == NULL || facts->pod_is_deleted != TRI_YES)
+    if (iteration->usher->world->read_pod == NULL || facts->pod_is_deleted != TRI_YES)
         return true;
     if (began_ms < others->again_at_ms)
         return false;
     for (; others->next < list->count; others->next++) {
         struct member_id id = list->members[others->next].id;
-        const struct record_slot *slot = set_record_find(&turn->usher->record, id);
-        struct known_pod *known = slot == NULL || member_id_equals(id, turn->id) ? NULL : entry_of(others, id);
+        const struct record_slot *slot = set_record_find(&iteration->usher->record, id);
+        struct known_pod *known = slot == NULL || member_id_equals(id, iteration->id) ? NULL : entry_of(others, id);
         if (known == NULL)
             continue;
-        if (now_ms(turn) - began_ms >= ITERATION_BUDGET_MS)
+        if (now_ms(iteration) - began_ms >= ITERATION_BUDGET_MS)
             return false;
-        read_pod(known, &leaving->pod, turn, slot->name);
+        read_pod(known, &leaving->pod, iteration, slot->name);
     }
-    ask_agents(others, &leaving->pod, turn, list);
+    ask_agents(others, &leaving->pod, iteration, list);
     others->next = 0;
     others->again_at_ms = began_ms + OTHER_PODS_AGAIN_MS;
     return true;
 }
 
-void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts)
+void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
     /*
      * The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is slow.
      */
-    int64_t observed_at_ms =
-        turn->list_read_at_ms > turn->quorum_read_at_ms ? turn->list_read_at_ms : turn->quorum_read_at_ms;
+    int64_t observed_at_ms = iteration->list_read_at_ms > iteration->quorum_read_at_ms ? iteration->list_read_at_ms
+                                                                                       : iteration->quorum_read_at_ms;
     bool is_any_ending = false;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -138,12 +143,13 @@ void other_pods_fill(struct other_pods *others, const struct turn *turn, struct 
         if (known == NULL)
             continue;
         facts->others[i] = known->pod;
-        facts->others[i].gone_for_ms = known->pod.answer == API_NOT_FOUND ? now_ms(turn) - known->gone_since_ms : 0;
+        facts->others[i].gone_for_ms =
+            known->pod.answer == API_NOT_FOUND ? now_ms(iteration) - known->gone_since_ms : 0;
         is_any_ending |= (known->pod.is_ending || known->pod.is_unread) && facts->health.is_healthy[i];
     }
     if (!is_any_ending)
         others->end_since_ms = -1;
     else if (others->end_since_ms < 0)
-        others->end_since_ms = now_ms(turn);
+        others->end_since_ms = now_ms(iteration);
     facts->others_end_for_ms = is_any_ending ? observed_at_ms - others->end_since_ms : 0;
 }

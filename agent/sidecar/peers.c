@@ -24,24 +24,25 @@ struct memory {
     char logged[LIST_BYTES];
 };
 
-static bool has_to_ask(const struct turn *turn, int64_t now_ms)
+static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
 
-    return usher->world->read_set != NULL && usher->notes_state == USHER_FILE_READ &&
-           (usher->notes.was_voter || usher->view.live != LIVE_REACHABLE) && turn->own.port_accepts == TRI_YES &&
-           !turn->own.has_quorum && !turn->is_stopping && !turn->standing.was_removed && !turn->standing.has_left &&
-           (turn->quorum_read_at_ms < 0 || now_ms - turn->quorum_read_at_ms >= QUORUM_GRACE_MS);
+    return usher->world->read_set != NULL && usher->state_file_status == STATE_FILE_READ &&
+           (usher->state_file.was_voter || usher->view.live != LIVE_REACHABLE) &&
+           iteration->own.port_accepts == TRI_YES && !iteration->own.has_quorum && !iteration->is_stopping &&
+           !iteration->standing.was_removed && !iteration->standing.has_left &&
+           (iteration->quorum_read_at_ms < 0 || now_ms - iteration->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 
 /*
  * Counts the voters that are in the set record but have no pod. Reads pods only while the controller has some left to
  * create.
  */
-static size_t count_voters_without_pod(const struct voters *voters, const struct turn *turn,
+static size_t count_voters_without_pod(const struct voters *voters, const struct iteration *iteration,
                                        const struct stateful_set_facts *set)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     struct deadline deadline = deadline_in_ms(ASK_MS);
     size_t missing = 0;
 
@@ -49,7 +50,7 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
         for (size_t k = 0; k < usher->record.slot_count; k++) {
             struct pod_facts pod;
             if (!member_id_equals(usher->record.slots[k].id, voters->ids[i]) ||
-                member_id_equals(voters->ids[i], turn->id) || deadline_left_ms(deadline) == 0)
+                member_id_equals(voters->ids[i], iteration->id) || deadline_left_ms(deadline) == 0)
                 continue;
             usher->world->read_pod(usher->world->self, usher->record.slots[k].name, deadline, &pod, NULL);
             missing += pod.answer == API_NOT_FOUND ? 1 : 0;
@@ -58,7 +59,7 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
 }
 
 /* "etcd-1", "etcd-1 and etcd-2", "etcd-1, etcd-2 and etcd-3" */
-static void list_pods(const struct missing_seats *missing, const char *set_name, char out[LIST_BYTES])
+static void list_pods(const struct missing_voters *missing, const char *set_name, char out[LIST_BYTES])
 {
     size_t length = 0;
 
@@ -69,63 +70,63 @@ static void list_pods(const struct missing_seats *missing, const char *set_name,
     }
 }
 
-static void report_pods_wait(const struct turn *turn)
+static void report_pods_wait(const struct iteration *iteration)
 {
     char text[LIST_BYTES];
 
     snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(REASON_PODS_WAIT_FOR_US),
              reason_remedy(REASON_PODS_WAIT_FOR_US));
-    iteration_report(turn, "wait", REASON_PODS_WAIT_FOR_US, text);
+    iteration_report(iteration, "wait", REASON_PODS_WAIT_FOR_US, text);
 }
 
 /* Logs each message once per outage. */
-static void log_once(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason,
+static void log_once(struct memory *memory, const struct iteration *iteration, enum log_level level, enum reason reason,
                      const char *text)
 {
-    iteration_note(turn, "wait", reason, text);
+    iteration_note(iteration, "wait", reason, text);
     if (strcmp(memory->logged, text) != 0)
         log_line(level, reason_name(reason), "%s", text);
     snprintf(memory->logged, sizeof memory->logged, "%s", text);
 }
 
 /* Reports a permanently lost quorum: our data is intact, but too many other voters have lost theirs. */
-static bool report_lost_quorum(struct memory *memory, const struct turn *turn)
+static bool report_lost_quorum(struct memory *memory, const struct iteration *iteration)
 {
     char text[LIST_BYTES];
     const char *advice;
     size_t lost;
 
     if (memory->voters.may_be_more ||
-        !quorum_is_lost(&turn->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
+        !quorum_is_lost(&iteration->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
         return false;
-    advice = restore_advice(turn->usher);
+    advice = restore_advice(iteration->usher);
     snprintf(text, sizeof text,
              "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
              memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
-    log_once(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
+    log_once(memory, iteration, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
     return true;
 }
 
-static void report_scaled_down_voters(struct memory *memory, const struct turn *turn,
+static void report_scaled_down_voters(struct memory *memory, const struct iteration *iteration,
                                       const struct stateful_set_facts *set)
 {
-    const struct usher *usher = turn->usher;
-    const struct seat_book owners = {.record = &usher->record,
-                                     .set = set,
-                                     .peer_urls = &usher->settings->join.peer_urls,
-                                     .view = &usher->view,
-                                     .cluster = turn->cluster};
+    const struct usher *usher = iteration->usher;
+    const struct member_owners owners = {.record = &usher->record,
+                                         .set = set,
+                                         .peer_urls = &usher->settings->join.peer_urls,
+                                         .view = &usher->view,
+                                         .cluster = iteration->cluster};
     const struct voters *voters = &memory->voters;
-    struct missing_seats missing;
+    struct missing_voters missing;
     char pods[LIST_BYTES] = "", start[64] = "", text[LIST_BYTES];
 
-    iteration_read_record(turn); /* it shows which pods restarted with an empty volume */
-    if (report_lost_quorum(memory, turn))
+    iteration_read_record(iteration); /* it shows which pods restarted with an empty volume */
+    if (report_lost_quorum(memory, iteration))
         return;
-    if (!seat_find_missing(&owners, voters->ids, voters->peer_urls, voters->count, &missing)) {
+    if (!member_owner_find_missing(&owners, voters->ids, voters->peer_urls, voters->count, &missing)) {
         /* Otherwise we report ready, and the pods get created. */
         if (!memory->are_not_created && stateful_set_waits_for_us(set))
-            report_pods_wait(turn);
+            report_pods_wait(iteration);
         return;
     }
     list_pods(&missing, set->name, pods);
@@ -137,20 +138,20 @@ static void report_scaled_down_voters(struct memory *memory, const struct turn *
              (long long)missing.replicas, start, missing.count == 1 ? "" : "s", pods, missing.count == 1 ? "s" : "",
              missing.count == 1 ? "" : "s",
              missing.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
-    log_once(memory, turn, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
+    log_once(memory, iteration, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     int64_t now_ms = world->now_ms(world->self);
     struct stateful_set_facts set = {.replicas = -1, .created = -1};
     struct pod_facts pod;
     bool were_missing = memory->are_not_created;
 
-    if (!has_to_ask(turn, now_ms)) {
+    if (!has_to_ask(iteration, now_ms)) {
         memory->are_not_created = false;
         memory->logged[0] = '\0';
         return;
@@ -161,14 +162,14 @@ static void take_turn(void *own, const struct turn *turn)
     if (pod.answer == API_FOUND && pod.set_name[0] != '\0')
         world->read_set(world->self, pod.set_name, deadline_in_ms(ASK_MS), &set, NULL);
     memory->asked_at_ms = world->now_ms(world->self);
-    voters_read(turn, &memory->voters);
-    memory->are_not_created =
-        usher->notes.was_voter && health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
-                                                               count_voters_without_pod(&memory->voters, turn, &set));
+    voters_read(iteration, &memory->voters);
+    memory->are_not_created = usher->state_file.was_voter &&
+                              health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
+                                                           count_voters_without_pod(&memory->voters, iteration, &set));
     if (memory->are_not_created && !were_missing)
-        iteration_report(turn, "serve", REASON_PEERS_NOT_CREATED, "");
+        iteration_report(iteration, "serve", REASON_PEERS_NOT_CREATED, "");
     /* Reporting ready does not help if voters were scaled down: the controller will not create their pods. */
-    report_scaled_down_voters(memory, turn, &set);
+    report_scaled_down_voters(memory, iteration, &set);
 }
 
 static void report(const void *own, struct report *out)
@@ -179,4 +180,4 @@ static void report(const void *own, struct report *out)
     out->peers_asked_at_ms = memory->asked_at_ms == 0 ? -1 : memory->asked_at_ms;
 }
 
-const struct duty duty_peers = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_peers = {run_iteration, report, sizeof(struct memory)};

@@ -28,7 +28,7 @@ static void read_record_once(struct sidecar *sidecar)
     observe_record(usher);
     if (usher->record.state == RECORD_UNREADABLE)
         /* A hanging API then costs 1 s in 5, not 2 s. */
-        sidecar->turn.record_again_at_ms = sidecar->look.seeds_again_at_ms;
+        sidecar->iteration.record_again_at_ms = sidecar->look.seeds_again_at_ms;
 }
 
 static void log_version(struct sidecar *sidecar, const char *version)
@@ -63,10 +63,10 @@ static void judge_own(struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
 
-    sidecar->turn.own = (struct own_etcd){0};
+    sidecar->iteration.own = (struct own_etcd){0};
     if (sidecar->usher.view.endpoint_count == 0)
         return;
-    sidecar->turn.own = (struct own_etcd){
+    sidecar->iteration.own = (struct own_etcd){
         .answered = member_id_is_known(own->member) && cluster_id_is_known(own->cluster),
         .has_quorum = own->state == ENDPOINT_SERVING || own->has_quorum,
         .port_accepts = port_accepts(own),
@@ -83,16 +83,16 @@ static void take_alarm(struct sidecar *sidecar)
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
     char hex[ID_TEXT_BYTES];
 
-    if (!sidecar->turn.own.answered)
+    if (!sidecar->iteration.own.answered)
         return;
-    if (own->is_corrupt && !sidecar->turn.is_corrupt) {
+    if (own->is_corrupt && !sidecar->iteration.is_corrupt) {
         id_to_hex(own->corrupt_member.value, hex);
         log_line(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT),
                  "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s", reason_sentence(REASON_UNREADY_CORRUPT), hex,
                  reason_remedy(REASON_UNREADY_CORRUPT));
     }
-    sidecar->turn.is_corrupt = own->is_corrupt;
-    sidecar->turn.corrupt_member = own->corrupt_member;
+    sidecar->iteration.is_corrupt = own->is_corrupt;
+    sidecar->iteration.corrupt_member = own->corrupt_member;
 }
 
 /*
@@ -102,14 +102,14 @@ static void take_alarm(struct sidecar *sidecar)
 static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
-    enum reason seen = usher->view.access, before = sidecar->turn.access;
+    enum reason seen = usher->view.access, before = sidecar->iteration.access;
     char text[PROBLEM_BYTES + 512];
 
-    sidecar->turn.access = seen == sidecar->look.access_seen ? seen : before;
+    sidecar->iteration.access = seen == sidecar->look.access_seen ? seen : before;
     sidecar->look.access_seen = seen;
-    if (sidecar->turn.access == before)
+    if (sidecar->iteration.access == before)
         return;
-    if (sidecar->turn.access == REASON_UNKNOWN) {
+    if (sidecar->iteration.access == REASON_UNKNOWN) {
         log_line(LOG_LEVEL_INFO, reason_name(before), "resolved: etcd accepts the agent's requests again");
         return;
     }
@@ -123,14 +123,14 @@ static void take_access(struct sidecar *sidecar)
 static bool answers_as_us(const struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
-    return sidecar->turn.own.answered && member_id_equals(own->member, sidecar->turn.id) &&
-           cluster_id_equals(own->cluster, sidecar->turn.cluster);
+    return sidecar->iteration.own.answered && member_id_equals(own->member, sidecar->iteration.id) &&
+           cluster_id_equals(own->cluster, sidecar->iteration.cluster);
 }
 
 static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, struct member_id id)
 {
-    sidecar->turn.cluster = cluster;
-    sidecar->turn.id = id;
+    sidecar->iteration.cluster = cluster;
+    sidecar->iteration.id = id;
 }
 
 /*
@@ -144,23 +144,23 @@ static void read_identity(struct sidecar *sidecar)
     const struct wal_facts *wal = &usher->facts.wal;
     bool was_other_member = sidecar->look.is_other_member;
 
-    usher->facts.etcd_lives_here = TRI_UNKNOWN;
+    usher->facts.etcd_runs_here = TRI_UNKNOWN;
     sidecar->look.is_other_member = false;
-    if (sidecar->turn.standing.start_is_settled && answers_as_us(sidecar))
+    if (sidecar->iteration.standing.start_is_settled && answers_as_us(sidecar))
         return;
     wal_header_read(usher->settings->data_dir, usher->settings->wal_dir, &usher->facts.wal, &usher->wal_problem);
-    usher->facts.etcd_lives_here = wal_etcd_holds_lock(usher->settings->data_dir);
+    usher->facts.etcd_runs_here = wal_etcd_holds_lock(usher->settings->data_dir);
     if (wal->state == WAL_IDS)
         set_identity(sidecar, wal->cluster, wal->member);
     else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)
-        set_identity(sidecar, usher->notes.join_record.cluster, usher->notes.join_record.member);
-    else if (!cluster_id_is_known(sidecar->turn.cluster))
+        set_identity(sidecar, usher->state_file.join_record.cluster, usher->state_file.join_record.member);
+    else if (!cluster_id_is_known(sidecar->iteration.cluster))
         /* An unreadable WAL changes nothing; usher.json has its cluster ID. */
-        sidecar->turn.cluster = usher->notes.cluster;
-    if (!sidecar->turn.own.answered || answers_as_us(sidecar))
+        sidecar->iteration.cluster = usher->state_file.cluster;
+    if (!sidecar->iteration.own.answered || answers_as_us(sidecar))
         return;
     sidecar->look.is_other_member = true;
-    sidecar->turn.own = (struct own_etcd){0};
+    sidecar->iteration.own = (struct own_etcd){0};
     if (was_other_member)
         return;
     if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN)
@@ -184,9 +184,9 @@ static void read_identity(struct sidecar *sidecar)
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
-    int64_t since_ms = sidecar->turn.etcd_expected_since_ms;
+    int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
 
-    if (usher->facts.etcd_lives_here != TRI_YES || sidecar->turn.own.port_accepts != TRI_NO || since_ms < 0 ||
+    if (usher->facts.etcd_runs_here != TRI_YES || sidecar->iteration.own.port_accepts != TRI_NO || since_ms < 0 ||
         sidecar->look.address_was_logged || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
         return;
     sidecar->look.address_was_logged = true;
@@ -202,10 +202,10 @@ static void report_wrong_address(struct sidecar *sidecar)
  */
 static void note_times(struct sidecar *sidecar, int64_t began_ms)
 {
-    if (sidecar->turn.own.port_accepts == TRI_YES)
-        sidecar->turn.port_accepted_at_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
-    if (sidecar->turn.own.has_quorum)
-        sidecar->turn.quorum_read_at_ms = began_ms;
+    if (sidecar->iteration.own.port_accepts == TRI_YES)
+        sidecar->iteration.port_accepted_at_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
+    if (sidecar->iteration.own.has_quorum)
+        sidecar->iteration.quorum_read_at_ms = began_ms;
 }
 
 /* J4: if the members that do not list ours run on older data, our member was not removed. */
@@ -215,8 +215,8 @@ static bool cluster_is_older(struct sidecar *sidecar)
     uint64_t ours = view->endpoints[0].raft_applied_index;
     struct database_facts database;
 
-    if (!sidecar->turn.own.answered) {
-        data_read_past(sidecar->usher.settings->data_dir, &database);
+    if (!sidecar->iteration.own.answered) {
+        data_read_facts(sidecar->usher.settings->data_dir, &database);
         ours = database.applied_index;
     }
     if (!cluster_view_is_older(view, ours)) {
@@ -238,56 +238,59 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
     const struct cluster_view *view = &sidecar->usher.view;
     const struct member *ours;
 
-    if (!member_id_is_known(sidecar->turn.id))
-        sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->turn.cluster) ||
-        !member_id_is_known(sidecar->turn.id))
+    if (!member_id_is_known(sidecar->iteration.id))
+        sidecar->iteration.membership = MEMBERSHIP_UNKNOWN;
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->iteration.cluster) ||
+        !member_id_is_known(sidecar->iteration.id))
         return;
-    ours = member_list_find(&view->list, sidecar->turn.id);
+    ours = member_list_find(&view->list, sidecar->iteration.id);
     if (ours == NULL && cluster_is_older(sidecar)) {
-        sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
+        sidecar->iteration.membership = MEMBERSHIP_UNKNOWN;
         return;
     }
-    sidecar->turn.list_read_at_ms = began_ms;
-    sidecar->turn.membership = ours == NULL       ? MEMBERSHIP_NONE
-                               : ours->is_learner ? MEMBERSHIP_LEARNER
-                                                  : MEMBERSHIP_VOTER;
+    sidecar->iteration.list_read_at_ms = began_ms;
+    sidecar->iteration.membership = ours == NULL       ? MEMBERSHIP_NONE
+                                    : ours->is_learner ? MEMBERSHIP_LEARNER
+                                                       : MEMBERSHIP_VOTER;
     if (member_list_voter_count(&view->list) >= 3)
-        sidecar->turn.three_voters_at_ms = began_ms;
-    sidecar->turn.is_last_voter =
-        sidecar->turn.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
+        sidecar->iteration.three_voters_at_ms = began_ms;
+    sidecar->iteration.is_last_voter =
+        sidecar->iteration.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
 }
 
 static bool any_task_polls_all(const struct sidecar *sidecar)
 {
-    for (size_t i = 0; i < DUTIES_MAX; i++)
-        if (sidecar->looks_wide[i])
+    for (size_t i = 0; i < SIDECAR_TASKS_MAX; i++)
+        if (sidecar->polls_all[i])
             return true;
     return false;
 }
 
 static void read_state_file(struct usher *usher)
 {
-    if (usher->notes_state == USHER_FILE_UNKNOWN)
-        usher->notes_state = usher_file_read(usher->settings->data_dir, &usher->notes, &usher->notes_problem);
+    if (usher->state_file_status == STATE_FILE_UNKNOWN)
+        usher->state_file_status =
+            state_file_read(usher->settings->data_dir, &usher->state_file, &usher->state_file_problem);
 }
 
-void sidecar_remember(struct sidecar *sidecar)
+void sidecar_read_identity(struct sidecar *sidecar)
 {
     read_state_file(&sidecar->usher);
     read_identity(sidecar);
 }
 
-void sidecar_look(struct sidecar *sidecar)
+void sidecar_poll(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
     const struct world *world = usher->world;
-    struct look_request request = {
-        .first_barrier_is_enough = true, .includes_own = true, .wanted = sidecar->turn.cluster, .wanted_is_ours = true};
-    bool is_leave_pending = sidecar->turn.asked != LEAVE_NOT_ASKED;
-    bool local_is_enough =
-        sidecar->look.local_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER &&
-                                          sidecar->turn.own.has_quorum && sidecar->turn.standing.start_is_settled);
+    struct poll_request request = {.first_linearizable_read_is_enough = true,
+                                   .includes_own = true,
+                                   .wanted = sidecar->iteration.cluster,
+                                   .wanted_is_ours = true};
+    bool is_leave_pending = sidecar->iteration.asked != LEAVE_NOT_ASKED;
+    bool local_is_enough = sidecar->look.local_is_enough ||
+                           (sidecar->iteration.membership == MEMBERSHIP_VOTER && sidecar->iteration.own.has_quorum &&
+                            sidecar->iteration.standing.start_is_settled);
     int64_t began_ms = world->now_ms(world->self);
 
     sidecar->look.local_is_enough = false;
@@ -295,19 +298,19 @@ void sidecar_look(struct sidecar *sidecar)
     observe_add_address(&request, usher->settings->local_endpoint, true);
     if (is_leave_pending || sidecar->look.is_patient)
         /* The removal and the leadership need another member, which may be in another region. */
-        request.others_get_ms = FAR_AWAY_MS;
+        request.others_grace_ms = FAR_AWAY_MS;
     if (is_leave_pending || sidecar->look.is_patient || any_task_polls_all(sidecar) || !local_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);
     }
-    if (!observe_look(usher, &request, deadline_in_ms(POLL_MS), NULL))
+    if (!observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
         return;
     judge_own(sidecar);
     read_identity(sidecar);
     take_alarm(sidecar);
     take_access(sidecar);
     report_wrong_address(sidecar);
-    usher_watch_learner(usher, sidecar->turn.id);
+    usher_watch_learner(usher, sidecar->iteration.id);
     note_times(sidecar, began_ms);
     judge_membership(sidecar, began_ms);
 }

@@ -4,12 +4,12 @@
 
 enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
 
-static void take_learner(const struct turn *turn, struct member_id learner, const struct etcd_status *status,
+static void take_learner(const struct iteration *iteration, struct member_id learner, const struct etcd_status *status,
                          bool is_known, struct promote_facts *facts)
 {
-    facts->own_read_at_ms = facts->now_ms = turn->usher->world->now_ms(turn->usher->world->self);
-    facts->own_answers =
-        is_known && member_id_equals(status->member, learner) && !cluster_id_differs(status->cluster, turn->cluster);
+    facts->own_read_at_ms = facts->now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    facts->own_answers = is_known && member_id_equals(status->member, learner) &&
+                         !cluster_id_differs(status->cluster, iteration->cluster);
     if (!facts->own_answers)
         return;
     facts->own_is_learner = status->is_learner;
@@ -29,10 +29,10 @@ static bool is_just_behind(const struct promote_facts *facts)
  * another region always appears to lag. The entries committed by then take as long to arrive as that response. So poll
  * the learner for the same time again, until it has them.
  */
-static void await_committed_entries(const struct turn *turn, struct member_id learner, const char *address,
+static void await_committed_entries(const struct iteration *iteration, struct member_id learner, const char *address,
                                     struct promote_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t took_ms = facts->own_read_at_ms - facts->leader_read_at_ms;
     struct deadline until = deadline_in_ms(took_ms < SYNC_WINDOW_MS / 2 ? took_ms : SYNC_WINDOW_MS / 2);
 
@@ -41,14 +41,14 @@ static void await_committed_entries(const struct turn *turn, struct member_id le
         struct etcd_status status = {0};
         bool is_known = false;
         world->statuses(world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
-        take_learner(turn, learner, &status, is_known, facts);
+        take_learner(iteration, learner, &status, is_known, facts);
     }
 }
 
 /* Prefers the leader that the learner has just reported: the iteration's poll may predate its first leader. */
-static struct member_id leader_of(const struct turn *turn, const struct promote_facts *facts)
+static struct member_id leader_of(const struct iteration *iteration, const struct promote_facts *facts)
 {
-    return member_id_is_known(facts->own_leader) ? facts->own_leader : turn->own.leader;
+    return member_id_is_known(facts->own_leader) ? facts->own_leader : iteration->own.leader;
 }
 
 static bool uses_substitute(const struct leader_watch *watch, struct member_id leader)
@@ -70,22 +70,22 @@ static void note_away(struct leader_watch *watch, struct member_id leader, int64
  * Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
  * it.
  */
-static const char *commit_index_source(const struct turn *turn, struct leader_watch *watch, struct member_id learner,
-                                       int64_t now_ms)
+static const char *commit_index_source(const struct iteration *iteration, struct leader_watch *watch,
+                                       struct member_id learner, int64_t now_ms)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
 
     if (now_ms - watch->away_since_ms >= AWAY_KEPT_MS)
         note_away(watch, (struct member_id){0}, now_ms);
-    return uses_substitute(watch, turn->own.leader) ? usher_some_voter(usher, learner)
-                                                    : usher_address_of(usher, turn->own.leader);
+    return uses_substitute(watch, iteration->own.leader) ? usher_some_voter(usher, learner)
+                                                         : usher_address_of(usher, iteration->own.leader);
 }
 
 /* Takes the commit index from the leader, or from a voter that follows it. */
-static void take_leader(const struct turn *turn, struct leader_watch *watch, const struct etcd_status *status,
+static void take_leader(const struct iteration *iteration, struct leader_watch *watch, const struct etcd_status *status,
                         bool is_known, struct promote_facts *facts)
 {
-    struct member_id leader = leader_of(turn, facts);
+    struct member_id leader = leader_of(iteration, facts);
 
     facts->leader_answers =
         is_known && member_id_is_known(leader) && member_id_equals(status->leader, leader) &&
@@ -100,66 +100,68 @@ static void take_leader(const struct turn *turn, struct leader_watch *watch, con
         note_away(watch, (struct member_id){0}, facts->leader_read_at_ms);
 }
 
-void progress_read(const struct turn *turn, struct leader_watch *watch, struct member_poll *member_poll,
+void progress_read(const struct iteration *iteration, struct leader_watch *watch, struct member_poll *member_poll,
                    struct promote_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     /* According to the member list; only its own status has yet to confirm it. */
     bool is_voter = facts->list_shows_learner == TRI_NO;
     const char *source;
     size_t at, leader;
 
     facts->leader_read_at_ms = world->now_ms(world->self);
-    source = is_voter ? NULL : commit_index_source(turn, watch, member_poll->about, facts->leader_read_at_ms);
+    source = is_voter ? NULL : commit_index_source(iteration, watch, member_poll->about, facts->leader_read_at_ms);
     at = source != NULL ? member_poll_add(member_poll, source) : 0;
-    member_poll_run(member_poll, turn);
-    take_learner(turn, member_poll->about, &member_poll->statuses[0], member_poll->known[0], facts);
+    member_poll_run(member_poll, iteration);
+    take_learner(iteration, member_poll->about, &member_poll->statuses[0], member_poll->known[0], facts);
     if (is_voter)
         return;
-    leader = member_poll_find(member_poll, turn, leader_of(turn, facts));
+    leader = member_poll_find(member_poll, iteration, leader_of(iteration, facts));
     at = leader > 0 ? leader : at;
-    take_leader(turn, watch, &member_poll->statuses[at], at > 0 && member_poll->known[at], facts);
-    await_committed_entries(turn, member_poll->about, member_poll->addresses[0], facts);
+    take_leader(iteration, watch, &member_poll->statuses[at], at > 0 && member_poll->known[at], facts);
+    await_committed_entries(iteration, member_poll->about, member_poll->addresses[0], facts);
 }
 
 /* An idle cluster has nothing to apply. Listing the alarms appends a Raft entry without changing anything. */
-static void append_noop_entry(const struct turn *turn, struct leader_watch *watch, struct member_id learner)
+static void append_noop_entry(const struct iteration *iteration, struct leader_watch *watch, struct member_id learner)
 {
-    const struct world *world = turn->usher->world;
-    const char *address = usher_some_voter(turn->usher, learner);
+    const struct world *world = iteration->usher->world;
+    const char *address = usher_some_voter(iteration->usher, learner);
     int64_t now_ms = world->now_ms(world->self);
     struct etcd_answer answer = {0};
 
     if (address == NULL || now_ms - watch->nudged_at_ms < STATUS_MS)
         return;
     watch->nudged_at_ms = now_ms;
-    world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
+    world->propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
 }
 
-enum tri progress_leader_has_traffic(const struct turn *turn, struct leader_watch *watch,
+enum tri progress_leader_has_traffic(const struct iteration *iteration, struct leader_watch *watch,
                                      const struct member_poll *member_poll, const struct promote_facts *facts)
 {
-    const struct world *world = turn->usher->world;
-    struct member_id leader = leader_of(turn, facts);
-    size_t at = member_poll_find(member_poll, turn, leader);
+    const struct world *world = iteration->usher->world;
+    struct member_id leader = leader_of(iteration, facts);
+    size_t at = member_poll_find(member_poll, iteration, leader);
     /* Only the leader sends log entries, and it continues only for a member that responds. */
-    struct gauge_reading reading = {.was_read = true, .has_received_bytes = true, .received_bytes = facts->own_applied};
+    struct peer_metrics reading = {.was_read = true, .has_received_bytes = true, .received_bytes = facts->own_applied};
     enum tri has_traffic;
 
     if (!uses_substitute(watch, leader))
-        reading = at > 0 ? member_poll->gauges[at] : (struct gauge_reading){0};
-    has_traffic = hear_judge(&watch->hear, leader, member_poll->about, &reading, world->now_ms(world->self));
+        reading = at > 0 ? member_poll->gauges[at] : (struct peer_metrics){0};
+    has_traffic =
+        peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, world->now_ms(world->self));
     if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
-        append_noop_entry(turn, watch, member_poll->about);
+        append_noop_entry(iteration, watch, member_poll->about);
     return has_traffic;
 }
 
-void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner,
+void progress_promote(const struct iteration *iteration, const struct leader_watch *watch, struct member_id learner,
                       struct etcd_answer *out)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    const char *address = uses_substitute(watch, turn->own.leader) ? NULL : usher_address_of(usher, turn->own.leader);
+    const char *address =
+        uses_substitute(watch, iteration->own.leader) ? NULL : usher_address_of(usher, iteration->own.leader);
 
     *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
     if (address != NULL)

@@ -39,14 +39,14 @@ struct memory {
  * A learner's etcd serves no requests until it has its initial data. Estimate the progress from the bytes on our disk,
  * and from the voters' status in this poll.
  */
-static void read_first_progress(const struct turn *turn, struct promote_facts *facts)
+static void read_first_progress(const struct iteration *iteration, struct promote_facts *facts)
 {
-    const struct cluster_view *view = &turn->usher->view;
+    const struct cluster_view *view = &iteration->usher->view;
 
-    facts->disk_bytes = data_dir_snap_bytes(turn->usher->settings->data_dir);
+    facts->disk_bytes = data_dir_snap_bytes(iteration->usher->settings->data_dir);
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
-        if (endpoint->state != ENDPOINT_SERVING || !cluster_id_equals(endpoint->cluster, turn->cluster) ||
+        if (endpoint->state != ENDPOINT_SERVING || !cluster_id_equals(endpoint->cluster, iteration->cluster) ||
             endpoint->raft_index <= facts->leader_committed)
             continue;
         facts->leader_committed = endpoint->raft_index;
@@ -54,9 +54,9 @@ static void read_first_progress(const struct turn *turn, struct promote_facts *f
     }
 }
 
-static bool etcd_runs(const struct turn *turn)
+static bool etcd_runs(const struct iteration *iteration)
 {
-    return turn->own.port_accepts == TRI_YES || turn->usher->facts.etcd_lives_here == TRI_YES;
+    return iteration->own.port_accepts == TRI_YES || iteration->usher->facts.etcd_runs_here == TRI_YES;
 }
 
 /*
@@ -64,34 +64,34 @@ static bool etcd_runs(const struct turn *turn)
  * the Raft log gets another entry. In an idle cluster that never happens (measured: 10 of 11 joins hung until the next
  * write). Listing the alarms appends an entry without changing anything.
  */
-static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void propose_noop(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    const char *address = usher_some_voter(usher, turn->id);
+    const char *address = usher_some_voter(usher, iteration->id);
     int64_t idle_ms = memory->last.idle_ms;
     struct etcd_answer answer = {0};
 
-    if (turn->membership != MEMBERSHIP_LEARNER || !etcd_runs(turn) || idle_ms < NUDGE_AFTER_MS ||
+    if (iteration->membership != MEMBERSHIP_LEARNER || !etcd_runs(iteration) || idle_ms < NUDGE_AFTER_MS ||
         now_ms < memory->nudge_at_ms || address == NULL)
         return;
     /* Back off: the cause may be different. */
     memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS);
-    world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
+    world->propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
 }
 
 /* The peer metrics are read once at the start, as a baseline, and then only when the learner has nearly caught up. */
-static bool needs_peer_metrics(const struct memory *memory, const struct turn *turn)
+static bool needs_peer_metrics(const struct memory *memory, const struct iteration *iteration)
 {
     return memory->progress.in_sync_in_a_row > 0 ||
            (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
-           !member_id_equals(memory->leader.hear.learner, turn->id) || memory->leader.hear.never_ran;
+           !member_id_equals(memory->leader.hear.learner, iteration->id) || memory->leader.hear.never_ran;
 }
 
 /* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
-static void report_stall(struct memory *memory, const struct turn *turn)
+static void report_stall(struct memory *memory, const struct iteration *iteration)
 {
     const struct promote_decision *last = &memory->last;
     const char *remedy = reason_remedy(last->reason);
@@ -100,35 +100,35 @@ static void report_stall(struct memory *memory, const struct turn *turn)
     if (last->is_stalled == memory->stall_was_reported)
         return;
     memory->stall_was_reported = last->is_stalled;
-    id_to_hex(turn->id.value, hex);
+    id_to_hex(iteration->id.value, hex);
     if (!last->is_stalled) {
-        if (turn->membership == MEMBERSHIP_LEARNER)
+        if (iteration->membership == MEMBERSHIP_LEARNER)
             log_line(LOG_LEVEL_INFO, reason_name(last->reason), "learner %s is making progress again", hex);
         return;
     }
-    if (etcd_runs(turn)) /* an unreachable learner receives no data */
-        (void)reached_ask(&memory->reached, turn, turn->id);
-    reached_name_denied(&memory->reached, turn, denied, sizeof denied);
+    if (etcd_runs(iteration)) /* an unreachable learner receives no data */
+        (void)reached_ask(&memory->reached, iteration, iteration->id);
+    reached_name_denied(&memory->reached, iteration, denied, sizeof denied);
     snprintf(text, sizeof text,
              "learner %s (%.100s) has made no progress for %lld s" TEXT_SEEN
              "%u %%, %llu entries to go; %s%s%s%s%s" TEXT_NEXT "%s",
-             hex, turn->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent,
+             hex, iteration->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent,
              (unsigned long long)last->entries_to_go, reason_sentence(last->reason), denied[0] != '\0' ? "; " : "",
              denied[0] != '\0' ? memory->reached.url : "", denied[0] != '\0' ? " is unreachable from " : "", denied,
              denied[0] != '\0'                ? reason_remedy(REASON_LEARNER_UNREACHED)
              : strcmp(remedy, "nothing") != 0 ? remedy
                                               : "check the etcd logs of this pod and of the leader");
-    usher_warn(turn->usher, last->reason, "LearnerStalled", text);
+    usher_warn(iteration->usher, last->reason, "LearnerStalled", text);
 }
 
 /*
  * Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
  * sends to a voter.
  */
-static bool wait_until_it_votes(const struct turn *turn)
+static bool wait_until_it_votes(const struct iteration *iteration)
 {
-    const char *own = turn->usher->settings->local_endpoint;
-    const struct world *world = turn->usher->world;
+    const char *own = iteration->usher->settings->local_endpoint;
+    const struct world *world = iteration->usher->world;
     struct deadline until = deadline_in_ms(STATUS_MS);
     struct etcd_status status = {.is_learner = true};
     bool is_known = false;
@@ -141,38 +141,39 @@ static bool wait_until_it_votes(const struct turn *turn)
 }
 
 /* The member ID is new, so any traffic from it counts, without a baseline. */
-static void note_that_it_never_ran(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void note_that_it_never_ran(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct member *ours = member_list_find(&turn->usher->view.list, turn->id);
+    const struct member *ours = member_list_find(&iteration->usher->view.list, iteration->id);
 
-    if (turn->own.port_accepts == TRI_NO && turn->usher->facts.wal.state == WAL_NONE && ours != NULL &&
+    if (iteration->own.port_accepts == TRI_NO && iteration->usher->facts.wal.state == WAL_NONE && ours != NULL &&
         !member_is_started(ours))
-        hear_begin(&memory->leader.hear, turn->id, now_ms);
+        peer_metrics_begin_watch(&memory->leader.hear, iteration->id, now_ms);
 }
 
-static void promote_now(const struct memory *memory, const struct turn *turn)
+static void promote_now(const struct memory *memory, const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct etcd_answer answer;
 
-    progress_promote(turn, &memory->leader, turn->id, &answer);
+    progress_promote(iteration, &memory->leader, iteration->id, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "this learner was promoted to a voter");
         usher_event(usher, false, "Promoted", "this learner was promoted to a voter");
-        if (wait_until_it_votes(turn))
-            iteration_poll_local_next(turn);
+        if (wait_until_it_votes(iteration))
+            iteration_poll_local_next(iteration);
     } else {
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE),
                  "promoting this learner failed: %s; reading the member list again", answer.message);
     }
-    iteration_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
+    iteration_again_in(iteration, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
 /*
  * A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which URL.
  */
-static void describe_wait(struct memory *memory, const struct turn *turn, int64_t now_ms, char out[TEXT_BYTES])
+static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
+                          char out[TEXT_BYTES])
 {
     struct reached *reached = &memory->reached;
 
@@ -180,99 +181,101 @@ static void describe_wait(struct memory *memory, const struct turn *turn, int64_
     if (memory->last.reason != REASON_LEARNER_UNREACHED || reached->denied_count == 0 ||
         now_ms - reached->since_ms < LONG_MS)
         return;
-    reached_describe(reached, turn, memory->last.reason, out, TEXT_BYTES);
+    reached_describe(reached, iteration, memory->last.reason, out, TEXT_BYTES);
     if (!reached->was_reported)
         log_line(LOG_LEVEL_WARN, reason_name(memory->last.reason), "wait: %s", out);
     reached->was_reported = true;
 }
 
-static void promote(struct memory *memory, const struct turn *turn)
+static void promote(struct memory *memory, const struct iteration *iteration)
 {
     char text[TEXT_BYTES];
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
-    bool list_is_read = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster);
+    bool list_is_read =
+        usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster);
     bool was_done = memory->last.action == PROMOTE_DONE;
-    bool can_ask = turn->own.port_accepts == TRI_YES;
+    bool can_ask = iteration->own.port_accepts == TRI_YES;
     struct member_poll member_poll;
 
-    if (was_done && turn->membership == MEMBERSHIP_VOTER && !(turn->own.answered && turn->own.is_learner))
+    if (was_done && iteration->membership == MEMBERSHIP_VOTER &&
+        !(iteration->own.answered && iteration->own.is_learner))
         return;
-    if (turn->standing.pod_ends) /* do not promote a member that is about to stop */
+    if (iteration->standing.pod_is_terminating) /* do not promote a member that is about to stop */
         return;
     if (list_is_read)
-        facts.list_shows_learner = turn->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
+        facts.list_shows_learner = iteration->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
     facts.now_ms = usher->world->now_ms(usher->world->self);
     if (facts.list_shows_learner == TRI_YES)
-        note_that_it_never_ran(memory, turn, facts.now_ms);
-    member_poll_begin(&member_poll, turn->id, usher->settings->local_endpoint);
-    if (facts.list_shows_learner == TRI_YES && needs_peer_metrics(memory, turn))
-        member_poll_add_voters(&member_poll, turn);
+        note_that_it_never_ran(memory, iteration, facts.now_ms);
+    member_poll_begin(&member_poll, iteration->id, usher->settings->local_endpoint);
+    if (facts.list_shows_learner == TRI_YES && needs_peer_metrics(memory, iteration))
+        member_poll_add_voters(&member_poll, iteration);
     if (can_ask)
-        progress_read(turn, &memory->leader, &member_poll, &facts);
+        progress_read(iteration, &memory->leader, &member_poll, &facts);
     if (!facts.own_answers)
-        read_first_progress(turn, &facts);
+        read_first_progress(iteration, &facts);
     if (member_poll.reads_metrics && facts.own_answers && facts.leader_answers) {
-        facts.leader_hears = progress_leader_has_traffic(turn, &memory->leader, &member_poll, &facts);
-        facts.is_reached = reached_evaluate(&memory->reached, turn, &member_poll);
+        facts.leader_has_traffic = progress_leader_has_traffic(iteration, &memory->leader, &member_poll, &facts);
+        facts.is_reached = reached_evaluate(&memory->reached, iteration, &member_poll);
     }
     memory->last = promote_decide(&memory->progress, &facts);
-    if (turn->membership == MEMBERSHIP_LEARNER && memory->learner_since_ms == 0)
+    if (iteration->membership == MEMBERSHIP_LEARNER && memory->learner_since_ms == 0)
         memory->learner_since_ms = facts.now_ms;
     if (memory->last.action == PROMOTE_DONE)
         memory->learner_since_ms = 0;
-    report_stall(memory, turn);
-    nudge(memory, turn, facts.now_ms);
+    report_stall(memory, iteration);
+    propose_noop(memory, iteration, facts.now_ms);
     if (!can_ask)
         return; /* etcd is down: other tasks pace and report that */
-    describe_wait(memory, turn, facts.now_ms, text);
-    iteration_report(turn,
+    describe_wait(memory, iteration, facts.now_ms, text);
+    iteration_report(iteration,
                      memory->last.action == PROMOTE_NOW    ? "promote"
                      : memory->last.action == PROMOTE_DONE ? "serve"
                                                            : "wait",
                      memory->last.reason, text);
     if (memory->last.action == PROMOTE_NOW)
-        promote_now(memory, turn);
+        promote_now(memory, iteration);
     else if (facts.list_shows_learner == TRI_YES && memory->last.again_in_ms == PROMOTE_NEAR_MS)
-        iteration_rerun_task_at(turn, facts.leader_read_at_ms + PROMOTE_NEAR_MS);
+        iteration_rerun_task_at(iteration, facts.leader_read_at_ms + PROMOTE_NEAR_MS);
     else if (memory->last.again_in_ms > 0)
-        iteration_again_in(turn, memory->last.again_in_ms);
+        iteration_again_in(iteration, memory->last.again_in_ms);
 }
 
-static void check_reachability(struct memory *memory, const struct turn *turn)
+static void check_reachability(struct memory *memory, const struct iteration *iteration)
 {
     struct reached *reached = &memory->reached;
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t asked_for_ms;
     char text[TEXT_BYTES];
 
-    if (turn->own.port_accepts == TRI_NO) /* check again after etcd's next start */
+    if (iteration->own.port_accepts == TRI_NO) /* check again after etcd's next start */
         *reached = (struct reached){0};
-    if (turn->membership != MEMBERSHIP_VOTER || !turn->own.has_quorum || reached->is_shown || turn->is_stopping ||
-        turn->access != REASON_UNKNOWN)
+    if (iteration->membership != MEMBERSHIP_VOTER || !iteration->own.has_quorum || reached->is_shown ||
+        iteration->is_stopping || iteration->access != REASON_UNKNOWN)
         return;
-    if (reached_ask(reached, turn, turn->id) == TRI_YES) {
+    if (reached_ask(reached, iteration, iteration->id) == TRI_YES) {
         if (reached->was_reported)
-            iteration_report(turn, "serve", REASON_IS_VOTER, "");
+            iteration_report(iteration, "serve", REASON_IS_VOTER, "");
         return;
     }
     asked_for_ms = world->now_ms(world->self) - reached->since_ms;
     if (asked_for_ms >= REPORT_AFTER_MS) {
         reached->was_reported = true;
-        reached_describe(reached, turn, REASON_UNREADY_UNREACHED, text, sizeof text);
-        iteration_report(turn, "wait", REASON_UNREADY_UNREACHED, text);
+        reached_describe(reached, iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
+        iteration_report(iteration, "wait", REASON_UNREADY_UNREACHED, text);
     }
-    iteration_again_in(turn, asked_for_ms < REPORT_AFTER_MS ? SOON_MS : LATER_MS);
+    iteration_again_in(iteration, asked_for_ms < REPORT_AFTER_MS ? SOON_MS : LATER_MS);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
 
-    if ((turn->own.port_accepts == TRI_YES || turn->membership == MEMBERSHIP_LEARNER) &&
-        turn->membership != MEMBERSHIP_NONE)
-        promote(memory, turn);
-    check_reachability(memory, turn);
+    if ((iteration->own.port_accepts == TRI_YES || iteration->membership == MEMBERSHIP_LEARNER) &&
+        iteration->membership != MEMBERSHIP_NONE)
+        promote(memory, iteration);
+    check_reachability(memory, iteration);
 }
 
 static void report(const void *own, struct report *out)
@@ -284,4 +287,4 @@ static void report(const void *own, struct report *out)
     out->is_reached = memory->reached.is_shown;
 }
 
-const struct duty duty_promote = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_promote = {run_iteration, report, sizeof(struct memory)};

@@ -17,50 +17,51 @@ enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };
 /* A starting API server briefly forbids requests that it later allows. A missing Role is permanent. */
 enum { FORBIDDEN_PERMANENT_MS = 10 * 1000 };
 
-static int64_t now_ms(const struct turn *turn)
+static int64_t now_ms(const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     return world->now_ms(world->self);
 }
 
-static enum tri is_terminating(const struct leaving *leaving, const struct turn *turn)
+static enum tri is_terminating(const struct leaving *leaving, const struct iteration *iteration)
 {
-    return leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
+    return leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
 }
 
 /* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
-static void update_limit(struct leaving *leaving, const struct turn *turn)
+static void update_limit(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t asked_for_ms = now_ms(turn) - turn->leaving_since_ms; /* the limit counts from leaving_since_ms */
+    int64_t asked_for_ms = now_ms(iteration) - iteration->leaving_since_ms; /* the limit counts from leaving_since_ms */
 
-    if (turn->usher->settings->leaves_by_grace && leaving->pod.grace_left_ms >= 0)
-        iteration_limit_leave(turn, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
+    if (iteration->usher->settings->uses_grace_period && leaving->pod.grace_left_ms >= 0)
+        iteration_limit_leave(iteration, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
 }
 
 /* A deletion is irreversible, so our pod is not read again once one was seen. It may be gone from the API by then. */
-static bool read_pod(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
+static bool read_pod(struct leaving *leaving, const struct iteration *iteration, struct deadline deadline,
                      struct usher_error *err)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
 
-    if (is_terminating(leaving, turn) == TRI_YES)
+    if (is_terminating(leaving, iteration) == TRI_YES)
         return true;
     world->read_pod(world->self, NULL, deadline, &leaving->pod, err);
     leaving->refusal = (struct api_refusal){leaving->pod.is_forbidden, leaving->pod.again_in_ms};
     if (leaving->pod.answer == API_UNKNOWN)
         return false;
-    if (is_terminating(leaving, turn) != TRI_UNKNOWN)
-        iteration_change_state(turn, leaving->pod.is_deleted ? STANDING_POD_ENDS : STANDING_POD_STAYS);
-    if (is_terminating(leaving, turn) == TRI_YES)
-        update_limit(leaving, turn);
+    if (is_terminating(leaving, iteration) != TRI_UNKNOWN)
+        iteration_change_state(iteration,
+                               leaving->pod.is_deleted ? MEMBER_STATE_POD_TERMINATES : MEMBER_STATE_POD_STAYS);
+    if (is_terminating(leaving, iteration) == TRI_YES)
+        update_limit(leaving, iteration);
     return true;
 }
 
 /* A failed read keeps the previous result. */
-static bool read_set(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
+static bool read_set(struct leaving *leaving, const struct iteration *iteration, struct deadline deadline,
                      struct usher_error *err)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct stateful_set_facts set = {0};
 
     if (leaving->pod.answer != API_FOUND || !leaving->pod.is_deleted || leaving->pod.set_name[0] == '\0')
@@ -80,38 +81,39 @@ static bool read_set(struct leaving *leaving, const struct turn *turn, struct de
  * restart runs the hook too). A stop signal repeats its request in every iteration, so any result read since the signal
  * is cached briefly.
  */
-static bool is_cached(const struct leaving *leaving, const struct turn *turn)
+static bool is_cached(const struct leaving *leaving, const struct iteration *iteration)
 {
     bool is_over =
         leaving->pod.answer == API_NOT_FOUND || (leaving->pod.answer == API_FOUND && leaving->pod.is_deleted);
 
-    return leaving->proof_read_at_ms != 0 && now_ms(turn) - leaving->proof_read_at_ms < PROOF_CACHED_MS &&
-           (is_over || (turn->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= turn->stopping_since_ms));
+    return leaving->proof_read_at_ms != 0 && now_ms(iteration) - leaving->proof_read_at_ms < PROOF_CACHED_MS &&
+           (is_over ||
+            (iteration->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= iteration->stopping_since_ms));
 }
 
 /* Retries with backoff, or after Retry-After, and always once more before the deadline. */
-static int64_t ask_again_at(const struct leaving *leaving, const struct turn *turn, int64_t at_ms)
+static int64_t ask_again_at(const struct leaving *leaving, const struct iteration *iteration, int64_t at_ms)
 {
     int64_t wanted_ms = leaving->refusal.again_in_ms;
     int64_t again_at_ms = at_ms + (wanted_ms > leaving->api_pause_ms ? wanted_ms : leaving->api_pause_ms);
-    int64_t last_ms = turn->leaving_since_ms + grace_limit_ms(turn) - LAST_CALL_MS;
+    int64_t last_ms = iteration->leaving_since_ms + grace_limit_ms(iteration) - LAST_CALL_MS;
 
     return at_ms < last_ms && again_at_ms > last_ms ? last_ms : again_at_ms;
 }
 
-static void back_off(struct leaving *leaving, const struct turn *turn)
+static void back_off(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t at_ms = now_ms(turn), pause_ms = leaving->api_pause_ms * 2;
+    int64_t at_ms = now_ms(iteration), pause_ms = leaving->api_pause_ms * 2;
 
     leaving->api_pause_ms = pause_ms < PAUSE_LEAST_MS  ? PAUSE_LEAST_MS
                             : pause_ms > PAUSE_MOST_MS ? PAUSE_MOST_MS
                                                        : pause_ms;
-    leaving->api_again_at_ms = ask_again_at(leaving, turn, at_ms);
+    leaving->api_again_at_ms = ask_again_at(leaving, iteration, at_ms);
     if (!leaving->refusal.is_forbidden)
         leaving->api_forbids_since_ms = 0;
     else if (leaving->api_forbids_since_ms == 0)
         leaving->api_forbids_since_ms = at_ms;
-    leaving->api_may_say =
+    leaving->api_may_respond =
         leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDDEN_PERMANENT_MS;
 }
 
@@ -119,37 +121,37 @@ static void back_off(struct leaving *leaving, const struct turn *turn)
  * The termination has used up its time without an answer from the API. The stop signal after the hook belongs to the
  * same termination, and gets the same result.
  */
-static bool is_given_up(struct leaving *leaving, const struct turn *turn)
+static bool is_given_up(struct leaving *leaving, const struct iteration *iteration)
 {
-    if (leaving->proof_read_at_ms >= turn->end_since_ms || !grace_is_over(turn, now_ms(turn)))
+    if (leaving->proof_read_at_ms >= iteration->end_since_ms || !grace_is_over(iteration, now_ms(iteration)))
         return false;
-    leaving->api_may_say = false;
+    leaving->api_may_respond = false;
     return true;
 }
 
 bool leaving_is_forbidden(const struct leaving *leaving)
 {
-    return leaving->api_forbids_since_ms != 0 && !leaving->api_may_say;
+    return leaving->api_forbids_since_ms != 0 && !leaving->api_may_respond;
 }
 
-void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
+void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t left_ms = turn->leaving_since_ms + grace_limit_ms(turn) - now_ms(turn);
+    int64_t left_ms = iteration->leaving_since_ms + grace_limit_ms(iteration) - now_ms(iteration);
     struct deadline deadline = deadline_in_ms(left_ms < ASK_LEAST_MS ? ASK_LEAST_MS
                                               : left_ms > ASK_MS     ? ASK_MS
                                                                      : left_ms);
     struct usher_error err = {0};
 
-    if (turn->usher->world->read_pod == NULL || is_cached(leaving, turn) || now_ms(turn) < leaving->api_again_at_ms ||
-        is_given_up(leaving, turn))
+    if (iteration->usher->world->read_pod == NULL || is_cached(leaving, iteration) ||
+        now_ms(iteration) < leaving->api_again_at_ms || is_given_up(leaving, iteration))
         return;
-    if (read_pod(leaving, turn, deadline, &err) && read_set(leaving, turn, deadline, &err)) {
+    if (read_pod(leaving, iteration, deadline, &err) && read_set(leaving, iteration, deadline, &err)) {
         leaving->api_again_at_ms = leaving->api_pause_ms = leaving->api_forbids_since_ms = 0;
-        leaving->api_may_say = false;
-        leaving->proof_read_at_ms = now_ms(turn);
+        leaving->api_may_respond = false;
+        leaving->proof_read_at_ms = now_ms(iteration);
     } else {
         log_warn("cannot check in the Kubernetes API whether this pod was scaled down: %s", err.text);
-        back_off(leaving, turn);
+        back_off(leaving, iteration);
     }
     leaving->api_problem = err;
 }

@@ -19,34 +19,35 @@ struct memory {
     char text[512]; /* the warning, or "" */
 };
 
-static void ask(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void ask(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct world *world = turn->usher->world;
-    const char *address = turn->usher->settings->local_endpoint;
-    struct started_how how = {0};
+    const struct world *world = iteration->usher->world;
+    const char *address = iteration->usher->settings->local_endpoint;
+    struct member_settings how = {0};
 
-    world->ask_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    world->read_member_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
     memory->quota_bytes = how.quota_bytes;
     memory->ask_at_ms = now_ms + ASK_EVERY_MS;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct endpoint_view *endpoint = &usher->view.endpoints[0];
     int64_t now_ms = usher->world->now_ms(usher->world->self);
     bool was_near = memory->text[0] != '\0';
 
-    if (!turn->own.answered)
+    if (!iteration->own.answered)
         memory->ask_at_ms = 0; /* etcd may restart with another quota */
-    if (!turn->own.answered || usher->world->ask_flags == NULL)
+    if (!iteration->own.answered || usher->world->read_member_flags == NULL)
         return;
     /* Also read the quota right before warning: etcd may have restarted with a larger one. */
     if (now_ms >= memory->ask_at_ms ||
-        (!was_near && quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
-        ask(memory, turn, now_ms);
-    if (!quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
+        (!was_near && quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
+        ask(memory, iteration, now_ms);
+    if (!quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes,
+                             was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
         memory->text[0] = '\0';
         return;
     }
@@ -66,4 +67,4 @@ static void report(const void *own, struct report *out)
     out->quota_is_near = memory->text;
 }
 
-const struct duty duty_quota = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_quota = {run_iteration, report, sizeof(struct memory)};

@@ -24,26 +24,26 @@ static bool has_address_of_another(const struct member_poll *member_poll, size_t
  * For our own member, the local TCP table shows which peers connect to it. It is not used while there is another
  * learner, which connects too.
  */
-static void note_callers(struct reached *reached, const struct turn *turn)
+static void note_callers(struct reached *reached, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct tcp_callers now = {0};
 
-    if (world->peer_callers != NULL && member_id_equals(reached->watch.target, turn->id) &&
-        !member_id_is_known(turn->usher->other_learner.id))
+    if (world->peer_callers != NULL && member_id_equals(reached->watch.target, iteration->id) &&
+        !member_id_is_known(iteration->usher->other_learner.id))
         world->peer_callers(world->self, &now);
-    tcp_callers_follow(&reached->callers, &now, world->now_ms(world->self));
+    tcp_callers_update(&reached->callers, &now, world->now_ms(world->self));
 }
 
-static void take_voter(const struct reached *reached, const struct turn *turn, const struct member_poll *member_poll,
-                       size_t at, struct reached_voter *out)
+static void take_voter(const struct reached *reached, const struct iteration *iteration,
+                       const struct member_poll *member_poll, size_t at, struct reached_voter *out)
 {
-    const struct gauge_reading *gauges = &member_poll->gauges[at];
-    const struct world *world = turn->usher->world;
-    bool is_ours = member_id_equals(member_poll->about, turn->id);
+    const struct peer_metrics *gauges = &member_poll->gauges[at];
+    const struct world *world = iteration->usher->world;
+    bool is_ours = member_id_equals(member_poll->about, iteration->id);
 
     out->is_up = !gauges->was_read ? TRI_UNKNOWN : gauges->shows_connected ? TRI_YES : TRI_NO;
-    out->way_ms = gauges->way_ms;
+    out->response_ms = gauges->response_ms;
     out->is_here = is_ours && gauges->is_here;
     if (is_ours && !gauges->is_here && !has_address_of_another(member_poll, at))
         out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
@@ -62,9 +62,9 @@ static bool asks_another_set(const struct usher *usher, const struct reached_fac
 }
 
 /* Restarts the check if the member or its URL has changed. */
-static void set_target(struct reached *reached, const struct turn *turn, const struct member *member)
+static void set_target(struct reached *reached, const struct iteration *iteration, const struct member *member)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     const char *urls[MEMBER_URLS_MAX];
     enum reach reach[MEMBER_URLS_MAX] = {REACH_UNKNOWN};
 
@@ -93,46 +93,47 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
  * Returns true if no request is needed: reachability is already proven, there is no other voter, or there is no member
  * list.
  */
-static bool is_answered(struct reached *reached, const struct turn *turn, struct member_id target,
+static bool is_answered(struct reached *reached, const struct iteration *iteration, struct member_id target,
                         enum tri *out_verdict)
 {
-    const struct cluster_view *view = &turn->usher->view;
+    const struct cluster_view *view = &iteration->usher->view;
     const struct member *member = member_list_find(&view->list, target);
 
     *out_verdict = TRI_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, turn->cluster) || member == NULL ||
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, iteration->cluster) || member == NULL ||
         member->peer_urls.count == 0)
         return true;
     if (!member->is_learner && member_list_voter_count(&view->list) == 1)
         reached->is_shown = true; /* there is no other voter */
     else
-        set_target(reached, turn, member);
+        set_target(reached, iteration, member);
     if (reached->is_shown)
         *out_verdict = TRI_YES;
     return reached->is_shown;
 }
 
-enum tri reached_evaluate(struct reached *reached, const struct turn *turn, const struct member_poll *member_poll)
+enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,
+                          const struct member_poll *member_poll)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct reached_facts facts = {.target = member_poll->about, .voter_count = member_poll->voter_count};
     enum tri verdict;
 
-    if (is_answered(reached, turn, member_poll->about, &verdict))
+    if (is_answered(reached, iteration, member_poll->about, &verdict))
         return verdict;
     if (member_poll->voter_count == 0) /* no voter was queried, or the list has none */
         return TRI_UNKNOWN;
-    note_callers(reached, turn);
+    note_callers(reached, iteration);
     for (size_t i = 0; i < member_poll->voter_count; i++) {
-        size_t at = member_poll_find(member_poll, turn, member_poll->voters[i]);
+        size_t at = member_poll_find(member_poll, iteration, member_poll->voters[i]);
         facts.voters[i].id = member_poll->voters[i];
         if (at > 0)
-            take_voter(reached, turn, member_poll, at, &facts.voters[i]);
+            take_voter(reached, iteration, member_poll, at, &facts.voters[i]);
     }
     facts.now_ms = world->now_ms(world->self);
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
                      member_poll->took_ms > FAR_MS || /* connecting takes several round trips */
-                     asks_another_set(turn->usher, &facts);
+                     asks_another_set(iteration->usher, &facts);
     facts.is_plain = strncmp(reached->url, "http://", 7) == 0;
     verdict = reached_judge(&reached->watch, &facts);
     note_denied(reached, &facts);
@@ -142,20 +143,20 @@ enum tri reached_evaluate(struct reached *reached, const struct turn *turn, cons
     return verdict;
 }
 
-enum tri reached_ask(struct reached *reached, const struct turn *turn, struct member_id target)
+enum tri reached_ask(struct reached *reached, const struct iteration *iteration, struct member_id target)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     struct member_poll member_poll;
     enum tri verdict;
 
-    if (is_answered(reached, turn, target, &verdict))
+    if (is_answered(reached, iteration, target, &verdict))
         return verdict;
     member_poll_begin(&member_poll, target,
-                      member_id_equals(target, turn->id) ? usher->settings->local_endpoint
-                                                         : usher_address_of(usher, target));
-    member_poll_add_voters(&member_poll, turn);
-    member_poll_run(&member_poll, turn);
-    return reached_evaluate(reached, turn, &member_poll);
+                      member_id_equals(target, iteration->id) ? usher->settings->local_endpoint
+                                                              : usher_address_of(usher, target));
+    member_poll_add_voters(&member_poll, iteration);
+    member_poll_run(&member_poll, iteration);
+    return reached_evaluate(reached, iteration, &member_poll);
 }
 
 static const char *reach_text(enum reach reach)
@@ -175,30 +176,30 @@ static const char *reach_text(enum reach reach)
     return "the connection was not tested";
 }
 
-void reached_name_denied(const struct reached *reached, const struct turn *turn, char *out, size_t out_bytes)
+void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char *out, size_t out_bytes)
 {
     struct bounded_text text;
 
     bounded_text_init(&text, DENIED_BYTES);
     for (size_t i = 0; i < reached->denied_count; i++) {
-        const struct member *voter = member_list_find(&turn->usher->view.list, reached->denied[i]);
-        bool is_ours = member_id_equals(reached->denied[i], turn->id);
-        const char *address =
-            is_ours ? turn->usher->settings->local_endpoint : usher_address_of(turn->usher, reached->denied[i]);
+        const struct member *voter = member_list_find(&iteration->usher->view.list, reached->denied[i]);
+        bool is_ours = member_id_equals(reached->denied[i], iteration->id);
+        const char *address = is_ours ? iteration->usher->settings->local_endpoint
+                                      : usher_address_of(iteration->usher, reached->denied[i]);
         if (voter != NULL)
             bounded_text_printf(&text, "%s%.100s (%.200s)", text.length_bytes > 0 ? ", " : "",
-                                usher_name_of(turn->usher, voter), address != NULL ? address : "no URL");
+                                usher_name_of(iteration->usher, voter), address != NULL ? address : "no URL");
     }
     text_parts_fit(bounded_text_c(&text), out, out_bytes);
     bounded_text_done(&text);
 }
 
-void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
+void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason, char *out,
                       size_t out_bytes)
 {
     char denied[DENIED_BYTES];
 
-    reached_name_denied(reached, turn, denied, sizeof denied);
+    reached_name_denied(reached, iteration, denied, sizeof denied);
     snprintf(
         out, out_bytes,
         "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",

@@ -27,13 +27,14 @@ struct reached { /* zeroed = nothing proven yet */
  * Reads the voters' peer metrics, unless reachability is already proven. Also returns UNKNOWN while the member list is
  * unknown.
  */
-enum tri reached_ask(struct reached *reached, const struct turn *turn, struct member_id target);
+enum tri reached_ask(struct reached *reached, const struct iteration *iteration, struct member_id target);
 /* Like reached_ask(), but uses the responses in `member_poll` instead of querying the voters. */
-enum tri reached_evaluate(struct reached *reached, const struct turn *turn, const struct member_poll *member_poll);
+enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,
+                          const struct member_poll *member_poll);
 /* Formats the message for `reason`, with the voters that cannot reach the member, its URL, and the remedy. */
-void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
+void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason, char *out,
                       size_t out_bytes);
 /* Lists the voters that cannot reach the member, as "etcd-0 (http://etcd-0:2379), etcd-1 (...)"; "" if none. */
-void reached_name_denied(const struct reached *reached, const struct turn *turn, char *out, size_t out_bytes);
+void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char *out, size_t out_bytes);
 
 #endif

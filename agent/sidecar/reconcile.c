@@ -58,19 +58,19 @@ static bool started_unseen(const struct usher *usher)
  * this pod ran is not added back, and the launcher keeps etcd stopped. One that was removed before this pod's etcd was
  * ever listed joins again, as on any start.
  */
-static void handle_removal(const struct turn *turn)
+static void handle_removal(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
-    bool by_us = turn->standing.has_left || turn->standing.removal_was_asked;
+    struct usher *usher = iteration->usher;
+    bool by_us = iteration->standing.has_left || iteration->standing.removal_was_asked;
     bool was_before = !by_us && started_unseen(usher); /* read it before the plan is changed */
     enum reason reason = by_us ? REASON_LEFT : was_before ? REASON_REMOVED_BEFORE : REASON_POD_WAS_REMOVED;
     const char *remedy = strcmp(reason_remedy(reason), "nothing") == 0 ? "" : reason_remedy(reason);
     struct usher_error err = {0};
     char text[1024];
 
-    usher->notes.left.cluster = turn->cluster;
-    usher->notes.left.member = turn->id;
-    if (!apply_notes(usher, &err)) {
+    usher->state_file.left.cluster = iteration->cluster;
+    usher->state_file.left.member = iteration->id;
+    if (!apply_state(usher, &err)) {
         log_error("cannot mark the removed member's data as stale: %s", err.text);
         return;
     }
@@ -80,46 +80,49 @@ static void handle_removal(const struct turn *turn)
         log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
         return;
     }
-    iteration_change_state(turn, by_us ? STANDING_LEFT : was_before ? STANDING_REMOVED_BEFORE : STANDING_REMOVED);
-    iteration_report(turn, by_us ? "left" : "removed", reason, text);
+    iteration_change_state(iteration, by_us        ? MEMBER_STATE_LEFT
+                                      : was_before ? MEMBER_STATE_REMOVED_BEFORE
+                                                   : MEMBER_STATE_REMOVED);
+    iteration_report(iteration, by_us ? "left" : "removed", reason, text);
 }
 
 /*
  * We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
  * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies.
  */
-static void settle_removal(struct memory *memory, const struct turn *turn, bool list_is_fresh)
+static void settle_removal(struct memory *memory, const struct iteration *iteration, bool list_is_fresh)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
-    if (!turn->standing.removal_was_asked || turn->asked != LEAVE_NOT_ASKED || turn->membership == MEMBERSHIP_NONE)
+    if (!iteration->standing.removal_was_asked || iteration->asked != LEAVE_NOT_ASKED ||
+        iteration->membership == MEMBERSHIP_NONE)
         memory->listed_since_ms = 0;
     else if (list_is_fresh && memory->listed_since_ms == 0)
         memory->listed_since_ms = now_ms;
     else if (list_is_fresh && now_ms - memory->listed_since_ms >= REMOVAL_LATE_MS)
-        iteration_change_state(turn, STANDING_REMOVAL_OVER);
+        iteration_change_state(iteration, MEMBER_STATE_REMOVAL_OVER);
 }
 
 /* etcd is running with a WAL: switch the plan to `existing`, and mark the bootstrap nonce as used. */
-static void settle_start(const struct turn *turn)
+static void settle_start(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct join_decision decision = {
-        .action = JOIN_START, .reason = REASON_START_LISTED, .target = turn->id, .cluster = turn->cluster};
-    bool marks_nonce = usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
+        .action = JOIN_START, .reason = REASON_START_LISTED, .target = iteration->id, .cluster = iteration->cluster};
+    bool marks_nonce = usher->state_file.nonce[0] != '\0' && !usher->state_file.nonce_was_used;
     struct usher_error err = {0};
 
-    if (usher->facts.wal.state != WAL_IDS || usher->notes_state == USHER_FILE_UNREADABLE)
+    if (usher->facts.wal.state != WAL_IDS || usher->state_file_status == STATE_FILE_UNREADABLE)
         return;
-    usher->notes.nonce_was_used |= marks_nonce;
+    usher->state_file.nonce_was_used |= marks_nonce;
     usher->message[0] = '\0';
-    if ((marks_nonce && !apply_notes(usher, &err)) || !apply_plan(usher, &decision, &err)) {
+    if ((marks_nonce && !apply_state(usher, &err)) || !apply_plan(usher, &decision, &err)) {
         log_warn("cannot update the start plan, will retry: %s", err.text);
         return;
     }
-    iteration_change_state(turn, STANDING_START_SETTLED);
-    iteration_update_record_at(turn, 0);
+    iteration_change_state(iteration, MEMBER_STATE_START_SETTLED);
+    iteration_update_record_at(iteration, 0);
 }
 
 static uint64_t digest_urls(uint64_t digest, const struct url_list *urls)
@@ -143,163 +146,167 @@ static uint64_t digest_of(const struct member_list *list)
 }
 
 /* Updates usher.json: the endpoints to query after a restart, the voters, and whether our member was one. */
-static bool update_state_file(const struct turn *turn)
+static bool update_state_file(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
-    struct usher_file *notes = &usher->notes;
+    struct usher *usher = iteration->usher;
+    struct state_file *notes = &usher->state_file;
     struct usher_error err = {0};
 
-    apply_note_members(usher, turn->id);
+    apply_state_set_members(usher, iteration->id);
     /*
      * For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
      * a restart.
      */
-    notes->was_voter = turn->membership == MEMBERSHIP_VOTER &&
-                       (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
-    if (apply_notes(usher, &err))
+    notes->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
+                       (notes->was_voter || notes->nonce[0] == '\0' || iteration->standing.is_recorded);
+    if (apply_state(usher, &err))
         return true;
     log_warn("cannot update usher.json, will retry: %s", err.text);
     return false;
 }
 
-static bool is_unconfirmed_bootstrap(const struct turn *turn)
+static bool is_unconfirmed_bootstrap(const struct iteration *iteration)
 {
-    return founding_is_unconfirmed(turn->usher->notes.nonce, turn->usher->notes.was_voter);
+    return bootstrap_is_unconfirmed(iteration->usher->state_file.nonce, iteration->usher->state_file.was_voter);
 }
 
 /*
  * The set record has another cluster, so the member that bootstrapped last puts its etcd on hold. An established member
  * keeps running, and needs an operator at its next start (G4).
  */
-static void refuse_bootstrap(const struct turn *turn)
+static void refuse_bootstrap(const struct iteration *iteration)
 {
     struct usher_error err = {0};
     char message[1024];
 
     snprintf(message, sizeof message, "%s" TEXT_NEXT "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED),
              reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
-    if (!apply_hold(turn->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
+    if (!apply_hold(iteration->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     else
-        iteration_change_state(turn, STANDING_START_OPEN);
+        iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
 }
 
 /*
  * The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
  * has formed a quorum with other late members. Its data is archived at the next start.
  */
-static bool hold_if_replaced(struct memory *memory, const struct turn *turn)
+static bool hold_if_replaced(struct memory *memory, const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct usher_error err = {0};
 
     if (usher->record.state >= RECORD_EMPTY)
-        memory->replaced = set_record_replaced(&usher->record, turn->cluster) ? turn->cluster : (struct cluster_id){0};
-    if (!cluster_id_equals(memory->replaced, turn->cluster))
+        memory->replaced =
+            set_record_replaced(&usher->record, iteration->cluster) ? iteration->cluster : (struct cluster_id){0};
+    if (!cluster_id_equals(memory->replaced, iteration->cluster))
         return false;
-    if (turn->plan == PLAN_START &&
+    if (iteration->plan == PLAN_START &&
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
-    iteration_change_state(turn, STANDING_START_OPEN);
-    if (turn->plan == PLAN_START ||
-        turn->own.port_accepts != TRI_NO) /* once etcd is on hold, the join decision takes over */
-        iteration_report(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
+    iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
+    if (iteration->plan == PLAN_START ||
+        iteration->own.port_accepts != TRI_NO) /* once etcd is on hold, the join decision takes over */
+        iteration_report(iteration, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
 
-static void report_other_cluster(const struct turn *turn)
+static void report_other_cluster(const struct iteration *iteration)
 {
     char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[512];
 
-    id_to_hex(turn->usher->record.cluster.value, recorded);
-    id_to_hex(turn->cluster.value, ours);
+    id_to_hex(iteration->usher->record.cluster.value, recorded);
+    id_to_hex(iteration->cluster.value, ours);
     snprintf(
         text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
         reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
-    iteration_report(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
+    iteration_report(iteration, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
 }
 
 /* Call this right after the record was read. An older copy may lack a member of our own set that has joined since. */
-static void note_other_sites(const struct turn *turn)
+static void note_other_sites(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct stateful_set_facts set = stateful_set_named(usher->settings->join.slot_name);
-    const struct seat_book owners = {
+    const struct member_owners owners = {
         .record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
 
     for (size_t i = 0; usher->record.state == RECORD_CLUSTER && i < usher->view.list.count; i++) {
         const struct member *member = &usher->view.list.members[i];
-        usher->has_seen_other_site |=
-            !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&owners, member);
+        usher->has_seen_other_site |= !member->is_learner && !member_id_equals(member->id, iteration->id) &&
+                                      !member_owner_is_our_set(&owners, member);
     }
 }
 
-static void read_and_write_record(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void read_and_write_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     enum record_verdict verdict;
     struct usher_error err = {0};
 
-    iteration_update_record_at(turn, now_ms + RECORD_AGAIN_MS);
-    iteration_defer_record_read(turn, now_ms + RECORD_AGAIN_MS);
+    iteration_update_record_at(iteration, now_ms + RECORD_AGAIN_MS);
+    iteration_defer_record_read(iteration, now_ms + RECORD_AGAIN_MS);
     observe_record(usher);
-    verdict = record_judge(&usher->record, turn->cluster);
-    if (!record_still_names_another(turn->standing.other_cluster_is_recorded, verdict))
-        iteration_change_state(turn, STANDING_OTHER_GONE);
+    verdict = record_judge(&usher->record, iteration->cluster);
+    if (!record_still_names_another(iteration->standing.other_cluster_is_recorded, verdict))
+        iteration_change_state(iteration, MEMBER_STATE_OTHER_GONE);
     if (verdict == RECORD_NAMES_ANOTHER) {
-        iteration_change_state(turn, STANDING_OTHER_RECORDED);
-        report_other_cluster(turn);
-        if (founding_must_stop(verdict, is_unconfirmed_bootstrap(turn)))
-            refuse_bootstrap(turn);
+        iteration_change_state(iteration, MEMBER_STATE_OTHER_RECORDED);
+        report_other_cluster(iteration);
+        if (bootstrap_must_stop(verdict, is_unconfirmed_bootstrap(iteration)))
+            refuse_bootstrap(iteration);
         return;
     }
-    if (!apply_record_adopt(usher, turn->cluster, turn->id, &usher->view.list, deadline_never(), &err)) {
+    if (!apply_record_adopt(usher, iteration->cluster, iteration->id, &usher->view.list, deadline_never(), &err)) {
         log_warn("cannot write the set record, will retry: %s", err.text);
         return;
     }
-    iteration_change_state(turn, STANDING_RECORDED);
-    note_other_sites(turn);
-    if (is_unconfirmed_bootstrap(turn))
+    iteration_change_state(iteration, MEMBER_STATE_RECORDED);
+    note_other_sites(iteration);
+    if (is_unconfirmed_bootstrap(iteration))
         memory->list_digest = 0; /* update usher.json too */
     /*
      * Update again when the member list changes, and every few minutes in any case: an emptied record would allow a
      * second bootstrap by a new pod, or after the next outage.
      */
-    iteration_update_record_at(turn, now_ms + RECORD_RECHECK_MS +
-                                         (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
+    iteration_update_record_at(iteration,
+                               now_ms + RECORD_RECHECK_MS +
+                                   (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
 /*
  * A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
  * is a restored cluster, which only its bootstrap member may record.
  */
-static void update_record(struct memory *memory, const struct turn *turn)
+static void update_record(struct memory *memory, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
-    if (turn->usher->record_store.read == NULL || now_ms < turn->record_again_at_ms ||
-        (turn->leaving_since_ms >= 0 && !(is_unconfirmed_bootstrap(turn) && !turn->standing.is_recorded &&
-                                          set_record_is_restoring(&turn->usher->record))))
+    if (iteration->usher->record_store.read == NULL || now_ms < iteration->record_again_at_ms ||
+        (iteration->leaving_since_ms >= 0 &&
+         !(is_unconfirmed_bootstrap(iteration) && !iteration->standing.is_recorded &&
+           set_record_is_restoring(&iteration->usher->record))))
         return;
-    if (world->api_gives_way != NULL)
-        world->api_gives_way(world->self, true);
-    read_and_write_record(memory, turn, now_ms);
-    if (world->api_gives_way != NULL)
-        world->api_gives_way(world->self, false);
+    if (world->set_api_interruptible != NULL)
+        world->set_api_interruptible(world->self, true);
+    read_and_write_record(memory, iteration, now_ms);
+    if (world->set_api_interruptible != NULL)
+        world->set_api_interruptible(world->self, false);
 }
 
-static void keep_archives(struct memory *memory, const struct turn *turn)
+static void keep_archives(struct memory *memory, const struct iteration *iteration)
 {
     struct usher_error err = {0};
 
-    if (turn->membership != MEMBERSHIP_VOTER) /* it may have rejoined, and archived data, since the sidecar started */
+    if (iteration->membership !=
+        MEMBERSHIP_VOTER) /* it may have rejoined, and archived data, since the sidecar started */
         memory->archives_are_pruned = false;
-    if (memory->archives_are_pruned || turn->membership != MEMBERSHIP_VOTER)
+    if (memory->archives_are_pruned || iteration->membership != MEMBERSHIP_VOTER)
         return;
     memory->archives_are_pruned = true;
-    if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir,
-                                turn->usher->settings->keep_archives, &err))
+    if (!data_dir_prune_archives(iteration->usher->settings->data_dir, iteration->usher->settings->wal_dir,
+                                 iteration->usher->settings->keep_archives, &err))
         log_warn("cannot delete old archives: %s", err.text);
 }
 
@@ -307,15 +314,15 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
  * Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
  * deleted only after it was restored.
  */
-static void discard_restore(struct memory *memory, const struct turn *turn)
+static void discard_restore(struct memory *memory, const struct iteration *iteration)
 {
-    const struct settings *settings = turn->usher->settings;
+    const struct settings *settings = iteration->usher->settings;
     char fetched[PATH_BYTES + 32], sent[PATH_BYTES + 32];
     struct usher_error err = {0};
 
-    if (cluster_id_equals(memory->restore_is_over_in, turn->cluster) || turn->membership != MEMBERSHIP_VOTER)
+    if (cluster_id_equals(memory->restore_is_over_in, iteration->cluster) || iteration->membership != MEMBERSHIP_VOTER)
         return;
-    memory->restore_is_over_in = turn->cluster;
+    memory->restore_is_over_in = iteration->cluster;
     snprintf(fetched, sizeof fetched, "%s/" RESTORE_SNAPSHOT, settings->data_dir);
     snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
     if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||
@@ -323,42 +330,43 @@ static void discard_restore(struct memory *memory, const struct turn *turn)
         log_warn("cannot delete the temporary files of the restore: %s", err.text);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct usher *usher = turn->usher;
-    bool is_fresh = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster) &&
-                    member_id_is_known(turn->id);
-    const struct seat_facts seat = {
+    struct usher *usher = iteration->usher;
+    bool is_fresh = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster) &&
+                    member_id_is_known(iteration->id);
+    const struct membership_facts seat = {
         .list_is_fresh = is_fresh,
-        .is_listed = turn->membership != MEMBERSHIP_NONE,
-        .etcd_answers = turn->own.answered,
-        .plan_says_start = turn->plan == PLAN_START,
+        .is_listed = iteration->membership != MEMBERSHIP_NONE,
+        .etcd_answers = iteration->own.answered,
+        .plan_says_start = iteration->plan == PLAN_START,
         .has_ids = usher->facts.wal.state == WAL_IDS,
-        .removal_was_asked = turn->standing.removal_was_asked,
-        .is_settled = turn->standing.was_removed || turn->standing.has_left,
+        .removal_was_asked = iteration->standing.removal_was_asked,
+        .is_settled = iteration->standing.was_removed || iteration->standing.has_left,
     };
     bool is_replaced;
     uint64_t digest;
 
-    if (seat_is_lost(&seat))
-        handle_removal(turn);
-    settle_removal(memory, turn, is_fresh);
-    is_replaced = hold_if_replaced(memory, turn);
-    if (!iteration_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
-        set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->notes.nonce, turn->cluster))
+    if (membership_is_lost(&seat))
+        handle_removal(iteration);
+    settle_removal(memory, iteration, is_fresh);
+    is_replaced = hold_if_replaced(memory, iteration);
+    if (!iteration_is_listed(iteration) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
+        set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->state_file.nonce,
+                                  iteration->cluster))
         return;
-    if (!turn->standing.start_is_settled && !is_replaced &&
-        !(turn->standing.other_cluster_is_recorded && is_unconfirmed_bootstrap(turn)))
-        settle_start(turn);
+    if (!iteration->standing.start_is_settled && !is_replaced &&
+        !(iteration->standing.other_cluster_is_recorded && is_unconfirmed_bootstrap(iteration)))
+        settle_start(iteration);
     digest = digest_of(&usher->view.list);
-    if (digest != memory->list_digest && update_state_file(turn)) {
+    if (digest != memory->list_digest && update_state_file(iteration)) {
         memory->list_digest = digest;
-        iteration_update_record_at(turn, 0);
+        iteration_update_record_at(iteration, 0);
     }
-    update_record(memory, turn);
-    keep_archives(memory, turn);
-    discard_restore(memory, turn);
+    update_record(memory, iteration);
+    keep_archives(memory, iteration);
+    discard_restore(memory, iteration);
 }
 
-const struct duty duty_keep = {take_turn, NULL, sizeof(struct memory)};
+const struct sidecar_task task_reconcile = {run_iteration, NULL, sizeof(struct memory)};

@@ -19,38 +19,39 @@ static void begin(struct restart_hold *hold, int64_t asked_since_ms)
 
 /* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods
  * are read. */
-static void report_hold(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts,
+static void report_hold(struct leaving *leaving, const struct iteration *iteration, const struct restart_facts *facts,
                         const struct restart_decision *decision)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct restart_hold *hold = &leaving->restart;
     char text[sizeof hold->reported];
 
     if (hold->reported_reason == decision->reason && world->now_ms(world->self) < hold->report_again_at_ms)
         return;
-    restart_describe(turn, hold, facts, decision, text);
+    restart_describe(iteration, hold, facts, decision, text);
     hold->reported_reason = decision->reason;
     hold->report_again_at_ms = world->now_ms(world->self) + OTHER_PODS_AGAIN_MS;
     if (strcmp(hold->reported, text) == 0)
         return;
     memcpy(hold->reported, text, sizeof text);
-    iteration_send_progress(turn, hold->reported);
-    iteration_note(turn, "hold", decision->reason, hold->reported);
+    iteration_send_progress(iteration, hold->reported);
+    iteration_note(iteration, "hold", decision->reason, hold->reported);
     log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", hold->reported);
     if (decision->reason == REASON_RESTART_QUORUM && hold->events < EVENTS_MAX) {
         hold->events++;
-        usher_event(turn->usher, true, "RestartHeld", hold->reported);
+        usher_event(iteration->usher, true, "RestartHeld", hold->reported);
     }
 }
 
-static void move_leader(struct leaving *leaving, const struct turn *turn, const struct restart_decision *decision)
+static void move_leader(struct leaving *leaving, const struct iteration *iteration,
+                        const struct restart_decision *decision)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    iteration_report(turn, "move-leader", decision->reason, "");
+    iteration_report(iteration, "move-leader", decision->reason, "");
     world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(TRANSFER_MS),
                        &answer);
     if (answer.outcome == CALL_OK)
@@ -62,26 +63,26 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, const 
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
  * seen, and our etcd's connections to them, then stand in for the list. The result is only fit for a hold, never for a
  * membership change. The caller frees it; NULL = out of memory. */
-static struct cluster_view *view_without_access(const struct turn *turn, struct quorum_health *out_health)
+static struct cluster_view *view_without_access(const struct iteration *iteration, struct quorum_health *out_health)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const char *address = usher->settings->local_endpoint;
-    struct deadline deadline = deadline_in_ms(GAUGE_READ_MS);
+    struct deadline deadline = deadline_in_ms(PEER_METRICS_READ_MS);
     struct cluster_view *view = calloc(1, sizeof *view);
 
     if (view == NULL)
         return NULL;
     view->live = LIVE_REACHABLE;
-    view->cluster = turn->cluster;
-    for (size_t i = 0; i < usher->notes.voter_count; i++) {
+    view->cluster = iteration->cluster;
+    for (size_t i = 0; i < usher->state_file.voter_count; i++) {
         struct member *member = &view->list.members[view->list.count++];
-        struct gauge_reading reading = {.was_read = true, .shows_connected = true};
-        member->id = usher->notes.voters[i];
-        member->peer_urls.count = usher->notes.voter_urls[i][0] != '\0' ? 1 : 0;
-        memcpy(member->peer_urls.url[0], usher->notes.voter_urls[i], URL_BYTES);
-        if (!member_id_equals(member->id, turn->id)) {
-            reading = (struct gauge_reading){0};
-            usher->world->gauges(usher->world->self, &address, 1, member->id, deadline, &reading);
+        struct peer_metrics reading = {.was_read = true, .shows_connected = true};
+        member->id = usher->state_file.voters[i];
+        member->peer_urls.count = usher->state_file.voter_urls[i][0] != '\0' ? 1 : 0;
+        memcpy(member->peer_urls.url[0], usher->state_file.voter_urls[i], URL_BYTES);
+        if (!member_id_equals(member->id, iteration->id)) {
+            reading = (struct peer_metrics){0};
+            usher->world->read_peer_metrics(usher->world->self, &address, 1, member->id, deadline, &reading);
         }
         out_health->is_healthy[i] = reading.was_read && reading.shows_connected;
     }
@@ -108,121 +109,124 @@ static bool may_hold(const struct restart_facts *restart)
  * A hold is released only on pods that were read in this iteration: another pod may have begun to terminate since the
  * last round. A HOLD without a reason means that the round is not complete yet.
  */
-static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct turn *turn,
+static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct iteration *iteration,
                                                     struct restart_facts *restart)
 {
     struct other_pods *others = &leaving->restart.others;
-    bool is_fresh = other_pods_read(others, leaving, turn, restart->leave);
+    bool is_fresh = other_pods_read(others, leaving, iteration, restart->leave);
     struct restart_decision decision;
 
-    other_pods_fill(others, turn, restart);
+    other_pods_fill(others, iteration, restart);
     decision = restart_decide(restart);
     if (is_fresh || decision.action == RESTART_HOLD)
         return decision;
     others->again_at_ms = 0;
-    if (!other_pods_read(others, leaving, turn, restart->leave))
+    if (!other_pods_read(others, leaving, iteration, restart->leave))
         return (struct restart_decision){.action = RESTART_HOLD};
-    other_pods_fill(others, turn, restart);
+    other_pods_fill(others, iteration, restart);
     return restart_decide(restart);
 }
 
-static struct restart_decision judge(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart,
-                                     struct leave_facts *leave)
+static struct restart_decision judge(struct leaving *leaving, const struct iteration *iteration,
+                                     struct restart_facts *restart, struct leave_facts *leave)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
-    restart->without_quorum_ms = turn->quorum_read_at_ms < 0 ? -1 : now_ms - turn->quorum_read_at_ms;
+    restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->read_pod != NULL && !leaving_is_forbidden(leaving);
-    restart->set_ends = stateful_set_ends(&leaving->set);
-    restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 && turn->three_voters_at_ms >= 0 &&
-                                    now_ms - turn->three_voters_at_ms < RESTART_REPLACEMENT_MS;
+    restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
+    restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 &&
+                                    iteration->three_voters_at_ms >= 0 &&
+                                    now_ms - iteration->three_voters_at_ms < RESTART_REPLACEMENT_MS;
     if (!may_hold(restart) &&
         (restart->has_api || !member_id_equals(leave->leader, leave->ours))) /* leadership transfer needs no API */
         return (struct restart_decision){0};
-    if (leave->view == &turn->usher->view)
-        observe_health(turn->usher, &restart->health);
+    if (leave->view == &iteration->usher->view)
+        observe_health(iteration->usher, &restart->health);
     /*
      * Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that.
      */
-    leaving_read_proof(leaving, turn);
-    leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
+    leaving_read_proof(leaving, iteration);
+    leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
     leave->ordinal = leaving->pod.ordinal;
-    restart->set_ends = stateful_set_ends(&leaving->set);
+    restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
     restart->is_orphaned = leaving->pod.answer == API_FOUND && leaving->pod.set_name[0] == '\0';
-    return decide_on_fresh_pods(leaving, turn, restart);
+    return decide_on_fresh_pods(leaving, iteration, restart);
 }
 
 /*
  * Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
  * once, at least one sees the other. Returns true if ours is published at the end of this iteration.
  */
-static bool publish_termination(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
+static bool publish_termination(struct leaving *leaving, const struct iteration *iteration,
+                                const struct member_list *list)
 {
-    if (leaving->termination_is_published || turn->usher->world->told_ends == NULL ||
-        !other_pods_include_other_sites(turn, list))
+    if (leaving->termination_is_published || iteration->usher->world->read_terminations == NULL ||
+        !other_pods_include_other_sites(iteration, list))
         return false;
-    leaving_read_proof(leaving, turn);
-    leaving->termination_is_published = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid) == TRI_YES;
+    leaving_read_proof(leaving, iteration);
+    leaving->termination_is_published =
+        leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid) == TRI_YES;
     return leaving->termination_is_published;
 }
 
-static void report_released(const struct turn *turn, const struct restart_hold *hold, bool is_deadline_over)
+static void report_released(const struct iteration *iteration, const struct restart_hold *hold, bool is_deadline_over)
 {
     static const char expired[] =
         "the grace period is ending, so etcd stops now; the cluster may have no quorum until more voters are back";
 
     if (is_deadline_over) {
         log_line(LOG_LEVEL_WARN, reason_name(hold->reported_reason), "%s", expired);
-        usher_event(turn->usher, true, "RestartHoldExpired", expired);
+        usher_event(iteration->usher, true, "RestartHoldExpired", expired);
     } else {
         log_info("this restart is no longer delayed");
     }
 }
 
-static bool holds(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart,
+static bool holds(struct leaving *leaving, const struct iteration *iteration, struct restart_facts *restart,
                   struct leave_facts *leave)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct restart_decision decision;
 
-    if (publish_termination(leaving, turn, &leave->view->list))
+    if (publish_termination(leaving, iteration, &leave->view->list))
         return true;
-    begin(&leaving->restart, turn->leaving_since_ms);
-    decision = judge(leaving, turn, restart, leave);
+    begin(&leaving->restart, iteration->leaving_since_ms);
+    decision = judge(leaving, iteration, restart, leave);
     switch (decision.action) {
     case RESTART_HOLD:
         if (decision.reason != REASON_UNKNOWN)
-            report_hold(leaving, turn, restart, &decision);
+            report_hold(leaving, iteration, restart, &decision);
         world->wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
-        move_leader(leaving, turn, &decision);
+        move_leader(leaving, iteration, &decision);
         return true;
     case RESTART_GO:
         break;
     }
     if (leaving->restart.reported[0] != '\0')
-        report_released(turn, &leaving->restart, leave->is_deadline_over);
+        report_released(iteration, &leaving->restart, leave->is_deadline_over);
     leaving->restart.is_holding = false;
     return false;
 }
 
-bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
 {
     struct leave_facts leave = *facts;
     struct restart_facts restart = {.leave = &leave};
     bool is_locked_out =
-        facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && turn->own.has_quorum;
+        facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && iteration->own.has_quorum;
     struct cluster_view *stand_in =
-        is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(turn, &restart.health) : NULL;
+        is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(iteration, &restart.health) : NULL;
     bool is_held;
 
     if (stand_in != NULL) {
         leave.view = stand_in;
         leave.leader = (struct member_id){0};
     }
-    is_held = holds(leaving, turn, &restart, &leave);
+    is_held = holds(leaving, iteration, &restart, &leave);
     free(stand_in);
     return is_held;
 }

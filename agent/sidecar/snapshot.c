@@ -27,7 +27,7 @@ struct memory {
     struct taken_snapshot last; /* the newest known successful snapshot, by any member */
     bool is_unwritten;          /* we took it, and it is not in the set record yet */
     bool is_taking;             /* this sidecar is taking a snapshot */
-    bool another_takes;
+    bool another_in_progress;
     struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
     bool etcd_stops, etcd_is_unresponsive; /* why we cancelled the snapshot */
@@ -39,17 +39,17 @@ struct memory {
 };
 
 /* --- the last known snapshot --- */
-static bool is_at_our_destination(const struct turn *turn, const struct taken_snapshot *snapshot)
+static bool is_at_our_destination(const struct iteration *iteration, const struct taken_snapshot *snapshot)
 {
-    return schedule_is_stored_in(snapshot, turn->usher->settings->snapshot_to);
+    return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to);
 }
 
-static void learn(struct memory *memory, const struct turn *turn, const struct taken_snapshot *reported)
+static void learn(struct memory *memory, const struct iteration *iteration, const struct taken_snapshot *reported)
 {
-    int64_t every_ms = turn->usher->settings->snapshot_every_ms;
+    int64_t every_ms = iteration->usher->settings->snapshot_every_ms;
 
-    if (!schedule_is_news(reported, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) ||
-        !is_at_our_destination(turn, reported))
+    if (!schedule_is_newer(reported, &memory->last, iteration->cluster, every_ms, (int64_t)time(NULL)) ||
+        !is_at_our_destination(iteration, reported))
         return;
     memory->last = *reported;
     memory->is_unwritten = false;
@@ -59,51 +59,51 @@ static void learn(struct memory *memory, const struct turn *turn, const struct t
  * Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
  * absent. Only the sidecars know whether a snapshot is in progress.
  */
-static void ask_others(struct memory *memory, const struct turn *turn)
+static void ask_others(struct memory *memory, const struct iteration *iteration)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    struct told_snapshot reported[MEMBERS_MAX];
+    struct reported_snapshot reported[MEMBERS_MAX];
 
-    if (usher->record_store.read != NULL && iteration_read_record(turn) && usher->record.state == RECORD_CLUSTER)
-        learn(memory, turn, &usher->record.snapshot);
-    memory->another_takes = false;
-    world->told_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
+    if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
+        learn(memory, iteration, &usher->record.snapshot);
+    memory->another_in_progress = false;
+    world->read_agent_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;
 
-        if (!schedule_is_of_our_set(&usher->record, turn->id, id))
+        if (!schedule_is_of_our_set(&usher->record, iteration->id, id))
             continue;
-        if (reported[i].last.at_s > 0 && !is_at_our_destination(turn, &reported[i].last)) {
+        if (reported[i].last.at_s > 0 && !is_at_our_destination(iteration, &reported[i].last)) {
             memory->stores_elsewhere[i] = id;
             continue;
         }
-        if (schedule_is_of_our_set(&usher->record, turn->id,
+        if (schedule_is_of_our_set(&usher->record, iteration->id,
                                    reported[i].last.member)) /* older sidecars also relay those of other sets */
-            learn(memory, turn, &reported[i].last);
-        memory->another_takes |= reported[i].is_taking;
+            learn(memory, iteration, &reported[i].last);
+        memory->another_in_progress |= reported[i].is_taking;
     }
 }
 
-static void write_record(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void write_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
 
     memory->write_again_at_ms = now_ms + WRITE_AGAIN_MS;
-    if (world->api_gives_way != NULL)
-        world->api_gives_way(world->self, true);
-    memory->is_unwritten = !iteration_read_record(turn) || turn->usher->record.state != RECORD_CLUSTER ||
-                           !apply_record_snapshot(turn->usher, &memory->last, &err);
-    if (world->api_gives_way != NULL)
-        world->api_gives_way(world->self, false);
+    if (world->set_api_interruptible != NULL)
+        world->set_api_interruptible(world->self, true);
+    memory->is_unwritten = !iteration_read_record(iteration) || iteration->usher->record.state != RECORD_CLUSTER ||
+                           !apply_record_snapshot(iteration->usher, &memory->last, &err);
+    if (world->set_api_interruptible != NULL)
+        world->set_api_interruptible(world->self, false);
     if (memory->is_unwritten)
         log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
 }
 
 /* --- our own snapshot --- */
-static void note_failure(struct memory *memory, const struct turn *turn, int64_t now_ms, const char *cause)
+static void note_failure(struct memory *memory, const struct iteration *iteration, int64_t now_ms, const char *cause)
 {
     char failure[FAILURE_BYTES], text[4 * FAILURE_BYTES];
     bool is_new;
@@ -120,20 +120,20 @@ static void note_failure(struct memory *memory, const struct turn *turn, int64_t
     memory->again_at_ms = 0;
     log_line(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), "%s", failure);
     if (is_new)
-        usher_event(turn->usher, true, "SnapshotFailed", failure);
+        usher_event(iteration->usher, true, "SnapshotFailed", failure);
 }
 
-static void note_success(struct memory *memory, const struct turn *turn, int64_t now_ms,
+static void note_success(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
                          const struct taken_snapshot *taken)
 {
     memory->last = *taken;
-    memory->last.cluster = turn->cluster;
+    memory->last.cluster = iteration->cluster;
     memory->taken_count++;
     memory->failure[0] = '\0';
     log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->place, (unsigned long long)taken->bytes,
              (unsigned long long)taken->revision);
-    if (turn->usher->record_store.read != NULL)
-        write_record(memory, turn, now_ms);
+    if (iteration->usher->record_store.read != NULL)
+        write_record(memory, iteration, now_ms);
 }
 
 #define UNRESPONSIVE_TEXT                                                                                              \
@@ -142,72 +142,72 @@ static void note_success(struct memory *memory, const struct turn *turn, int64_t
     "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
 
 /* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
-static void cancel_if_blocking(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void cancel_if_blocking(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
 
-    memory->etcd_stops |= turn->asked != LEAVE_NOT_ASKED;
-    memory->etcd_is_unresponsive |= schedule_must_let_go(now_ms - turn->quorum_read_at_ms);
+    memory->etcd_stops |= iteration->asked != LEAVE_NOT_ASKED;
+    memory->etcd_is_unresponsive |= schedule_must_abort(now_ms - iteration->quorum_read_at_ms);
     if (memory->etcd_stops || memory->etcd_is_unresponsive)
         world->end_snapshot(world->self);
 }
 
-static void check_result(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void check_result(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct taken_snapshot taken = {0};
     struct usher_error err = {0};
-    enum snapshot_progress progress = world->ask_snapshot(world->self, &taken, &err);
+    enum snapshot_progress progress = world->poll_snapshot(world->self, &taken, &err);
 
-    if (progress == SNAPSHOT_GOES_ON) {
-        cancel_if_blocking(memory, turn, now_ms);
+    if (progress == SNAPSHOT_RUNNING) {
+        cancel_if_blocking(memory, iteration, now_ms);
         return;
     }
     memory->is_taking = false;
     if (progress == SNAPSHOT_DONE)
-        note_success(memory, turn, now_ms, &taken);
+        note_success(memory, iteration, now_ms, &taken);
     else if (memory->etcd_stops)
         log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
     else
-        note_failure(memory, turn, now_ms, memory->etcd_is_unresponsive ? UNRESPONSIVE_TEXT : err.text);
+        note_failure(memory, iteration, now_ms, memory->etcd_is_unresponsive ? UNRESPONSIVE_TEXT : err.text);
 }
 
-static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct settings *settings = turn->usher->settings;
-    const struct world *world = turn->usher->world;
+    const struct settings *settings = iteration->usher->settings;
+    const struct world *world = iteration->usher->world;
     int64_t limit_ms = settings->snapshot_every_ms > LIMIT_LEAST_MS ? settings->snapshot_every_ms : LIMIT_LEAST_MS;
     struct usher_error err = {0};
 
     log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
              settings->snapshot_to);
     memory->etcd_stops = memory->etcd_is_unresponsive = false;
-    memory->is_taking = world->begin_snapshot(world->self, turn->id, deadline_in_ms(limit_ms), &err);
+    memory->is_taking = world->begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)
-        note_failure(memory, turn, now_ms, err.text);
+        note_failure(memory, iteration, now_ms, err.text);
 }
 
 /* --- which member takes the snapshot --- */
-static bool may_take(const struct turn *turn)
+static bool may_take(const struct iteration *iteration)
 {
-    return iteration_is_listed(turn) && turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum &&
-           !turn->is_stopping && !turn->standing.other_cluster_is_recorded;
+    return iteration_is_listed(iteration) && iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum &&
+           !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded;
 }
 
-static struct schedule_decision decide(const struct memory *memory, const struct turn *turn, int64_t now_ms)
+static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     struct leave_facts cluster = {
-        .view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
+        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
     struct schedule_facts facts = {.cluster = &cluster,
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,
-                                   .another_takes = memory->another_takes,
+                                   .another_in_progress = memory->another_in_progress,
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
 
-    iteration_poll_all(turn);
-    cluster.leader = turn->own.leader;
+    iteration_poll_all(iteration);
+    cluster.leader = iteration->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
     for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since the sidecars were queried */
         const struct member *member = member_list_find(&usher->view.list, memory->stores_elsewhere[i]);
@@ -218,9 +218,9 @@ static struct schedule_decision decide(const struct memory *memory, const struct
 }
 
 /* Returns true if a snapshot is due according to what is already known. Makes no requests. */
-static bool is_due(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static bool is_due(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    int64_t every_ms = turn->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
+    int64_t every_ms = iteration->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
     bool was_due = memory->is_due;
 
     memory->is_due = schedule_is_due(&memory->last, every_ms, now_s);
@@ -233,32 +233,32 @@ static bool is_due(struct memory *memory, const struct turn *turn, int64_t now_m
     return memory->is_due;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
     struct schedule_decision decision;
 
     if (usher->settings->snapshot_every_ms == 0 || usher->world->begin_snapshot == NULL)
         return;
     if (memory->is_taking)
-        check_result(memory, turn, now_ms);
+        check_result(memory, iteration, now_ms);
     if (usher->record.state == RECORD_CLUSTER)
-        learn(memory, turn, &usher->record.snapshot);
-    if (turn->asked != LEAVE_NOT_ASKED)
+        learn(memory, iteration, &usher->record.snapshot);
+    if (iteration->asked != LEAVE_NOT_ASKED)
         return;
     if (memory->is_unwritten && now_ms >= memory->write_again_at_ms)
-        write_record(memory, turn, now_ms);
-    if (!is_due(memory, turn, now_ms) || memory->is_taking || !may_take(turn) || now_ms < memory->again_at_ms)
+        write_record(memory, iteration, now_ms);
+    if (!is_due(memory, iteration, now_ms) || memory->is_taking || !may_take(iteration) || now_ms < memory->again_at_ms)
         return;
-    ask_others(memory, turn);
-    if (!is_due(memory, turn, now_ms))
+    ask_others(memory, iteration);
+    if (!is_due(memory, iteration, now_ms))
         return;
-    decision = decide(memory, turn, now_ms);
+    decision = decide(memory, iteration, now_ms);
     memory->again_at_ms = now_ms + decision.again_in_ms;
     if (decision.action == SCHEDULE_TAKE)
-        begin(memory, turn, now_ms);
+        begin(memory, iteration, now_ms);
 }
 
 static void report(const void *own, struct report *out)
@@ -276,4 +276,4 @@ static void report(const void *own, struct report *out)
     };
 }
 
-const struct duty duty_snapshot = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_snapshot = {run_iteration, report, sizeof(struct memory)};

@@ -70,14 +70,14 @@ static const struct member *member_at(const struct member_list *list, const char
     return NULL;
 }
 
-static size_t choose_polled(const struct turn *turn, const char *out[POLLED_MAX])
+static size_t choose_polled(const struct iteration *iteration, const char *out[POLLED_MAX])
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
     size_t count = 0;
 
     for (size_t i = 0; i < list->count; i++)
-        if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, turn->id))
+        if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, iteration->id))
             out[count++] = list->members[i].client_urls.url[0];
     for (size_t i = 0; i < usher->settings->endpoint_count; i++)
         if (is_fixed_endpoint(usher, usher->settings->endpoints[i]) &&
@@ -86,34 +86,35 @@ static size_t choose_polled(const struct turn *turn, const char *out[POLLED_MAX]
     return count;
 }
 
-static void poll_members(struct memory *memory, const struct turn *turn)
+static void poll_members(struct memory *memory, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     const char *addresses[POLLED_MAX];
     struct etcd_status statuses[POLLED_MAX];
     bool known[POLLED_MAX] = {false};
-    size_t count = choose_polled(turn, addresses);
+    size_t count = choose_polled(iteration, addresses);
 
     if (count > 0)
         world->statuses(world->self, addresses, count, deadline_in_ms(STEP_MS), statuses, known);
     memory->members_are_suspect = false;
     for (size_t i = 0; i < count; i++)
-        memory->members_are_suspect |= !known[i] || !cluster_id_equals(statuses[i].cluster, turn->cluster);
-    if (memory->members_are_suspect || cluster_id_is_known(memory->found.id) || turn->usher->record.forgotten_count > 0)
+        memory->members_are_suspect |= !known[i] || !cluster_id_equals(statuses[i].cluster, iteration->cluster);
+    if (memory->members_are_suspect || cluster_id_is_known(memory->found.id) ||
+        iteration->usher->record.forgotten_count > 0)
         memory->step = STEP_SCAN;
 }
 
-static void add_unless_member(const struct usher *usher, struct look_request *request, const char *address)
+static void add_unless_member(const struct usher *usher, struct poll_request *request, const char *address)
 {
     if (member_at(&usher->view.list, address) == NULL)
         observe_add_address(request, address, false);
 }
 
-static void choose_scanned(const struct memory *memory, const struct turn *turn, struct look_request *request)
+static void choose_scanned(const struct memory *memory, const struct iteration *iteration, struct poll_request *request)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const char *polled[POLLED_MAX];
-    size_t polled_count = memory->members_are_suspect ? choose_polled(turn, polled) : 0;
+    size_t polled_count = memory->members_are_suspect ? choose_polled(iteration, polled) : 0;
 
     observe_add_address(request, usher->settings->local_endpoint, true);
     observe_add_address(request, memory->found.address, true);
@@ -128,7 +129,8 @@ static void choose_scanned(const struct memory *memory, const struct turn *turn,
 }
 
 /* Only a member with a quorum keeps a leader: raft's leader steps down without one. */
-static void take_endpoint(struct memory *memory, const struct turn *turn, const struct endpoint_view *endpoint)
+static void take_endpoint(struct memory *memory, const struct iteration *iteration,
+                          const struct endpoint_view *endpoint)
 {
     bool is_identified = cluster_id_is_known(endpoint->cluster);
     struct other_cluster *candidate;
@@ -136,8 +138,8 @@ static void take_endpoint(struct memory *memory, const struct turn *turn, const 
     if (url_equals(endpoint->address, memory->found.address))
         memory->scan_is_conclusive =
             is_identified || endpoint->reach == REACH_REFUSED || endpoint->reach == REACH_NO_NAME;
-    if (cluster_id_equals(endpoint->cluster, turn->cluster) || (!is_identified && endpoint->reach != REACH_ACCEPTS) ||
-        memory->candidate_count == CANDIDATES_MAX)
+    if (cluster_id_equals(endpoint->cluster, iteration->cluster) ||
+        (!is_identified && endpoint->reach != REACH_ACCEPTS) || memory->candidate_count == CANDIDATES_MAX)
         return;
     candidate = &memory->candidates[memory->candidate_count++];
     candidate->id = endpoint->cluster;
@@ -146,27 +148,28 @@ static void take_endpoint(struct memory *memory, const struct turn *turn, const 
 }
 
 /* Uses a separate view, because the other tasks rely on the loop's. An interrupted scan is repeated. */
-static void scan(struct memory *memory, const struct turn *turn)
+static void scan(struct memory *memory, const struct iteration *iteration)
 {
-    const struct world *world = turn->usher->world;
-    struct look_request request = {.includes_own = true, .wanted = turn->cluster};
+    const struct world *world = iteration->usher->world;
+    struct poll_request request = {.includes_own = true, .wanted = iteration->cluster};
     struct cluster_view *view = calloc(1, sizeof *view);
 
-    choose_scanned(memory, turn, &request);
-    if (view != NULL && world->look(world->self, &request, deadline_in_ms(STEP_MS), view, NULL)) {
+    choose_scanned(memory, iteration, &request);
+    if (view != NULL && world->poll_cluster(world->self, &request, deadline_in_ms(STEP_MS), view, NULL)) {
         memory->step = STEP_INSPECT;
         memory->best = (struct other_cluster){0};
         memory->candidate_count = memory->inspected = 0;
         memory->scan_is_conclusive = false;
         for (size_t i = 1; i < view->endpoint_count; i++)
-            take_endpoint(memory, turn, &view->endpoints[i]);
+            take_endpoint(memory, iteration, &view->endpoints[i]);
     }
     free(view);
 }
 
-static bool is_related_by_member_list(const struct turn *turn, const char *address, struct other_cluster_facts facts)
+static bool is_related_by_member_list(const struct iteration *iteration, const char *address,
+                                      struct other_cluster_facts facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct member_list *list = calloc(1, sizeof *list);
     struct cluster_id cluster = {0};
     struct member_id from = {0};
@@ -182,12 +185,12 @@ static bool is_related_by_member_list(const struct turn *turn, const char *addre
 
 /* An etcd that starts without a quorum answers no request, and one with other credentials refuses ours. Its agent still
  * reports the cluster ID. */
-static void inspect(struct memory *memory, const struct turn *turn, struct other_cluster candidate)
+static void inspect(struct memory *memory, const struct iteration *iteration, struct other_cluster candidate)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     struct agent_identity agent = {0};
     struct other_cluster_facts facts = {
-        .ours = turn->cluster,
+        .ours = iteration->cluster,
         .our_former = former_clusters_of(&usher->record),
         .is_fixed_endpoint = is_fixed_endpoint(usher, candidate.address),
         .ips_are_reused = usher->settings->in_kubernetes,
@@ -195,8 +198,8 @@ static void inspect(struct memory *memory, const struct turn *turn, struct other
     };
 
     if (usher->world->identify_agent != NULL)
-        usher->world->identify_agent(usher->world->self, candidate.address, turn->cluster, deadline_in_ms(STEP_MS / 2),
-                                     &agent);
+        usher->world->identify_agent(usher->world->self, candidate.address, iteration->cluster,
+                                     deadline_in_ms(STEP_MS / 2), &agent);
     if (!cluster_id_is_known(candidate.id))
         candidate.id = agent.cluster;
     if (!cluster_id_is_known(candidate.id)) {
@@ -211,11 +214,11 @@ static void inspect(struct memory *memory, const struct turn *turn, struct other
     facts.theirs = candidate.id;
     facts.was_related = cluster_id_equals(candidate.id, memory->found.id);
     if (other_cluster_is_related(&facts) ||
-        (facts.our_entry != NULL && is_related_by_member_list(turn, candidate.address, facts)))
+        (facts.our_entry != NULL && is_related_by_member_list(iteration, candidate.address, facts)))
         memory->best = candidate;
 }
 
-static void set_found(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void set_found(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct other_cluster *other = &memory->best;
     enum reason reason = other->has_quorum ? REASON_TWO_CLUSTERS : REASON_OTHER_CLUSTER_MEMBER;
@@ -225,7 +228,7 @@ static void set_found(struct memory *memory, const struct turn *turn, int64_t no
     memory->found = *other;
     memory->seen_at_ms = now_ms;
     id_to_hex(other->id.value, theirs);
-    id_to_hex(turn->cluster.value, ours);
+    id_to_hex(iteration->cluster.value, ours);
     snprintf(text, sizeof text, "%s" TEXT_SEEN "%s belongs to cluster %s, this member to cluster %s" TEXT_NEXT "%s",
              reason_sentence(reason), other->address, theirs, ours, reason_remedy(reason));
     text_parts_fit(text, memory->warning, sizeof memory->warning);
@@ -233,7 +236,7 @@ static void set_found(struct memory *memory, const struct turn *turn, int64_t no
         return;
     memory->event_at_ms = now_ms + EVENT_EVERY_MS;
     log_line(other->has_quorum ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, reason_name(reason), "%s", text);
-    usher_event(turn->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", text);
+    usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", text);
 }
 
 static void clear_found(struct memory *memory)
@@ -250,41 +253,42 @@ static void clear_found(struct memory *memory)
     memory->warning[0] = '\0';
 }
 
-static void inspect_next(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void inspect_next(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     if (memory->inspected < memory->candidate_count)
-        inspect(memory, turn, memory->candidates[memory->inspected++]);
+        inspect(memory, iteration, memory->candidates[memory->inspected++]);
     if (memory->inspected < memory->candidate_count && !memory->best.has_quorum)
         return;
     memory->step = STEP_POLL;
     if (cluster_id_is_known(memory->best.id))
-        set_found(memory, turn, now_ms);
+        set_found(memory, iteration, now_ms);
     else if (memory->scan_is_conclusive)
         clear_found(memory);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
 
-    if (cluster_id_differs(memory->ours, turn->cluster))
+    if (cluster_id_differs(memory->ours, iteration->cluster))
         *memory = (struct memory){0};
-    memory->ours = turn->cluster;
+    memory->ours = iteration->cluster;
     if (now_ms - memory->seen_at_ms >= UNREACHABLE_KEPT_MS)
         clear_found(memory);
-    if (!iteration_is_listed(turn) || turn->leaving_since_ms >= 0 || now_ms - turn->started_at_ms < FIRST_CHECK_MS)
+    if (!iteration_is_listed(iteration) || iteration->leaving_since_ms >= 0 ||
+        now_ms - iteration->started_at_ms < FIRST_CHECK_MS)
         return;
     if (memory->step == STEP_INSPECT) {
-        inspect_next(memory, turn, now_ms);
+        inspect_next(memory, iteration, now_ms);
     } else if (memory->step == STEP_SCAN) {
-        scan(memory, turn);
+        scan(memory, iteration);
     } else if (now_ms >= memory->poll_at_ms) {
         memory->poll_at_ms = now_ms + CHECK_EVERY_MS;
-        poll_members(memory, turn);
+        poll_members(memory, iteration);
     }
     if (memory->step == STEP_INSPECT && memory->inspected < memory->candidate_count)
-        iteration_again_in(turn, NEXT_STEP_MS);
+        iteration_again_in(iteration, NEXT_STEP_MS);
 }
 
 static void report(const void *own, struct report *out)
@@ -295,4 +299,4 @@ static void report(const void *own, struct report *out)
     out->other_cluster_warning = memory->warning;
 }
 
-const struct duty duty_split_brain = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_split_brain = {run_iteration, report, sizeof(struct memory)};

@@ -30,24 +30,25 @@ static void add_urls(struct bounded_text *text, const char *before, const struct
         bounded_text_printf(text, "%s%s", i == 0 ? before : ", ", urls->url[i]);
 }
 
-static void report_urls(const struct turn *turn, bool is_warning, enum reason reason, const struct url_list *former)
+static void report_urls(const struct iteration *iteration, bool is_warning, enum reason reason,
+                        const struct url_list *former)
 {
     struct bounded_text text;
 
     bounded_text_init(&text, TEXT_BYTES);
     bounded_text_add_c(&text, reason_sentence(reason));
     add_urls(&text, TEXT_SEEN "registered: ", former);
-    add_urls(&text, "; configured: ", &turn->usher->settings->join.peer_urls);
+    add_urls(&text, "; configured: ", &iteration->usher->settings->join.peer_urls);
     if (strcmp(reason_remedy(reason), "nothing") != 0)
         bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
     log_line(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, reason_name(reason), "%s", bounded_text_c(&text));
-    usher_event(turn->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", bounded_text_c(&text));
+    usher_event(iteration->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
-static void read_reach(const struct turn *turn, const struct url_list *former, struct url_facts *facts)
+static void read_reach(const struct iteration *iteration, const struct url_list *former, struct url_facts *facts)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     const char *urls[2 * MEMBER_URLS_MAX];
     enum reach reach[2 * MEMBER_URLS_MAX] = {REACH_UNKNOWN};
     size_t count = 0;
@@ -62,10 +63,10 @@ static void read_reach(const struct turn *turn, const struct url_list *former, s
 }
 
 /* The next member list shows whether the update took effect, whatever the answer was. */
-static void update(const struct turn *turn, const char *through, const struct url_list *former,
+static void update(const struct iteration *iteration, const char *through, const struct url_list *former,
                    bool needs_other_spelling)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct url_list urls = usher->settings->join.peer_urls;
     struct etcd_answer answer = {0};
@@ -74,27 +75,27 @@ static void update(const struct turn *turn, const char *through, const struct ur
         if (!url_respell(usher->settings->join.peer_urls.url[i], urls.url[i]))
             log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`",
                      urls.url[i]);
-    world->update_peer_urls(world->self, through, turn->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->update_peer_urls(world->self, through, iteration->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_warn("cannot update the peer URLs of this member: %s; retrying", answer.message);
         return;
     }
     usher->counters.url_updates++;
-    report_urls(turn, false, REASON_URL_CORRECTED, former);
+    report_urls(iteration, false, REASON_URL_CORRECTED, former);
 }
 
-static struct url_facts facts_of(const struct turn *turn)
+static struct url_facts facts_of(const struct iteration *iteration)
 {
-    return (struct url_facts){.view = &turn->usher->view,
-                              .cluster = turn->cluster,
-                              .ours = turn->id,
-                              .peer_urls = &turn->usher->settings->join.peer_urls};
+    return (struct url_facts){.view = &iteration->usher->view,
+                              .cluster = iteration->cluster,
+                              .ours = iteration->id,
+                              .peer_urls = &iteration->usher->settings->join.peer_urls};
 }
 
-static void correct_entry(struct memory *memory, const struct turn *turn, const char *through, int64_t now_ms)
+static void correct_entry(struct memory *memory, const struct iteration *iteration, const char *through, int64_t now_ms)
 {
-    struct usher *usher = turn->usher;
-    struct url_facts facts = facts_of(turn);
+    struct usher *usher = iteration->usher;
+    struct url_facts facts = facts_of(iteration);
     struct url_decision decision;
     struct url_list former;
 
@@ -106,34 +107,34 @@ static void correct_entry(struct memory *memory, const struct turn *turn, const 
     if (now_ms < memory->again_at_ms)
         return;
     memory->again_at_ms = now_ms + AGAIN_MS;
-    former = member_list_find(&usher->view.list, turn->id)->peer_urls;
+    former = member_list_find(&usher->view.list, iteration->id)->peer_urls;
     observe_health(usher, &facts.health);
-    read_reach(turn, &former, &facts);
-    facts.holder = observe_url_holder(usher, turn->id, deadline_in_ms(REACH_MS));
+    read_reach(iteration, &former, &facts);
+    facts.holder = observe_url_holder(usher, iteration->id, deadline_in_ms(REACH_MS));
     decision = url_decide(&facts);
     if (decision.action == URL_UPDATE)
-        update(turn, through, &former, decision.needs_other_spelling);
+        update(iteration, through, &former, decision.needs_other_spelling);
     else if (decision.action == URL_WAIT && decision.reason != memory->reported)
-        report_urls(turn, true, decision.reason, &former);
+        report_urls(iteration, true, decision.reason, &former);
     memory->reported = decision.reason;
     memory->are_unusable = decision.reason == REASON_URL_UNREACHABLE || decision.reason == REASON_URL_TAKEN;
 }
 
 /* Our etcd serves nothing while it waits for a snapshot that the leader sends to the former URL. */
-static void correct_scheme_through_peer(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void correct_scheme_through_peer(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    struct url_facts facts = facts_of(turn);
+    struct url_facts facts = facts_of(iteration);
     const struct cluster_view *view = facts.view;
-    bool is_running = turn->own.answered || turn->usher->facts.etcd_lives_here == TRI_YES;
+    bool is_running = iteration->own.answered || iteration->usher->facts.etcd_runs_here == TRI_YES;
     char through[URL_BYTES];
 
     if (!is_running || !url_scheme_is_stale(&facts))
         return;
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].state == ENDPOINT_SERVING &&
-            cluster_id_equals(view->endpoints[i].cluster, turn->cluster)) {
+            cluster_id_equals(view->endpoints[i].cluster, iteration->cluster)) {
             memcpy(through, view->endpoints[i].address, sizeof through);
-            correct_entry(memory, turn, through, now_ms);
+            correct_entry(memory, iteration, through, now_ms);
             return;
         }
 }
@@ -147,19 +148,19 @@ static bool is_same(const struct url_list *a, const struct url_list *b)
 }
 
 /* Saves our registered peer URLs for an outage, when no member list is available. */
-static void remember_entry(const struct turn *turn)
+static void remember_entry(const struct iteration *iteration)
 {
-    struct usher *usher = turn->usher;
+    struct usher *usher = iteration->usher;
     const struct member *ours = NULL;
     struct usher_error err = {0};
 
-    if (usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster))
-        ours = member_list_find(&usher->view.list, turn->id);
-    if (ours == NULL || usher->notes_state != USHER_FILE_READ || ours->peer_urls.count == 0 ||
-        is_same(&ours->peer_urls, &usher->notes.registered))
+    if (usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster))
+        ours = member_list_find(&usher->view.list, iteration->id);
+    if (ours == NULL || usher->state_file_status != STATE_FILE_READ || ours->peer_urls.count == 0 ||
+        is_same(&ours->peer_urls, &usher->state_file.registered))
         return;
-    usher->notes.registered = ours->peer_urls;
-    if (!apply_notes(usher, &err))
+    usher->state_file.registered = ours->peer_urls;
+    if (!apply_state(usher, &err))
         log_warn("cannot save the registered peer URLs: %s", err.text);
 }
 
@@ -167,11 +168,11 @@ static void remember_entry(const struct turn *turn)
  * The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
  * and the member list cannot be changed without a quorum.
  */
-static void report_address_change(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void report_address_change(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
 
-    if (turn->own.has_quorum || turn->own.port_accepts != TRI_YES) {
+    if (iteration->own.has_quorum || iteration->own.port_accepts != TRI_YES) {
         memory->no_quorum_since_ms = 0;
         memory->has_moved = false;
         return;
@@ -179,38 +180,38 @@ static void report_address_change(struct memory *memory, const struct turn *turn
     if (memory->no_quorum_since_ms == 0)
         memory->no_quorum_since_ms = now_ms;
     if (memory->has_moved || now_ms - memory->no_quorum_since_ms < ELECTED_BY_MS ||
-        usher->notes_state != USHER_FILE_READ ||
-        !url_has_moved(&usher->notes.registered, &usher->settings->join.peer_urls))
+        usher->state_file_status != STATE_FILE_READ ||
+        !url_has_moved(&usher->state_file.registered, &usher->settings->join.peer_urls))
         return;
-    if (observe_leads_here(usher, &usher->notes.registered,
-                           deadline_in_ms(REACH_MS))) { /* same host, spelled differently: resolve again later */
+    if (observe_resolves_to_us(usher, &usher->state_file.registered,
+                               deadline_in_ms(REACH_MS))) { /* same host, spelled differently: resolve again later */
         memory->no_quorum_since_ms = now_ms;
         return;
     }
     memory->has_moved = true;
-    report_urls(turn, true, REASON_ADDRESS_MOVED, &usher->notes.registered);
+    report_urls(iteration, true, REASON_ADDRESS_MOVED, &usher->state_file.registered);
 }
 
-static void take_turn(void *own, const struct turn *turn)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
 
-    report_address_change(memory, turn, now_ms);
-    if (!turn->own.answered || !turn->own.has_quorum) {
-        correct_scheme_through_peer(memory, turn, now_ms);
+    report_address_change(memory, iteration, now_ms);
+    if (!iteration->own.answered || !iteration->own.has_quorum) {
+        correct_scheme_through_peer(memory, iteration, now_ms);
         return;
     }
-    correct_entry(memory, turn, turn->usher->settings->local_endpoint, now_ms);
-    remember_entry(turn);
+    correct_entry(memory, iteration, iteration->usher->settings->local_endpoint, now_ms);
+    remember_entry(iteration);
 }
 
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->urls_lead_nowhere = memory->are_unusable ? memory->reported : REASON_UNKNOWN;
+    out->peer_url_problem = memory->are_unusable ? memory->reported : REASON_UNKNOWN;
     out->has_moved = memory->has_moved;
 }
 
-const struct duty duty_urls = {take_turn, report, sizeof(struct memory)};
+const struct sidecar_task task_urls = {run_iteration, report, sizeof(struct memory)};

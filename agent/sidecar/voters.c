@@ -5,12 +5,12 @@
 
 enum { ASK_MS = 1000 };
 
-static void take_list(const struct member_list *list, const struct turn *turn, struct voters *out)
+static void take_list(const struct member_list *list, const struct iteration *iteration, struct voters *out)
 {
     out->count = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        out->may_be_more |= cluster_view_may_vote(&turn->usher->view, turn->cluster, member);
+        out->may_be_more |= cluster_view_may_vote(&iteration->usher->view, iteration->cluster, member);
         if (member->is_learner)
             continue;
         out->ids[out->count] = member->id;
@@ -19,21 +19,21 @@ static void take_list(const struct member_list *list, const struct turn *turn, s
     }
 }
 
-void voters_read(const struct turn *turn, struct voters *out)
+void voters_read(const struct iteration *iteration, struct voters *out)
 {
-    const struct usher *usher = turn->usher;
+    const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct member_list *list = calloc(1, sizeof *list);
     struct cluster_id cluster = {0};
     struct member_id from = {0};
 
     out->may_be_more = false;
-    out->count = usher->notes.voter_count;
-    memcpy(out->ids, usher->notes.voters, sizeof out->ids);
-    memcpy(out->peer_urls, usher->notes.voter_urls, sizeof out->peer_urls);
+    out->count = usher->state_file.voter_count;
+    memcpy(out->ids, usher->state_file.voters, sizeof out->ids);
+    memcpy(out->peer_urls, usher->state_file.voter_urls, sizeof out->peer_urls);
     if (list != NULL && world->own_list != NULL &&
         world->own_list(world->self, usher->settings->local_endpoint, deadline_in_ms(ASK_MS), &cluster, &from, list) &&
-        cluster_id_equals(cluster, turn->cluster) && member_id_equals(from, turn->id))
-        take_list(list, turn, out);
+        cluster_id_equals(cluster, iteration->cluster) && member_id_equals(from, iteration->id))
+        take_list(list, iteration, out);
     free(list);
 }

@@ -15,6 +15,6 @@ struct voters {
  * Reads the voters from the local etcd's member list, which takes at most a second, or else from usher.json. Both may
  * be outdated, for example on an old copy of the volume.
  */
-void voters_read(const struct turn *turn, struct voters *out);
+void voters_read(const struct iteration *iteration, struct voters *out);
 
 #endif

@@ -14,10 +14,10 @@ static const char *peer_url_of(const struct member *member)
 }
 
 /* `wanted` and `out` are indexed like the member list. */
-static void probe_peer_urls(const struct turn *turn, const struct member_list *list, const bool wanted[MEMBERS_MAX],
-                            enum reach out[MEMBERS_MAX])
+static void probe_peer_urls(const struct iteration *iteration, const struct member_list *list,
+                            const bool wanted[MEMBERS_MAX], enum reach out[MEMBERS_MAX])
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     enum reach results[MEMBERS_MAX] = {REACH_UNKNOWN};
     const char *urls[MEMBERS_MAX];
     size_t indexes[MEMBERS_MAX] = {0}, count = 0;
@@ -83,9 +83,9 @@ static void add_node(struct bounded_text *text, const char *name, const struct p
     bounded_text_add_c(text, ")");
 }
 
-static void add_awaited(struct bounded_text *text, const struct turn *turn, const struct awaited *awaited)
+static void add_awaited(struct bounded_text *text, const struct iteration *iteration, const struct awaited *awaited)
 {
-    const char *name = usher_name_of(turn->usher, awaited->member), *cause = pod_cause(awaited);
+    const char *name = usher_name_of(iteration->usher, awaited->member), *cause = pod_cause(awaited);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(awaited->member->id.value, hex);
@@ -115,7 +115,7 @@ static void add_remedy(struct bounded_text *text, enum reason reason)
 }
 
 /* --- a restart --- */
-static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_hold *hold,
+static void add_held_for(struct bounded_text *text, const struct iteration *iteration, const struct restart_hold *hold,
                          const struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
@@ -124,11 +124,11 @@ static void add_held_for(struct bounded_text *text, const struct turn *turn, con
 
     for (size_t i = 0; i < list->count; i++)
         is_down[i] = restart_waits_for(facts, i) && !facts->health.is_healthy[i] && !list->members[i].is_learner;
-    probe_peer_urls(turn, list, is_down, reach);
+    probe_peer_urls(iteration, list, is_down, reach);
     for (size_t i = 0; i < list->count; i++) {
         const struct known_pod *known = other_pods_find(&hold->others, list->members[i].id);
         if (restart_waits_for(facts, i))
-            add_awaited(text, turn,
+            add_awaited(text, iteration,
                         &(struct awaited){.member = &list->members[i],
                                           .is_healthy = facts->health.is_healthy[i],
                                           .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
@@ -141,8 +141,9 @@ static void add_held_for(struct bounded_text *text, const struct turn *turn, con
                             RESTART_REPLACEMENT_MS / 1000);
 }
 
-void restart_describe(const struct turn *turn, const struct restart_hold *hold, const struct restart_facts *facts,
-                      const struct restart_decision *decision, char out[WAIT_TEXT_BYTES])
+void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
+                      const struct restart_facts *facts, const struct restart_decision *decision,
+                      char out[WAIT_TEXT_BYTES])
 {
     struct bounded_text text;
 
@@ -150,7 +151,7 @@ void restart_describe(const struct turn *turn, const struct restart_hold *hold, 
     bounded_text_add_c(&text, reason_sentence(decision->reason));
     if (decision->voters > 0) {
         bounded_text_add_c(&text, TEXT_SEEN);
-        add_held_for(&text, turn, hold, facts);
+        add_held_for(&text, iteration, hold, facts);
         add_tolerance(&text, &facts->leave->view->list, &facts->health);
         bounded_text_printf(&text, "; without this member %zu would remain, and %zu are needed", decision->left,
                             quorum_size(decision->voters));
@@ -161,9 +162,9 @@ void restart_describe(const struct turn *turn, const struct restart_hold *hold, 
 }
 
 /* --- a leave --- */
-static struct pod_facts read_pod(const struct turn *turn, const char *name, struct deadline deadline)
+static struct pod_facts read_pod(const struct iteration *iteration, const char *name, struct deadline deadline)
 {
-    const struct world *world = turn->usher->world;
+    const struct world *world = iteration->usher->world;
     struct pod_facts pod = {0};
 
     if (world->read_pod != NULL && deadline_left_ms(deadline) > 0)
@@ -171,22 +172,22 @@ static struct pod_facts read_pod(const struct turn *turn, const char *name, stru
     return pod;
 }
 
-static void add_members(struct bounded_text *text, const struct turn *turn, const struct member_list *list,
+static void add_members(struct bounded_text *text, const struct iteration *iteration, const struct member_list *list,
                         const bool wanted[MEMBERS_MAX])
 {
     enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
     struct deadline deadline;
 
-    probe_peer_urls(turn, list, wanted, reach);
+    probe_peer_urls(iteration, list, wanted, reach);
     deadline = deadline_in_ms(PODS_MS);
     for (size_t i = 0; i < list->count; i++) {
-        const struct record_slot *slot = set_record_find(&turn->usher->record, list->members[i].id);
+        const struct record_slot *slot = set_record_find(&iteration->usher->record, list->members[i].id);
         struct pod_facts pod = {0};
         if (!wanted[i])
             continue;
         if (slot != NULL)
-            pod = read_pod(turn, slot->name, deadline);
-        add_awaited(text, turn,
+            pod = read_pod(iteration, slot->name, deadline);
+        add_awaited(text, iteration,
                     &(struct awaited){.member = &list->members[i],
                                       .has_no_pod = pod.answer == API_NOT_FOUND,
                                       .reach = reach[i],
@@ -198,20 +199,20 @@ static void add_members(struct bounded_text *text, const struct turn *turn, cons
  * had its ID. */
 static const struct member *find_unproven(const struct leave_facts *facts)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct member_owners book = leave_member_owners(facts);
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (!member->is_learner && !facts->health.is_healthy[i] && !set_record_has_id(facts->record, member->id) &&
-            !seat_is_left(&book, member, NULL) &&
-            stateful_set_gave_up(facts->set, stateful_set_ordinal(facts->set->name, member->name)) == TRI_YES)
+            !member_owner_is_scaled_down(&book, member, NULL) &&
+            stateful_set_excludes(facts->set, stateful_set_ordinal(facts->set->name, member->name)) == TRI_YES)
             return member;
     }
     return NULL;
 }
 
-static void add_missing_voters(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts,
-                               enum reason reason)
+static void add_missing_voters(struct bounded_text *text, const struct iteration *iteration,
+                               const struct leave_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *unproven = find_unproven(facts);
@@ -221,7 +222,7 @@ static void add_missing_voters(struct bounded_text *text, const struct turn *tur
     for (size_t i = 0; i < list->count; i++)
         is_down[i] = !list->members[i].is_learner && !facts->health.is_healthy[i];
     bounded_text_add_c(text, TEXT_SEEN);
-    add_members(text, turn, list, is_down);
+    add_members(text, iteration, list, is_down);
     add_tolerance(text, list, &facts->health);
     if (unproven == NULL) {
         add_remedy(text, reason);
@@ -237,9 +238,9 @@ static void add_missing_voters(struct bounded_text *text, const struct turn *tur
 }
 
 /* There is no member list, so the endpoints that were asked stand in for it. */
-static void add_endpoints(struct bounded_text *text, const struct turn *turn, const struct cluster_view *view)
+static void add_endpoints(struct bounded_text *text, const struct iteration *iteration, const struct cluster_view *view)
 {
-    const struct usher_file *notes = &turn->usher->notes;
+    const struct state_file *notes = &iteration->usher->state_file;
     const char *before = TEXT_SEEN;
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
@@ -255,7 +256,8 @@ static void add_endpoints(struct bounded_text *text, const struct turn *turn, co
 }
 
 /* The first pods that our StatefulSet wants, other than ours. */
-static void add_wanted_pods(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts)
+static void add_wanted_pods(struct bounded_text *text, const struct iteration *iteration,
+                            const struct leave_facts *facts)
 {
     const struct stateful_set_facts *set = facts->set;
     struct deadline deadline = deadline_in_ms(PODS_MS);
@@ -266,7 +268,7 @@ static void add_wanted_pods(struct bounded_text *text, const struct turn *turn, 
         if (set->start + i == facts->ordinal)
             continue;
         snprintf(name, sizeof name, "%s-%lld", set->name, (long long)set->start + i);
-        pod = read_pod(turn, name, deadline);
+        pod = read_pod(iteration, name, deadline);
         bounded_text_printf(text, "waiting for %.100s, which %s", name,
                             pod.answer == API_NOT_FOUND ? "has no pod"
                             : pod.is_unscheduled        ? "has a Pending pod without a node"
@@ -276,7 +278,7 @@ static void add_wanted_pods(struct bounded_text *text, const struct turn *turn, 
     }
 }
 
-static void add_joiners(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts)
+static void add_joiners(struct bounded_text *text, const struct iteration *iteration, const struct leave_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     bool is_learner[MEMBERS_MAX] = {false};
@@ -285,9 +287,9 @@ static void add_joiners(struct bounded_text *text, const struct turn *turn, cons
         is_learner[i] = list->members[i].is_learner;
     bounded_text_add_c(text, TEXT_SEEN);
     if (member_list_learner_count(list) > 0) {
-        add_members(text, turn, list, is_learner);
+        add_members(text, iteration, list, is_learner);
     } else {
-        add_wanted_pods(text, turn, facts);
+        add_wanted_pods(text, iteration, facts);
         if (facts->has_other_sites)
             bounded_text_add_c(text, "no pod of another site has joined yet; ");
     }
@@ -295,7 +297,7 @@ static void add_joiners(struct bounded_text *text, const struct turn *turn, cons
     add_remedy(text, REASON_LEAVE_LAST_VOTER);
 }
 
-void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,
+void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
                     char out[WAIT_TEXT_BYTES])
 {
     enum reason reason = leaving->last.reason;
@@ -304,11 +306,11 @@ void leave_describe(const struct turn *turn, const struct leaving *leaving, cons
     bounded_text_init(&text, TEXT_BYTES);
     bounded_text_add_c(&text, reason_sentence(reason));
     if (reason == REASON_LEAVE_QUORUM || reason == REASON_LEAVE_DEAD_FIRST)
-        add_missing_voters(&text, turn, facts, reason);
+        add_missing_voters(&text, iteration, facts, reason);
     else if (reason == REASON_LEAVE_NO_QUORUM)
-        add_endpoints(&text, turn, facts->view);
+        add_endpoints(&text, iteration, facts->view);
     else if (reason == REASON_LEAVE_LAST_VOTER)
-        add_joiners(&text, turn, facts);
+        add_joiners(&text, iteration, facts);
     else if (reason == REASON_LEAVE_UNPROVEN && leaving->api_problem.text[0] != '\0')
         bounded_text_printf(&text, TEXT_SEEN "%.600s", leaving->api_problem.text);
     else if (reason == REASON_LEAVE_UNPROVEN && facts->proof == PROOF_PAUSED)

@@ -54,7 +54,7 @@ static bool was_snapshot(const struct bare_database *file)
            (file->bytes == page_bytes(file) * page_count(file, 0) || memcmp(file->tail, zeros, sizeof zeros) != 0);
 }
 
-bool bare_database_is_one(const struct bare_database *file)
+bool bare_database_detected(const struct bare_database *file)
 {
     uint64_t page = page_bytes(file);
     int newest = transaction(file, 1) > transaction(file, 0) ? 1 : 0;

@@ -20,6 +20,6 @@ struct bare_database {
 void bare_database_add(struct bare_database *file, const void *piece, size_t bytes);
 /* After the last piece, returns true for a bbolt file that has only complete pages, contains every page in use, and did
  * not come from etcd's Snapshot call. */
-bool bare_database_is_one(const struct bare_database *file);
+bool bare_database_detected(const struct bare_database *file);
 
 #endif

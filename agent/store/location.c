@@ -11,7 +11,7 @@
 static bool starts_with(const char *text, const char *prefix) { return strncasecmp(text, prefix, strlen(prefix)) == 0; }
 
 /* A URL such as "https://s3.eu-central-1.amazonaws.com/x" is a mistyped location, whereas "backup/x" is a file name. */
-bool store_place_is_meant(const char *text)
+bool store_location_is_intended(const char *text)
 {
     text += strspn(text, " \t\r\n\"'");
     return starts_with(text, "s3:") || starts_with(text, "file:") || starts_with(text, "http://") ||
@@ -52,7 +52,7 @@ static bool names_single_snapshot(const char *path)
 }
 
 /* Validates `path`, and stores it without a trailing slash. */
-static bool set_path(const char *text, const char *path, struct store_place *out, struct usher_error *err)
+static bool set_path(const char *text, const char *path, struct store_location *out, struct usher_error *err)
 {
     size_t length = strlen(path);
     const char *problem;
@@ -71,11 +71,11 @@ static bool set_path(const char *text, const char *path, struct store_place *out
         if (path[length - 2] == ' ')
             return refuse(text, "it has a space before the trailing slash", err);
     }
-    out->is_one = names_single_snapshot(out->path);
+    out->is_single = names_single_snapshot(out->path);
     return true;
 }
 
-static bool parse_s3(const char *text, struct store_place *out, struct usher_error *err)
+static bool parse_s3(const char *text, struct store_location *out, struct usher_error *err)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
     const char *bucket = text + strlen("s3://"), *path;
@@ -98,7 +98,7 @@ static bool parse_s3(const char *text, struct store_place *out, struct usher_err
                           : set_path(text, path, out, err);
 }
 
-static bool parse_file(const char *text, struct store_place *out, struct usher_error *err)
+static bool parse_file(const char *text, struct store_location *out, struct usher_error *err)
 {
     const char *path = text + strlen("file:");
 
@@ -110,9 +110,9 @@ static bool parse_file(const char *text, struct store_place *out, struct usher_e
     return set_path(text, path, out, err);
 }
 
-bool store_place_parse(const char *text, struct store_place *out, struct usher_error *err)
+bool store_location_parse(const char *text, struct store_location *out, struct usher_error *err)
 {
-    struct store_place location = {0};
+    struct store_location location = {0};
     size_t length = strlen(text);
 
     if (length == 0)
@@ -132,7 +132,7 @@ bool store_place_parse(const char *text, struct store_place *out, struct usher_e
     return true;
 }
 
-void store_place_write(const struct store_place *location, char out_text[STORE_TEXT_BYTES])
+void store_location_format(const struct store_location *location, char out_text[STORE_TEXT_BYTES])
 {
     if (location->kind == STORE_S3)
         snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", location->bucket, location->path[0] != '\0' ? "/" : "",

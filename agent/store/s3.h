@@ -20,7 +20,7 @@ struct s3_write_mode {
 
 struct s3_write {
     const struct store_limits *limits;
-    const struct store_place *target;
+    const struct store_location *target;
     bool is_new_name;
     uint64_t bytes, given_bytes;
     struct s3_call stream; /* the streamed PUT */
@@ -32,7 +32,7 @@ struct s3_write {
     struct bounded_text parts; /* the body of CompleteMultipartUpload */
     bool is_encrypted;         /* a response confirmed server-side encryption */
     /* The checksum is held back until the caller has verified the snapshot: without it the server stores nothing. */
-    unsigned char last[TRAILING_SUM_BYTES];
+    unsigned char last[SNAPSHOT_CHECKSUM_BYTES];
     size_t last_bytes;
     /* After a failure: */
     bool is_taken;           /* another object has this name */
@@ -53,25 +53,25 @@ struct s3 {
 /* --- requests that can be replayed (s3_read.c) -------------------------------------------------------------------- */
 /* Runs the request until it succeeds or fails permanently. `location` is the location named in error messages. In both
  * cases *out_call holds the last attempt; release it with s3_call_end(). */
-USHER_MUST_CHECK bool s3_execute(struct s3 *s3, const struct s3_request *request, const struct store_place *location,
+USHER_MUST_CHECK bool s3_execute(struct s3 *s3, const struct s3_request *request, const struct store_location *location,
                                  const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
 
 /* --- writing (s3_write.c) ----------------------------------------------------------------------------------------- */
 /* These implement the store_write functions of store.h. `is_new_name` means that the name was generated from the time,
  * revision and cluster, so it cannot belong to an older snapshot. */
-USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
-                                     const struct store_limits *limits, struct usher_error *err);
+USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_location *target, bool is_new_name,
+                                     uint64_t bytes, const struct store_limits *limits, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_commit(struct s3 *s3, struct usher_error *err);
 bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_end(struct s3 *s3);
 
 /* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------- */
-USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
+USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
-USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits,
+USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                               struct folder_item *out, struct usher_error *err);
-USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_place *from, const struct store_limits *limits,
+USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_location *from, const struct store_limits *limits,
                               struct snapshot_reader *to, struct usher_error *err);
 
 #endif

@@ -179,4 +179,4 @@ bool s3_access_read(const char *bucket, const struct s3_settings *settings, char
            (out->key[0] != '\0' || select_identity(settings, environment, out, err));
 }
 
-void s3_access_forget(struct s3_access *access) { OPENSSL_cleanse(access, sizeof *access); }
+void s3_access_erase(struct s3_access *access) { OPENSSL_cleanse(access, sizeof *access); }

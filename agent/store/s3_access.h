@@ -34,6 +34,6 @@ USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_setting
  * If there are none, it succeeds and leaves the key empty. */
 USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[],
                                           struct s3_access *out, struct usher_error *err);
-void s3_access_forget(struct s3_access *access);
+void s3_access_erase(struct s3_access *access);
 
 #endif

@@ -83,6 +83,6 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
 
 /* Sets err to the cause of a failed call: the server's own message, what it means and what to do. `location` is the
  * location named in the message. Always returns false. */
-bool s3_call_explain(const struct s3_call *call, const struct store_place *location, struct usher_error *err);
+bool s3_call_explain(const struct s3_call *call, const struct store_location *location, struct usher_error *err);
 
 #endif

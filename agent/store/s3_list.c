@@ -19,7 +19,7 @@ enum {
 
 struct listing {
     struct s3 *s3;
-    const struct store_place *folder;
+    const struct store_location *folder;
     const struct store_limits *limits;
     const struct folder_visitor *visitor;
     char prefix[STORE_PATH_BYTES + 1]; /* the folder's path with a trailing slash; "" = the bucket */
@@ -144,7 +144,7 @@ static bool list_page(struct listing *listing, struct usher_error *err)
     return is_done;
 }
 
-bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
+bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct store_limits *limits,
              const struct folder_visitor *visitor, struct usher_error *err)
 {
     struct listing listing = {.s3 = s3, .folder = folder, .limits = limits, .visitor = visitor};

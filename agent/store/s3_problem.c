@@ -90,7 +90,7 @@ static const struct {
 
 struct response {
     const struct s3_call *call;
-    const struct store_place *location;
+    const struct store_location *location;
     char code[64], message[MESSAGE_BYTES], region[S3_REGION_BYTES];
 };
 
@@ -114,7 +114,7 @@ static void expand_placeholders(const struct response *response, const char *tex
     char location[STORE_TEXT_BYTES];
     size_t used = 0;
 
-    store_place_write(response->location, location);
+    store_location_format(response->location, location);
     for (out[0] = '\0'; *text != '\0' && used + 1 < LINE_BYTES; text++) {
         const char *value = text[0] != '%'   ? NULL
                             : text[1] == 'p' ? location
@@ -360,7 +360,7 @@ static bool explain_transport_error(const struct response *response, struct ushe
     return report(response, "the connection to %h was lost", seen, "try again", err);
 }
 
-bool s3_call_explain(const struct s3_call *call, const struct store_place *location, struct usher_error *err)
+bool s3_call_explain(const struct s3_call *call, const struct store_location *location, struct usher_error *err)
 {
     struct response response = {.call = call, .location = location};
 

@@ -42,7 +42,7 @@ static bool exists_already(const struct s3 *s3, struct usher_error *err)
 {
     char location[STORE_TEXT_BYTES];
 
-    store_place_write(s3->write.target, location);
+    store_location_format(s3->write.target, location);
     if (s3->mode.may_be_stored)
         return usher_error_set(err,
                                "the upload of %s was not confirmed" TEXT_SEEN
@@ -281,7 +281,7 @@ static bool name_is_free(struct s3 *s3, struct usher_error *err)
     return s3->status >= 300 && s3->status < 500;
 }
 
-bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
+bool s3_write_begin(struct s3 *s3, const struct store_location *target, bool is_new_name, uint64_t bytes,
                     const struct store_limits *limits, struct usher_error *err)
 {
     bool is_streamed = bytes > S3_SMALL_BYTES && bytes <= s3->single_bytes && !s3->mode.is_buffered &&
@@ -304,7 +304,7 @@ static bool send_data(struct s3 *s3, const unsigned char *data, size_t bytes, st
 bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err)
 {
     struct s3_write *write = &s3->write;
-    uint64_t free_bytes = write->bytes - TRAILING_SUM_BYTES - write->given_bytes;
+    uint64_t free_bytes = write->bytes - SNAPSHOT_CHECKSUM_BYTES - write->given_bytes;
     size_t now = bytes < free_bytes ? bytes : (size_t)free_bytes, kept = bytes - now;
 
     if (!send_data(s3, data, now, err))
@@ -324,7 +324,7 @@ bool s3_write_commit(struct s3 *s3, struct usher_error *err)
                               : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
         return false;
     s3->mode = (struct s3_write_mode){0};
-    store_place_write(write->target, location);
+    store_location_format(write->target, location);
     return s3->access.encryption == NULL || write->is_encrypted ||
            usher_error_set(err,
                            "%s was stored, but may be unencrypted" TEXT_SEEN

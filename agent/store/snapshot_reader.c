@@ -17,7 +17,7 @@ static bool fail(struct snapshot_reader *reader, enum reason reason)
 
 bool snapshot_reader_expect(struct snapshot_reader *reader, uint64_t source_bytes, struct usher_error *err)
 {
-    return reader->file.path == NULL || whole_file_has_room(&reader->file, source_bytes, err) ||
+    return reader->file.path == NULL || atomic_file_has_space(&reader->file, source_bytes, err) ||
            fail(reader, REASON_STORE_NO_SPACE);
 }
 
@@ -31,7 +31,7 @@ static bool save(struct snapshot_reader *reader, const void *piece, size_t bytes
             return false;
     }
     reader->reserved_bytes -= bytes;
-    return whole_file_add(&reader->file, piece, bytes, err);
+    return atomic_file_write(&reader->file, piece, bytes, err);
 }
 
 static bool take_unpacked(void *self, const void *piece, size_t bytes, struct usher_error *err)
@@ -40,7 +40,7 @@ static bool take_unpacked(void *self, const void *piece, size_t bytes, struct us
 
     bare_database_add(&reader->bare, piece, bytes);
     bolt_stream_add(reader->structure, piece, bytes);
-    return trailing_sum_add(&reader->sum, piece, bytes, err) && save(reader, piece, bytes, err);
+    return snapshot_checksum_add(&reader->sum, piece, bytes, err) && save(reader, piece, bytes, err);
 }
 
 bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const struct store_limits *limits,
@@ -52,8 +52,8 @@ bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, con
     if (reader->unpack == NULL)
         return usher_error_set(err, "out of memory");
     reader->structure = bolt_stream_new(err);
-    return reader->structure != NULL && trailing_sum_init(&reader->sum, err) &&
-           (path == NULL || whole_file_begin(&reader->file, path, err));
+    return reader->structure != NULL && snapshot_checksum_init(&reader->sum, err) &&
+           (path == NULL || atomic_file_begin(&reader->file, path, err));
 }
 
 bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size_t bytes, struct usher_error *err)
@@ -66,7 +66,7 @@ bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *err)
 {
-    if (trailing_sum_is_right(&reader->sum)) {
+    if (snapshot_checksum_matches(&reader->sum)) {
         memcpy(reader->result.sum, reader->sum.last, STORE_SUM_BYTES);
         reader->result.bytes = reader->sum.bytes;
         return true;
@@ -81,7 +81,7 @@ static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *
 
 static bool append_checksum(struct snapshot_reader *reader, struct usher_error *err)
 {
-    struct trailing_sum *sum = &reader->sum;
+    struct snapshot_checksum *sum = &reader->sum;
 
     reader->result.bytes = sum->bytes + STORE_SUM_BYTES;
     if (EVP_DigestUpdate(sum->sum, sum->last, sum->last_bytes) != 1 ||
@@ -101,7 +101,7 @@ static bool verify_structure(struct snapshot_reader *reader, struct usher_error 
                                                : reason_remedy(REASON_STORE_DAMAGED));
         return fail(reader, REASON_STORE_DAMAGED);
     }
-    reader->result.reason = health == DATA_SOUND ? REASON_STORE_VERIFIED : REASON_STORE_UNVERIFIED;
+    reader->result.reason = health == DATA_INTACT ? REASON_STORE_VERIFIED : REASON_STORE_UNVERIFIED;
     return true;
 }
 
@@ -111,20 +111,20 @@ bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *
 {
     if (!unpack_end(reader->unpack, err))
         return fail(reader, unpack_failure(reader->unpack));
-    reader->result.is_bare = !reader->needs_checksum && bare_database_is_one(&reader->bare);
+    reader->result.is_bare = !reader->needs_checksum && bare_database_detected(&reader->bare);
     return (reader->result.is_bare ? append_checksum(reader, err) : verify_checksum(reader, err)) &&
            verify_structure(reader, err);
 }
 
 bool snapshot_reader_commit(struct snapshot_reader *reader, struct usher_error *err)
 {
-    return reader->file.path == NULL || whole_file_keep(&reader->file, err) || fail(reader, REASON_STORE_UNREADABLE);
+    return reader->file.path == NULL || atomic_file_commit(&reader->file, err) || fail(reader, REASON_STORE_UNREADABLE);
 }
 
 void snapshot_reader_done(struct snapshot_reader *reader)
 {
-    whole_file_drop(&reader->file);
-    trailing_sum_done(&reader->sum);
+    atomic_file_close(&reader->file);
+    snapshot_checksum_done(&reader->sum);
     bolt_stream_free(reader->structure);
     unpack_free(reader->unpack);
     reader->structure = NULL;

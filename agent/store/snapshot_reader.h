@@ -18,8 +18,8 @@ struct snapshot_reader {
     struct unpack *unpack;
     struct bolt_stream *structure;
     struct bare_database bare;
-    struct trailing_sum sum;
-    struct whole_file file;
+    struct snapshot_checksum sum;
+    struct atomic_file file;
     uint64_t reserved_bytes; /* may be written before the free space is checked again */
 };
 

@@ -28,13 +28,13 @@ bool store_open(const char *text, const struct settings *settings, char *const e
 
     if (store == NULL)
         return usher_error_set(err, "out of memory");
-    store->file = (struct whole_file){.fd = -1, .directory = -1};
-    if (!store_place_parse(text, &store->location, err) ||
+    store->file = (struct atomic_file){.fd = -1, .directory = -1};
+    if (!store_location_parse(text, &store->location, err) ||
         (store->location.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
         store_close(store);
         return false;
     }
-    store_place_write(&store->location, store->written);
+    store_location_format(&store->location, store->written);
     *out_store = store;
     return true;
 }
@@ -43,14 +43,14 @@ void store_close(struct store *store)
 {
     if (store == NULL)
         return;
-    store_write_drop(store);
+    store_write_end(store);
     if (store->s3 != NULL)
-        s3_access_forget(&store->s3->access);
+        s3_access_erase(&store->s3->access);
     free(store->s3);
     free(store);
 }
 
-const struct store_place *store_place(const struct store *store) { return &store->location; }
+const struct store_location *store_location(const struct store *store) { return &store->location; }
 const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 const struct store_result *store_result(const struct store *store) { return &store->result; }
@@ -66,11 +66,11 @@ bool store_write_begin(struct store *store, const struct snapshot_name *name, ui
     store->target = store->location;
     store->announced_bytes = bytes;
     store->given_bytes = 0;
-    if (!store->location.is_one && !store_location_join(&store->location, text, &store->target, err))
+    if (!store->location.is_single && !store_location_join(&store->location, text, &store->target, err))
         return false;
-    store_place_write(&store->target, store->written);
+    store_location_format(&store->target, store->written);
     return store->s3 != NULL
-               ? s3_write_begin(store->s3, &store->target, !store->location.is_one, bytes, &store->limits, err)
+               ? s3_write_begin(store->s3, &store->target, !store->location.is_single, bytes, &store->limits, err)
                : store_file_begin(store, bytes, err);
 }
 
@@ -82,22 +82,22 @@ bool store_write_add(struct store *store, const void *data, size_t bytes, struct
     store->given_bytes += bytes;
     return store->s3 != NULL
                ? s3_write_add(store->s3, data, bytes, err)
-               : !store_should_abort(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);
+               : !store_should_abort(&store->limits, err) && atomic_file_write(&store->file, data, bytes, err);
 }
 
-bool store_write_keep(struct store *store, struct usher_error *err)
+bool store_write_commit(struct store *store, struct usher_error *err)
 {
     if (store->given_bytes != store->announced_bytes)
         return usher_error_set(err, "etcd sent %" PRIu64 " of the %" PRIu64 " bytes that it announced",
                                store->given_bytes, store->announced_bytes);
-    return store->s3 != NULL ? s3_write_commit(store->s3, err) : whole_file_keep_new(&store->file, err);
+    return store->s3 != NULL ? s3_write_commit(store->s3, err) : atomic_file_commit_new(&store->file, err);
 }
 
-void store_write_drop(struct store *store)
+void store_write_end(struct store *store)
 {
     if (store->s3 != NULL)
         s3_write_end(store->s3);
-    whole_file_drop(&store->file);
+    atomic_file_close(&store->file);
 }
 
 bool store_write_may_restart(struct store *store)
@@ -105,23 +105,23 @@ bool store_write_may_restart(struct store *store)
     struct stat entry;
 
     return store->s3 != NULL ? s3_write_may_restart(store->s3)
-                             : !store->location.is_one && lstat(store->target.path, &entry) == 0;
+                             : !store->location.is_single && lstat(store->target.path, &entry) == 0;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
                        struct usher_error *err)
 {
-    struct store_place found;
+    struct store_location found;
 
     store->limits = *limits;
     if (!store_find(store, &found, err))
         return false;
-    store_place_write(&found, out_text);
+    store_location_format(&found, out_text);
     return true;
 }
 
-static bool read_source(const struct store *store, const struct store_place *source, struct snapshot_reader *reader,
+static bool read_source(const struct store *store, const struct store_location *source, struct snapshot_reader *reader,
                         struct usher_error *err)
 {
     const char *slash = strrchr(source->path, '/');
@@ -139,15 +139,15 @@ static bool read_source(const struct store *store, const struct store_place *sou
 /* With `path` NULL it only verifies. */
 bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
-    struct store_place found;
+    struct store_location found;
     struct snapshot_reader reader;
     bool is_done;
 
     store->limits = *limits;
-    store_place_write(&store->location, store->fetched);
+    store_location_format(&store->location, store->fetched);
     if (!store_find(store, &found, err))
         return false;
-    store_place_write(&found, store->fetched);
+    store_location_format(&found, store->fetched);
     is_done = snapshot_reader_begin(&reader, store->fetched, limits, path, err) &&
               read_source(store, &found, &reader, err) && snapshot_reader_verify(&reader, err) &&
               snapshot_reader_commit(&reader, err);
@@ -173,7 +173,7 @@ bool store_receive(int fd, const char *label, const struct store_limits *limits,
     bool is_done = snapshot_reader_begin(&reader, label, limits, path, err) &&
                    store_file_copy(fd, limits, &reader, err) && snapshot_reader_verify(&reader, err);
 
-    if (is_done && data_dir != NULL && !restore_has_room(data_dir, reader.result.bytes, err)) {
+    if (is_done && data_dir != NULL && !restore_space_is_sufficient(data_dir, reader.result.bytes, err)) {
         reader.result.reason = REASON_STORE_NO_SPACE;
         is_done = false;
     }

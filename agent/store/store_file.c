@@ -42,7 +42,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     if (lstat(path, &entry) == 0)
         return usher_error_set(
             err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
-    return whole_file_begin(&store->file, path, err) && whole_file_has_room(&store->file, bytes, err);
+    return atomic_file_begin(&store->file, path, err) && atomic_file_has_space(&store->file, bytes, err);
 }
 
 static bool visit_entry(DIR *entries, const char *name, const struct folder_visitor *visitor, struct usher_error *err)
@@ -52,7 +52,7 @@ static bool visit_entry(DIR *entries, const char *name, const struct folder_visi
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
         strncmp(name, visitor->prefix, strlen(visitor->prefix)) != 0 ||
-        strncmp(name, WHOLE_FILE_PART, strlen(WHOLE_FILE_PART)) == 0)
+        strncmp(name, ATOMIC_FILE_TEMP_PREFIX, strlen(ATOMIC_FILE_TEMP_PREFIX)) == 0)
         return true;
     if (fstatat(dirfd(entries), name, &entry, 0) !=
         0) /* unless retention has just deleted it, it may be the newest snapshot */
@@ -161,12 +161,12 @@ static bool delete_snapshot(const struct store *store, const struct snapshot_nam
            usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
 }
 
-bool store_tidy(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
+bool store_prune(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
 {
     struct name_list list = {0};
     bool is_done, *deletes;
 
-    if (store->location.kind != STORE_FILE || store->location.is_one || retention->keep == 0)
+    if (store->location.kind != STORE_FILE || store->location.is_single || retention->keep == 0)
         return true;
     is_done = store_file_list(store->location.path, &list, err);
     deletes = calloc(list.count + 1, sizeof *deletes);

@@ -9,14 +9,14 @@
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 
-bool store_location_join(const struct store_place *folder, const char *name, struct store_place *out,
+bool store_location_join(const struct store_location *folder, const char *name, struct store_location *out,
                          struct usher_error *err)
 {
     const char *slash = folder->path[0] == '\0' || strcmp(folder->path, "/") == 0 ? "" : "/";
     int length;
 
     *out = *folder;
-    out->is_one = true;
+    out->is_single = true;
     length = snprintf(out->path, sizeof out->path, "%s%s%s", folder->path, slash, name);
     return (length > 0 && (size_t)length < sizeof out->path) ||
            usher_error_set(err, "the backup location is too long to append a snapshot name");
@@ -34,7 +34,7 @@ bool store_stat(const struct store *store, struct folder_item *out, struct usher
                              : store_file_stat(store->location.path, out, err);
 }
 
-bool store_is_absent(const struct store *store, const struct store_place *location)
+bool store_is_absent(const struct store *store, const struct store_location *location)
 {
     return store->s3 != NULL ? store->s3->status == 404 : access(location->path, F_OK) != 0 && errno == ENOENT;
 }
@@ -97,7 +97,7 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 
     if (!store_walk(store, &visitor, err))
         return false;
-    store_place_write(&store->location, location);
+    store_location_format(&store->location, location);
     store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (sample.count == 0)
         return usher_error_set(
@@ -115,7 +115,7 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 }
 
 /* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
-static bool location_of(const struct store *store, const struct snapshot_name *name, struct store_place *out,
+static bool location_of(const struct store *store, const struct snapshot_name *name, struct store_location *out,
                         struct usher_error *err)
 {
     char text[SNAPSHOT_NAME_BYTES];
@@ -129,12 +129,12 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
                              bool are_two_clusters, struct usher_error *err)
 {
     char location[STORE_TEXT_BYTES], other_location[STORE_TEXT_BYTES];
-    struct store_place found, another;
+    struct store_location found, another;
 
     if (!location_of(store, at, &found, err) || !location_of(store, other, &another, err))
         return false;
-    store_place_write(&found, location);
-    store_place_write(&another, other_location);
+    store_location_format(&found, location);
+    store_location_format(&another, other_location);
     store->result.reason = REASON_STORE_AMBIGUOUS;
     if (are_two_clusters)
         usher_error_set(err,
@@ -154,7 +154,8 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
     return false;
 }
 
-static bool choose(struct store *store, const struct name_list *list, struct store_place *out, struct usher_error *err)
+static bool choose(struct store *store, const struct name_list *list, struct store_location *out,
+                   struct usher_error *err)
 {
     size_t at = 0, other = 0;
 
@@ -173,12 +174,12 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
 
 /* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot
  * second. */
-bool store_find(struct store *store, struct store_place *out, struct usher_error *err)
+bool store_find(struct store *store, struct store_location *out, struct usher_error *err)
 {
     struct name_list list = {0};
     const struct folder_visitor visitor = name_list_visitor(&list);
     struct folder_item single;
-    bool is_single = store->location.is_one, is_found = is_single || store_walk(store, &visitor, err);
+    bool is_single = store->location.is_single, is_found = is_single || store_walk(store, &visitor, err);
 
     store->result = (struct store_result){.reason = !is_found && store_is_absent(store, &store->location)
                                                         ? REASON_STORE_NOT_FOUND

@@ -20,7 +20,7 @@ struct row {
 };
 
 struct collection {
-    const struct store_place *location;
+    const struct store_location *location;
     struct row *rows; /* CAPACITY of them */
     size_t count;
 };
@@ -54,7 +54,7 @@ static void trim(struct collection *all)
     memmove(all->rows, all->rows + excess, all->count * sizeof *all->rows);
 }
 
-static bool add(struct collection *all, const struct store_place *location, const struct folder_item *item,
+static bool add(struct collection *all, const struct store_location *location, const struct folder_item *item,
                 struct usher_error *err)
 {
     const char *slash = strrchr(location->path, '/');
@@ -66,7 +66,7 @@ static bool add(struct collection *all, const struct store_place *location, cons
     entry.has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : location->path, &entry.name);
     if (entry.has_our_name)
         entry.time_s = snapshot_time_to_unix(entry.name.time);
-    store_place_write(location, text);
+    store_location_format(location, text);
     if (all->count == CAPACITY)
         trim(all);
     row = &all->rows[all->count];
@@ -81,7 +81,7 @@ static bool add(struct collection *all, const struct store_place *location, cons
 static bool visit(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct collection *all = self;
-    struct store_place location;
+    struct store_location location;
 
     return item->is_folder ||
            (store_location_join(all->location, item->name, &location, err) && add(all, &location, item, err));
@@ -93,7 +93,7 @@ static bool collect(const struct store *store, struct collection *all, struct us
     struct folder_item single;
     bool is_listed, is_single = false;
 
-    if (store->location.is_one)
+    if (store->location.is_single)
         return store_stat(store, &single, err) && add(all, &store->location, &single, err);
     is_listed = store_walk(store, &visitor, err);
     if (all->count > 0)

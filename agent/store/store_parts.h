@@ -36,14 +36,14 @@ struct folder_visitor name_list_visitor(struct name_list *list);
 struct s3;
 
 struct store {
-    struct store_place location;
+    struct store_location location;
     struct store_limits limits;                                /* of the call in progress */
     char written[STORE_TEXT_BYTES], fetched[STORE_TEXT_BYTES]; /* locations, formatted as text */
-    struct store_place target;                                 /* of the current write */
+    struct store_location target;                              /* of the current write */
     struct store_result result;                                /* of the last read */
     uint64_t announced_bytes, given_bytes;
-    struct whole_file file; /* used if the location is a directory */
-    struct s3 *s3;          /* NULL unless the location is in S3 */
+    struct atomic_file file; /* used if the location is a directory */
+    struct s3 *s3;           /* NULL unless the location is in S3 */
 };
 
 /* Sets err to a usage error, and returns false. */
@@ -53,8 +53,8 @@ bool store_should_abort(const struct store_limits *limits, struct usher_error *e
 
 /* --- resolving a location to a snapshot (store_find.c) ------------------------------------------------------------ */
 /* The location of the file or object `name` in `folder`. */
-USHER_MUST_CHECK bool store_location_join(const struct store_place *folder, const char *name, struct store_place *out,
-                                          struct usher_error *err);
+USHER_MUST_CHECK bool store_location_join(const struct store_location *folder, const char *name,
+                                          struct store_location *out, struct usher_error *err);
 /* Visits the items directly in the store's folder, in no particular order. */
 USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_visitor *visitor,
                                  struct usher_error *err);
@@ -62,14 +62,14 @@ USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_
  * cannot be read. */
 USHER_MUST_CHECK bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err);
 /* After a request for `location` failed, returns true if the cause is that it does not exist. */
-bool store_is_absent(const struct store *store, const struct store_place *location);
+bool store_is_absent(const struct store *store, const struct store_location *location);
 /* Checks whether the location names a single file or object, after its listing had no usable entry or failed
  * (`is_listed` false). Returns false if that cannot be determined, or if the listing's error still applies; err says
  * why. */
 USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single,
                                          struct folder_item *out, struct usher_error *err);
 /* The snapshot that the store's location names, or the newest one in it. Sets the store's result.reason on failure. */
-USHER_MUST_CHECK bool store_find(struct store *store, struct store_place *out, struct usher_error *err);
+USHER_MUST_CHECK bool store_find(struct store *store, struct store_location *out, struct usher_error *err);
 
 /* --- directories (store_file.c) ----------------------------------------------------------------------------------- */
 USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err);

@@ -41,7 +41,7 @@ static void remove_abandoned(int directory)
 
     while (entries != NULL && (entry = readdir(entries)) != NULL) {
         int fd;
-        if (strncmp(entry->d_name, WHOLE_FILE_PART, strlen(WHOLE_FILE_PART)) != 0)
+        if (strncmp(entry->d_name, ATOMIC_FILE_TEMP_PREFIX, strlen(ATOMIC_FILE_TEMP_PREFIX)) != 0)
             continue;
         fd = openat(directory, entry->d_name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
         if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
@@ -65,7 +65,7 @@ static bool lock_temporary(int fd)
     return fstat(fd, &entry) == 0 && entry.st_nlink > 0;
 }
 
-static int create_temporary(struct whole_file *file)
+static int create_temporary(struct atomic_file *file)
 {
     const char *slash = strrchr(file->path, '/');
     int length = slash != NULL ? (int)(slash - file->path) + 1 : 0;
@@ -73,8 +73,8 @@ static int create_temporary(struct whole_file *file)
     remove_abandoned(file->directory);
     for (int tries = 0; tries < 10; tries++) {
         int fd;
-        if (snprintf(file->temporary, sizeof file->temporary, "%.*s" WHOLE_FILE_PART "XXXXXX", length, file->path) >=
-            (int)sizeof file->temporary) {
+        if (snprintf(file->temporary, sizeof file->temporary, "%.*s" ATOMIC_FILE_TEMP_PREFIX "XXXXXX", length,
+                     file->path) >= (int)sizeof file->temporary) {
             errno = ENAMETOOLONG;
             return -1;
         }
@@ -88,16 +88,16 @@ static int create_temporary(struct whole_file *file)
 }
 
 /* --- Writing and committing --- */
-bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err)
+bool atomic_file_begin(struct atomic_file *file, const char *path, struct usher_error *err)
 {
-    *file = (struct whole_file){.fd = -1, .directory = -1, .path = path};
+    *file = (struct atomic_file){.fd = -1, .directory = -1, .path = path};
     if (!is_replaceable(path, err))
         return false;
     signal(SIGXFSZ, SIG_IGN);
     file->directory = text_file_open_directory_of(path);
     if (file->directory < 0)
         return usher_error_errno(err, errno, "cannot write %s", path);
-    if (access("/proc/self/fd", X_OK) == 0) /* whole_file_keep() links the file through /proc */
+    if (access("/proc/self/fd", X_OK) == 0) /* atomic_file_commit() links the file through /proc */
         file->fd = openat(file->directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (file->fd < 0)
         file->fd = create_temporary(file);
@@ -107,7 +107,7 @@ bool whole_file_begin(struct whole_file *file, const char *path, struct usher_er
     return usher_error_errno(err, errno, "cannot write %s", path);
 }
 
-bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct usher_error *err)
+bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struct usher_error *err)
 {
     struct statvfs disk;
     uint64_t free_bytes;
@@ -115,18 +115,18 @@ bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct u
     if (fstatvfs(file->fd, &disk) != 0)
         return true; /* a later write will report the problem */
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-    return free_bytes >= bytes + WHOLE_FILE_SPARE_BYTES ||
+    return free_bytes >= bytes + ATOMIC_FILE_SPARE_BYTES ||
            usher_error_set(
                err,
                "not enough free space for %s" TEXT_SEEN
                "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
                "free up space on that file system, or choose another location",
                file->path, (unsigned long long)(free_bytes >> 20),
-               (unsigned long long)((bytes + WHOLE_FILE_SPARE_BYTES - free_bytes) >> 20) + 1,
-               WHOLE_FILE_SPARE_BYTES >> 20);
+               (unsigned long long)((bytes + ATOMIC_FILE_SPARE_BYTES - free_bytes) >> 20) + 1,
+               ATOMIC_FILE_SPARE_BYTES >> 20);
 }
 
-bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, struct usher_error *err)
+bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes, struct usher_error *err)
 {
     if (!text_file_write_all(file->fd, data, bytes))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
@@ -137,7 +137,7 @@ bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, str
     return fdatasync(file->fd) == 0 || usher_error_errno(err, errno, "cannot write %s", file->path);
 }
 
-static bool link_temporary(struct whole_file *file)
+static bool link_temporary(struct atomic_file *file)
 {
     char fd_path[64];
     unsigned suffix = 0;
@@ -156,7 +156,7 @@ static bool link_temporary(struct whole_file *file)
     return false;
 }
 
-bool whole_file_keep(struct whole_file *file, struct usher_error *err)
+bool atomic_file_commit(struct atomic_file *file, struct usher_error *err)
 {
     if (fsync(file->fd) != 0 || !link_temporary(file) || rename(file->temporary, file->path) != 0)
         return usher_error_errno(err, errno, "cannot write %s", file->path);
@@ -166,8 +166,8 @@ bool whole_file_keep(struct whole_file *file, struct usher_error *err)
 }
 
 /* An unnamed file is linked directly to its path. A named one is renamed; NFS lacks RENAME_NOREPLACE, so there it gets
- * a hard link, and whole_file_drop() removes the temporary name. */
-static bool link_exclusive(const struct whole_file *file)
+ * a hard link, and atomic_file_close() removes the temporary name. */
+static bool link_exclusive(const struct atomic_file *file)
 {
     char fd_path[64];
 
@@ -179,7 +179,7 @@ static bool link_exclusive(const struct whole_file *file)
            (errno != EEXIST && link(file->temporary, file->path) == 0);
 }
 
-bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
+bool atomic_file_commit_new(struct atomic_file *file, struct usher_error *err)
 {
     if (fsync(file->fd) != 0 || !link_exclusive(file))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
@@ -187,7 +187,7 @@ bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
            usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
-void whole_file_drop(struct whole_file *file)
+void atomic_file_close(struct atomic_file *file)
 {
     if (file->temporary[0] != '\0')
         unlink(file->temporary);

@@ -39,8 +39,8 @@ void certificate_write_time(int64_t time_s, char out[32])
     strftime(out, 32, "%Y-%m-%d %H:%M UTC", &when);
 }
 
-bool certificate_is_in_time(const struct certificate_times *times, const char *subject,
-                            char out[CERTIFICATE_DATES_BYTES])
+bool certificate_is_valid_now(const struct certificate_times *times, const char *subject,
+                              char out[CERTIFICATE_DATES_BYTES])
 {
     int64_t now_s = (int64_t)time(NULL);
     bool has_begun = times->from_s <= now_s;

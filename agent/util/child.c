@@ -112,17 +112,17 @@ static void read_output(struct child *child)
     child->output[child->output_bytes] = child->errors[child->errors_bytes] = '\0';
 }
 
-void child_tell_to_end(struct child *child)
+void child_terminate(struct child *child)
 {
     if (child->pid == 0 || child->was_told)
         return;
     child->was_told = true;
-    child->deadline = deadline_in_ms(CHILD_ENDS_MS);
+    child->deadline = deadline_in_ms(CHILD_KILL_AFTER_MS);
     (void)kill(child->pid, SIGTERM);
 }
 
 /* Waits for this PID only, because other code may have children of its own. */
-bool child_has_ended(struct child *child)
+bool child_has_exited(struct child *child)
 {
     pid_t reaped;
 
@@ -132,7 +132,7 @@ bool child_has_ended(struct child *child)
     if (deadline_is_over(child->deadline)) {
         if (child->was_told)
             (void)kill(child->pid, SIGKILL);
-        child_tell_to_end(child);
+        child_terminate(child);
     }
     reaped = waitpid(child->pid, &child->status, WNOHANG);
     if (reaped == 0 || (reaped < 0 && errno == EINTR))
@@ -146,7 +146,7 @@ bool child_has_ended(struct child *child)
     return true;
 }
 
-bool child_did_well(const struct child *child)
+bool child_succeeded(const struct child *child)
 {
     return child->pid == 0 && child->status != -1 && WIFEXITED(child->status) && WEXITSTATUS(child->status) == 0;
 }
@@ -155,7 +155,7 @@ void child_done(struct child *child)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
 
-    child_tell_to_end(child);
-    while (!child_has_ended(child))
+    child_terminate(child);
+    while (!child_has_exited(child))
         (void)nanosleep(&pause, NULL);
 }

@@ -13,12 +13,12 @@ typedef size_t (*take_lines)(void *out, const struct tcp_ports *ports, const cha
 
 static size_t take_clients(void *out, const struct tcp_ports *ports, const char *text, size_t bytes)
 {
-    return tcp_clients_take(out, ports, text, bytes);
+    return tcp_clients_parse(out, ports, text, bytes);
 }
 
 static size_t take_callers(void *out, const struct tcp_ports *ports, const char *text, size_t bytes)
 {
-    return tcp_callers_take(out, ports->peer, text, bytes);
+    return tcp_callers_parse(out, ports->peer, text, bytes);
 }
 
 static void read_file(const char *net_dir, const char *name, const struct tcp_ports *ports, take_lines take, void *out)
@@ -51,17 +51,17 @@ void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct
         return;
     read_file(net_dir, "tcp", ports, take_clients, out);
     read_file(net_dir, "tcp6", ports, take_clients, out);
-    tcp_clients_settle(out);
+    tcp_clients_finish(out);
 }
 
-void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports,
-                       int64_t now_ms)
+void net_clients_refresh(struct net_clients_cache *kept, const char *net_dir, const struct tcp_ports *ports,
+                         int64_t now_ms)
 {
     if (now_ms < kept->until_ms && kept->ports.client == ports->client && kept->ports.peer == ports->peer)
         return;
     net_clients_read(net_dir, ports, &kept->clients);
     kept->ports = *ports;
-    kept->until_ms = now_ms + NET_CLIENTS_KEPT_MS;
+    kept->until_ms = now_ms + NET_CLIENTS_CACHE_MS;
 }
 
 void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *out)

@@ -41,7 +41,7 @@ bool admin_process_begin(struct admin_process **process, const struct settings *
 static void read_last_error(const struct admin_process *process, struct usher_error *err)
 {
     const char *from = process->child.errors;
-    char before[ARG_BYTES], text[CHILD_WORDS_BYTES];
+    char before[ARG_BYTES], text[CHILD_OUTPUT_BYTES];
 
     snprintf(before, sizeof before, "etcd-usher %s: ", process->name);
     for (const char *next = from; (next = strstr(next, before)) != NULL;)
@@ -59,10 +59,10 @@ static void read_last_error(const struct admin_process *process, struct usher_er
 
 enum tri admin_process_poll(struct admin_process *process, struct usher_error *err)
 {
-    if (process == NULL || !process->was_started || !child_has_ended(&process->child))
+    if (process == NULL || !process->was_started || !child_has_exited(&process->child))
         return TRI_UNKNOWN;
     process->was_started = false;
-    if (child_did_well(&process->child))
+    if (child_succeeded(&process->child))
         return TRI_YES;
     read_last_error(process, err);
     return TRI_NO;
@@ -71,7 +71,7 @@ enum tri admin_process_poll(struct admin_process *process, struct usher_error *e
 void admin_process_stop(struct admin_process *process)
 {
     if (process != NULL)
-        child_tell_to_end(&process->child);
+        child_terminate(&process->child);
 }
 
 void admin_process_free(struct admin_process *process)

@@ -69,18 +69,18 @@ static void join(struct fetch *fetch)
 }
 
 /* Flattens a message's parts into one, because it becomes the evidence of another message. */
-static void flatten_message(const char *text, char out_text[RESTORE_WORDS_BYTES])
+static void flatten_message(const char *text, char out_text[RESTORE_STATUS_BYTES])
 {
     struct text_parts parts = text_parts_read(text);
 
-    snprintf(out_text, RESTORE_WORDS_BYTES, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
+    snprintf(out_text, RESTORE_STATUS_BYTES, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
              parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.bytes > 0 ? parts.seen.at : "",
              parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes,
              parts.next.bytes > 0 ? parts.next.at : "");
 }
 
 enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct settings *settings, const char *path,
-                                  char out_text[RESTORE_WORDS_BYTES])
+                                  char out_text[RESTORE_STATUS_BYTES])
 {
     struct fetch *fetch = *fetch_or_null;
 
@@ -100,9 +100,9 @@ enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct set
         flatten_message(fetch->err.text, out_text);
         return RESTORE_FAILED;
     }
-    snprintf(out_text, RESTORE_WORDS_BYTES, "fetching the snapshot from %.600s (%lld s so far)", settings->restore_from,
-             (long long)((monotonic_ms() - fetch->began_ms) / 1000));
-    return RESTORE_COMES;
+    snprintf(out_text, RESTORE_STATUS_BYTES, "fetching the snapshot from %.600s (%lld s so far)",
+             settings->restore_from, (long long)((monotonic_ms() - fetch->began_ms) / 1000));
+    return RESTORE_FETCHING;
 }
 
 void fetch_free(struct fetch *fetch)

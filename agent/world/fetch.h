@@ -12,7 +12,7 @@ struct fetch; /* one per process */
 
 /* Implements `fetch` of struct world. *fetch is initially NULL; the new object borrows `settings`. */
 enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *settings, const char *path,
-                                  char out_text[RESTORE_WORDS_BYTES]);
+                                  char out_text[RESTORE_STATUS_BYTES]);
 
 /* Cancels an unfinished download, and waits for the thread. */
 void fetch_free(struct fetch *fetch);

@@ -27,7 +27,7 @@ void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *ou
         kube_read_etcd_flags(&real->kube, real->settings->pod_name, deadline, out);
     else
         for (char **variable = environ; *variable != NULL; variable++)
-            etcd_flags_take_variable(out, *variable);
+            etcd_flags_parse_variable(out, *variable);
     out->is_whole |= real->settings->render_config;
 }
 
@@ -42,14 +42,14 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
 }
 
 static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                          struct elder_volumes *out)
+                          struct older_volumes *out)
 {
     struct real_world *real = self;
     struct pod_facts pod;
 
     kube_read_pod(&real->kube, real->settings, NULL, deadline, &pod, NULL);
     return pod.answer == API_FOUND &&
-           kube_elder_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
+           kube_older_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
 }
 
 static void event(void *self, bool is_warning, const char *reason, const char *message)
@@ -58,10 +58,10 @@ static void event(void *self, bool is_warning, const char *reason, const char *m
     kube_event(&real->events, is_warning ? "Warning" : "Normal", reason, message);
 }
 
-static void api_gives_way(void *self, bool gives_way)
+static void set_api_interruptible(void *self, bool is_interruptible)
 {
     struct real_world *real = self;
-    real->kube.gives_way = gives_way;
+    real->kube.is_interruptible = is_interruptible;
 }
 
 static bool config_map_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
@@ -114,7 +114,7 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
     real->world.read_set = read_set;
     real->world.elder_volumes = elder_volumes;
     real->world.event = event;
-    real->world.api_gives_way = api_gives_way;
+    real->world.set_api_interruptible = set_api_interruptible;
     real->events =
         (struct kube_events){.client = &real->kube, .settings = settings, .instance = real->world.random(real)};
     if (needs_it) {

@@ -39,7 +39,7 @@ enum snapshot_progress snapshot_process_poll(struct admin_process *process, stru
     case TRI_NO:
         return SNAPSHOT_FAILED;
     case TRI_UNKNOWN:
-        return SNAPSHOT_GOES_ON;
+        return SNAPSHOT_RUNNING;
     }
     log_warnings(process->child.errors);
     line = json_loads(process->child.output, JSON_DISABLE_EOF_CHECK, NULL);

@@ -10,7 +10,7 @@
 static bool compare(const char *path)
 {
     static const char *const verdicts[] = {
-        [DATA_HEALTH_UNKNOWN] = "unknown", [DATA_SOUND] = "sound", [DATA_DAMAGED] = "damaged"};
+        [DATA_HEALTH_UNKNOWN] = "unknown", [DATA_INTACT] = "sound", [DATA_DAMAGED] = "damaged"};
     struct usher_error err = {0};
     struct bolt_stream *stream = bolt_stream_new(&err);
     int fd = open(path, O_RDONLY | O_CLOEXEC);

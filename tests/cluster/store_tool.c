@@ -34,7 +34,7 @@ static bool write_once(struct store *store, unsigned attempt, const char *more_b
             return false;
     if (strcmp(more_bytes, "drop") == 0)
         return usher_error_set(err, "it was dropped");
-    return store_write_keep(store, err);
+    return store_write_commit(store, err);
 }
 
 static bool write_all(struct store *store, const char *part_bytes, const char *more_bytes, struct usher_error *err)

@@ -88,11 +88,11 @@ static void feed_answers(const char *bytes, size_t length)
 
 static void feed_gauges(const char *bytes, size_t length)
 {
-    struct gauge_reading reading = {0};
+    struct peer_metrics reading = {0};
     struct etcd_links links;
-    struct member_ways ways;
+    struct member_round_trips ways;
 
-    etcd_wire_read_ways(bytes, length, &ways);
+    etcd_wire_read_round_trips(bytes, length, &ways);
     fuzz_require(ways.count <= MEMBERS_MAX && (ways.count == 0 || ways.of[0].round_trip_ms > 0),
                  "a way takes its time");
     memset(&links, FUZZ_UNTOUCHED, sizeof links);
@@ -102,7 +102,7 @@ static void feed_gauges(const char *bytes, size_t length)
     else
         fuzz_require(fuzz_is_untouched(&links, sizeof links), "a failed read touches nothing");
     (void)etcd_wire_has_own_metrics(bytes, length);
-    etcd_wire_read_gauges(bytes, length, (struct member_id){0xdfe98ad3e9a0344d}, &reading);
+    etcd_wire_read_peer_metrics(bytes, length, (struct member_id){0xdfe98ad3e9a0344d}, &reading);
     fuzz_require(reading.has_received_bytes || reading.received_bytes == 0, "bytes that were not told are none");
 }
 
@@ -122,7 +122,7 @@ static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t lef
 static void feed_snapshot(const char *bytes, size_t length)
 {
     struct key_hash taken = {0};
-    const struct snapshot_taker taker = {&taken, take_piece};
+    const struct snapshot_sink taker = {&taken, take_piece};
     struct snapshot_stream stream;
     struct usher_error err = {0};
     bool is_whole = snapshot_stream_init(&stream, &taker, &err) &&
@@ -131,7 +131,7 @@ static void feed_snapshot(const char *bytes, size_t length)
                     snapshot_stream_end(&stream, &err);
 
     fuzz_require(taken.compacted == stream.sum.bytes && stream.sum.bytes <= length, "no more comes out than went in");
-    fuzz_require(is_whole ? stream.sum.bytes > TRAILING_SUM_BYTES : err.text[0] != '\0',
+    fuzz_require(is_whole ? stream.sum.bytes > SNAPSHOT_CHECKSUM_BYTES : err.text[0] != '\0',
                  "a snapshot has a checksum, a failure is told");
     snapshot_stream_done(&stream);
 }
@@ -154,20 +154,20 @@ static void feed_grpc(const char *bytes, size_t length)
                                         "/v3/kv/range"};
     const struct http_grpc *call = etcd_grpc(paths[length == 0 ? 0 : (unsigned char)bytes[0] % 4]);
     size_t at = length == 0 ? 0 : 1, half = at + (length - at) / 2;
-    struct grpc_reading reading;
+    struct grpc_reader reading;
     struct bounded_text text;
     bool is_read;
 
     bounded_text_init(&text, 1024 * 1024);
-    grpc_reading_init(&reading, call, 64 * 1024);
+    grpc_reader_init(&reading, call, 64 * 1024);
     is_read =
         grpc_read(&reading, bytes + at, half - at, &text) && grpc_read(&reading, bytes + half, length - half, &text);
     fuzz_require(reading.frame.length_bytes <= length, "no more is kept than came");
-    if (is_read && grpc_is_whole(&reading) && !call->is_stream)
+    if (is_read && grpc_is_complete(&reading) && !call->is_stream)
         fuzz_require(etcd_wire_is_object(bounded_text_c(&text), text.length_bytes), "a whole answer is JSON");
-    grpc_write_refusal(2, bytes, &text);
+    grpc_write_error(2, bytes, &text);
     fuzz_require(etcd_wire_is_object(bounded_text_c(&text), text.length_bytes), "a refusal is JSON");
-    grpc_reading_done(&reading);
+    grpc_reader_done(&reading);
     bounded_text_done(&text);
 }
 

@@ -127,8 +127,8 @@ static void feed_clients(const char *bytes, size_t length)
     struct tcp_clients clients = {0};
     uint32_t sum = 0;
 
-    fuzz_require(tcp_clients_take(&clients, &ports, bytes, length) <= length, "no more is taken than there is");
-    tcp_clients_settle(&clients);
+    fuzz_require(tcp_clients_parse(&clients, &ports, bytes, length) <= length, "no more is taken than there is");
+    tcp_clients_finish(&clients);
     fuzz_require(clients.count <= TCP_CLIENTS_MAX, "within its bound");
     for (size_t i = 0; i < clients.count; i++)
         sum += clients.clients[i].connections;
@@ -154,15 +154,15 @@ static void feed_place(const char *bytes, size_t length)
 {
     char line[STORE_TEXT_BYTES], text[STORE_TEXT_BYTES], name_text[SNAPSHOT_NAME_BYTES];
     struct snapshot_name name;
-    struct store_place place, again;
+    struct store_location place, again;
     struct usher_error err = {0};
 
     (void)length;
     snprintf(line, sizeof line, "%.*s", (int)strcspn(bytes, "\n"), bytes);
-    if (store_place_parse(line, &place, &err)) {
-        store_place_write(&place, text);
-        fuzz_require(store_place_parse(text, &again, NULL) && strcmp(place.path, again.path) == 0 &&
-                         place.is_one == again.is_one,
+    if (store_location_parse(line, &place, &err)) {
+        store_location_format(&place, text);
+        fuzz_require(store_location_parse(text, &again, NULL) && strcmp(place.path, again.path) == 0 &&
+                         place.is_single == again.is_single,
                      "a place is the same when it is read again");
         fuzz_require(strstr(place.path, "/../") == NULL, "no place leads out of itself");
     } else {
@@ -246,7 +246,7 @@ static enum data_health check_database(const char *bytes, size_t length, size_t 
         bolt_stream_add(stream, bytes + at, length - at < piece_bytes ? length - at : piece_bytes);
     health = bolt_stream_end(stream, &err);
     bolt_stream_free(stream);
-    fuzz_require((health == DATA_SOUND) == (err.text[0] == '\0'), "every verdict but sound has a message");
+    fuzz_require((health == DATA_INTACT) == (err.text[0] == '\0'), "every verdict but sound has a message");
     return health;
 }
 
@@ -289,7 +289,7 @@ static void feed_packed(const char *bytes, size_t length)
     fuzz_require(unpack_in_pieces(bytes, length, 7) == unpack_in_pieces(bytes, length, length),
                  "the size of the pieces does not matter");
     bare_database_add(&file, bytes, length);
-    fuzz_require(!bare_database_is_one(&file) || length % 512 == 0, "a file with a checksum is not a bare database");
+    fuzz_require(!bare_database_detected(&file) || length % 512 == 0, "a file with a checksum is not a bare database");
 }
 
 const struct fuzz_target fuzz_host[] = {

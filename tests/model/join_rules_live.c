@@ -87,7 +87,7 @@ static void outage(const struct scene *scene, const struct join_decision *decisi
     expects(scene, decision, I10_DATA_STARTS, JOIN_START);
 }
 
-static void founding(const struct scene *scene, const struct join_decision *decision)
+static void bootstrap(const struct scene *scene, const struct join_decision *decision)
 {
     bool is_blank = scene->at[NOTES] == 0 && scene->at[TRACE] == 0 && scene->at[BOOTSTRAP] == B_RECORD &&
                     scene->at[EXPECTED] == E_ANY && scene->at[STRAY] == STRAY_ABSENT &&
@@ -187,7 +187,7 @@ void join_rules_live(const struct scene *scene, const struct join_decision *deci
         if (scene->at[REACH] == LOOK_LIST)
             without_data(scene, decision);
         else
-            founding(scene, decision);
+            bootstrap(scene, decision);
     }
 }
 
@@ -211,7 +211,7 @@ void join_rules_permit_helps(struct scene *scene, const struct join_decision *de
     if (help->kind == PERMIT_UNKNOWN)
         return;
     id_to_hex(help->id, hex);
-    snprintf(line, sizeof line, "%s=%s", permit_word(help->kind), help->id != 0 ? hex : help->name);
+    snprintf(line, sizeof line, "%s=%s", permit_kind_name(help->kind), help->id != 0 ? hex : help->name);
     permit_list_parse(list, line, PERMIT_FROM_FILE);
     again = join_decide(&scene->facts);
     say(scene, decision, I11_PERMIT_HELPS, list->count == count + 1 && again.reason != decision->reason);

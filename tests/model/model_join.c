@@ -111,19 +111,19 @@ static void every_cluster(bool is_quick)
 /* No list: who may found, and what starts. */
 static void nobody_or_no_quorum(bool is_quick)
 {
-    const struct axis founding[] = {{REACH, sizeof no_lists, no_lists},
-                                    {STRAY, ALL, NULL},
-                                    {WAL, 1, only_none},
-                                    {RECORD, ALL, NULL},
-                                    {BOOTSTRAP, ALL, NULL},
-                                    {EXPECTED, ALL, NULL},
-                                    {PERMIT, ALL, NULL},
-                                    {PERMIT_FROM, is_quick ? 1 : ALL, NULL},
-                                    {NONCE, ALL, NULL},
-                                    {TRACE, ALL, NULL},
-                                    {NOTES, ALL, NULL},
-                                    {SLOT, 2, NULL},
-                                    {HAS_RECORD, ALL, NULL}};
+    const struct axis bootstrap[] = {{REACH, sizeof no_lists, no_lists},
+                                     {STRAY, ALL, NULL},
+                                     {WAL, 1, only_none},
+                                     {RECORD, ALL, NULL},
+                                     {BOOTSTRAP, ALL, NULL},
+                                     {EXPECTED, ALL, NULL},
+                                     {PERMIT, ALL, NULL},
+                                     {PERMIT_FROM, is_quick ? 1 : ALL, NULL},
+                                     {NONCE, ALL, NULL},
+                                     {TRACE, ALL, NULL},
+                                     {NOTES, ALL, NULL},
+                                     {SLOT, 2, NULL},
+                                     {HAS_RECORD, ALL, NULL}};
     const struct axis data[] = {{REACH, sizeof no_lists, no_lists},
                                 {STRAY, ALL, NULL},
                                 {WAL, sizeof with_data, with_data},
@@ -148,7 +148,7 @@ static void nobody_or_no_quorum(bool is_quick)
                                    {TRACE, ALL, NULL},
                                    {HAS_RECORD, is_quick ? 1 : ALL, NULL}};
 
-    WALK(founding);
+    WALK(bootstrap);
     WALK(data);
     WALK(outside);
 }

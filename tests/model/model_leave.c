@@ -127,7 +127,7 @@ static bool may_go_on(void)
 
     if (asked == LEAVE_NOT_ASKED || policy == LEAVE_UNKNOWN || policy == LEAVE_NEVER)
         return false;
-    if (asked == LEAVE_ASKED_ORDER)
+    if (asked == LEAVE_ASKED_ADMIN)
         return true;
     if (policy == LEAVE_ALWAYS) {
         if (s.facts.pod_is_deleted != TRI_UNKNOWN)
@@ -135,7 +135,7 @@ static bool may_go_on(void)
         return asked == LEAVE_ASKED_HOOK || (asked == LEAVE_ASKED_SIGNAL && s.facts.client_port_accepts == TRI_NO);
     }
     return policy == LEAVE_PROVEN &&
-           (s.facts.proof == PROOF_SEAT_GIVEN_UP || (s.facts.proof == PROOF_PAUSED && outside_carries()));
+           (s.facts.proof == PROOF_WILL_NOT_RETURN || (s.facts.proof == PROOF_PAUSED && outside_carries()));
 }
 
 static bool others_keep_quorum(void)
@@ -205,8 +205,8 @@ static void check(void)
         say(LEAVE_ENDS, action != LEAVE_WAIT);
     if (action == LEAVE_WAIT)
         say(I11_WAIT_ENDS, s.decision.again_in_ms > 0);
-    if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_SEAT_GIVEN_UP &&
-        (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ORDER &&
+    if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_WILL_NOT_RETURN &&
+        (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ADMIN &&
         s.facts.client_port_accepts != TRI_NO)
         say(LEAVE_LAST_WAITS, s.facts.is_deadline_over);
     if (may_go_on() && !blind() && is_voter() && others_keep_quorum())
@@ -228,8 +228,8 @@ static void check_dead(void)
     if (dead.value == 0)
         return;
     for (unsigned rest = 0; rest < 4 * 3; rest++) {
-        enum gauge_verdict gauge = (enum gauge_verdict)(rest / 4);
-        struct leave_decision taken = leave_take_dead(&s.facts, dead, &pods[rest % 4], gauge);
+        enum peer_connectivity gauge = (enum peer_connectivity)(rest / 4);
+        struct leave_decision taken = leave_decide_dead(&s.facts, dead, &pods[rest % 4], gauge);
         unsigned at = (unsigned)(dead.value - OURS - 1), voters = s.own == OWN_LEARNER ? 0 : 1,
                  up = s.own == OWN_VOTER ? 1 : 0;
         if (taken.action != LEAVE_REMOVE_DEAD)
@@ -239,7 +239,7 @@ static void check_dead(void)
                 voters++;
                 up += is_up(s.kinds[i]) ? 1 : 0;
             }
-        say(LEAVE_DEAD_PROVEN, gauge == GAUGE_DOWN && rest % 4 >= 2 && at < s.others && leaves_too(at) &&
+        say(LEAVE_DEAD_PROVEN, gauge == CONNECTIVITY_DISCONNECTED && rest % 4 >= 2 && at < s.others && leaves_too(at) &&
                                    !is_up(s.kinds[at]) && may_go_on());
         say(LEAVE_QUORUM, is_learner(s.kinds[at]) || 2 * up > voters);
     }
@@ -264,7 +264,7 @@ static void visit(void)
 static void each_request(void)
 {
     for (int policy = LEAVE_UNKNOWN; policy <= LEAVE_NEVER; policy++)
-        for (int asked = LEAVE_NOT_ASKED; asked <= LEAVE_ASKED_ORDER; asked++)
+        for (int asked = LEAVE_NOT_ASKED; asked <= LEAVE_ASKED_ADMIN; asked++)
             for (int proof = PROOF_UNKNOWN; proof <= PROOF_PAUSED; proof++)
                 for (unsigned rest = 0; rest < 36; rest++) {
                     s.facts.policy = (enum leave_policy)policy;
@@ -296,8 +296,8 @@ static void each_circumstance(void)
         build();
         for (int over = 0; over < 2; over++) {
             s.facts.is_deadline_over = over != 0;
-            order(LEAVE_ASKED, LEAVE_ASKED_ORDER, PROOF_UNKNOWN);
-            order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, s.wants_one ? PROOF_SEAT_GIVEN_UP : PROOF_PAUSED);
+            order(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
+            order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, s.wants_one ? PROOF_WILL_NOT_RETURN : PROOF_PAUSED);
         }
     }
     s.wants_one = false;
@@ -312,7 +312,7 @@ static void each_blindness(void)
         s.view.cluster.value = clusters[rest / 4 % 3];
         s.facts.ours.value = rest / 12 % 2 == 0 ? OURS : 0;
         s.facts.view = rest / 24 == 0 ? &s.view : NULL;
-        order(LEAVE_ASKED, LEAVE_ASKED_ORDER, PROOF_UNKNOWN);
+        order(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
         order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, PROOF_PAUSED);
     }
     s.view.live = LIVE_REACHABLE;

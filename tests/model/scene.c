@@ -269,7 +269,7 @@ static void set_record_to(struct scene *scene, enum record value)
     record_slot(record, 0, 0);
     record_claim(record, "", "");
     record->forgotten_count = 0;
-    record->has_moved_away = scene->at[MOVED] != 0;
+    record->has_migrated_away = scene->at[MOVED] != 0;
     record->state = states[value];
     if (value == R_CLAIMED_OURS || value == R_CLAIMED_OURS_NONCE_LOST)
         record_claim(record, OUR_SLOT, value == R_CLAIMED_OURS ? "nonce-1" : "nonce-2");
@@ -360,10 +360,11 @@ static void set_outside(struct join_facts *facts, enum outside value)
 
 static void set_small(struct scene *scene, enum dimension dimension, unsigned value)
 {
-    static const enum gauge_verdict gauges[GAUGES] = {GAUGE_UNKNOWN, GAUGE_CONNECTED, GAUGE_DOWN, GAUGE_CONNECTED};
+    static const enum peer_connectivity gauges[GAUGES] = {CONNECTIVITY_UNKNOWN, CONNECTIVITY_CONNECTED,
+                                                          CONNECTIVITY_DISCONNECTED, CONNECTIVITY_CONNECTED};
     static const enum rejoin_policy rejoins[] = {REJOIN_AT_START, REJOIN_ALWAYS, REJOIN_NEVER};
-    static const enum data_place places[] = {PLACE_GOOD,        PLACE_UNKNOWN,       PLACE_MISSING,
-                                             PLACE_NOT_MOUNTED, PLACE_WAL_ELSEWHERE, PLACE_WAL_IS_MOUNT};
+    static const enum data_dir_state places[] = {DATA_DIR_GOOD,        DATA_DIR_UNKNOWN,       DATA_DIR_MISSING,
+                                                 DATA_DIR_NOT_MOUNTED, DATA_DIR_WAL_ELSEWHERE, DATA_DIR_WAL_IS_MOUNT};
     static const uint64_t clusters[] = {0, OUR_CLUSTER, OTHER_CLUSTER};
     static const int64_t since_ms[] = {-1, 500, 5000}, free_bytes[] = {-1, 1 << 30, DB_BYTES - 1};
     struct join_facts *facts = &scene->facts;
@@ -371,11 +372,11 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
 
     switch ((int)dimension) {
     case GAUGE:
-        facts->our_gauge = gauges[value];
-        facts->our_id_is_heard = value == G_HEARD;
+        facts->our_connectivity = gauges[value];
+        facts->our_id_has_traffic = value == G_HEARD;
         break;
     case LOOKED:
-        facts->record_unread_ms = facts->looked_for_ms = value == 0 ? 0 : JOIN_LOOK_MS;
+        facts->record_unread_ms = facts->polled_for_ms = value == 0 ? 0 : JOIN_POLL_WINDOW_MS;
         break;
     case JOIN_RECORD:
         set_join_record(&facts->volume, (enum join_record)value);
@@ -390,7 +391,7 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
         facts->volume.is_readable = yes_first[value];
         break;
     case SLOT:
-        facts->volume.is_another_slots = no_first[value];
+        facts->volume.is_of_other_slot = no_first[value];
         break;
     case REJOIN:
         facts->settings.rejoin = rejoins[value];
@@ -420,7 +421,7 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
         facts->free_bytes = free_bytes[value];
         break;
     case LIVES:
-        facts->etcd_lives_here = no_first[value];
+        facts->etcd_runs_here = no_first[value];
         break;
     case PLAN:
         facts->has_plan = value != 0;
@@ -429,7 +430,7 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
         facts->pod_turned_removed = value != 0;
         break;
     case PLACE:
-        facts->data_place = places[value];
+        facts->data_dir_state = places[value];
         break;
     default:
         break;

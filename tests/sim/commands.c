@@ -22,23 +22,23 @@ static void run(void *argument)
 {
     struct pod_command *command = argument;
 
-    if (command->kind == &order_restore)
+    if (command->kind == &admin_restore_ops)
         restore_rules_command_began(command);
     command->order = calloc(1, sizeof *command->order);
     if (command->order == NULL)
         abort();
-    order_init(command->order, &command->settings, &command->world, &command->store);
+    admin_init(command->order, &command->settings, &command->world, &command->store);
     command->order->say = print;
-    command->order->say_self = command;
-    command->exit = order_run(command->order, command->kind, &command->err);
+    command->order->callback_self = command;
+    command->exit = admin_run(command->order, command->kind, &command->err);
     command->has_exited = true;
     sim_say("command in slot %d exited with %d: %.1500s", command->side.slot, (int)command->exit,
             command->output[0] != '\0' ? command->output : command->err.text);
-    if (command->kind == &order_restore)
+    if (command->kind == &admin_restore_ops)
         restore_rules_command_exited(command);
 }
 
-struct pod_command *command_start(int slot, const struct order_kind *kind)
+struct pod_command *command_start(int slot, const struct admin_ops *kind)
 {
     struct pod_command *command = commands;
     struct pod *pod = &sim_pods.of[slot];
@@ -76,7 +76,7 @@ void command_kill(struct pod_command *command)
     task_kill(&command->task);
     free(command->order);
     command->order = NULL;
-    if (command->kind == &order_snapshot)
+    if (command->kind == &admin_snapshot_ops)
         backups_scan(pod_set(command->side.slot));
 }
 
@@ -120,7 +120,7 @@ void commands_tick(void)
 bool commands_are_restoring(void)
 {
     for (size_t i = 0; i < command_count; i++)
-        if (commands[i].kind == &order_restore && commands[i].task != NULL)
+        if (commands[i].kind == &admin_restore_ops && commands[i].task != NULL)
             return true;
     return false;
 }

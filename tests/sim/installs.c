@@ -111,13 +111,13 @@ void install_newest_usher(struct sim_set *set)
 void old_usher_notes(int slot)
 {
     const char *data_dir = sim_pods.of[slot].settings.data_dir;
-    struct usher_file notes;
+    struct state_file notes;
 
-    if (usher_file_read(data_dir, &notes, NULL) != USHER_FILE_READ)
+    if (state_file_read(data_dir, &notes, NULL) != STATE_FILE_READ)
         return;
     notes.registered = (struct url_list){0};
     memset(notes.voter_urls, 0, sizeof notes.voter_urls);
-    if (!usher_file_write(data_dir, &notes, NULL))
+    if (!state_file_write(data_dir, &notes, NULL))
         rules_broken("the notes of slot %d cannot be written", slot);
 }
 
@@ -126,7 +126,7 @@ void old_usher_reads(struct set_record *record)
 {
     for (size_t i = 0; i < record->slot_count; i++)
         record->slots[i].has_left = record->slots[i].is_empty = false;
-    record->has_moved_away = record->has_others = false;
+    record->has_migrated_away = record->has_others = false;
 }
 
 /* And keeps what it does not know. */
@@ -138,6 +138,6 @@ void old_usher_writes(const struct set_record *stored, struct set_record *record
                 record->slots[k].has_left = stored->slots[i].has_left;
                 record->slots[k].is_empty = stored->slots[i].is_empty;
             }
-    record->has_moved_away = stored->has_moved_away;
+    record->has_migrated_away = stored->has_migrated_away;
     record->has_others = stored->has_others;
 }

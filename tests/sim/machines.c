@@ -9,7 +9,7 @@ enum { SECOND_MS = 1000, NOTICED_MS = 60 * 1000 };
 
 /* What the etcd-usher beside each client URL knows of its volume. */
 static void neighbours(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                       struct neighbour *out_neighbours)
+                       struct peer_agent *out_neighbours)
 {
     const struct side *side = self;
     bool all_spoke = true;
@@ -18,13 +18,13 @@ static void neighbours(void *self, const char *const *client_urls, size_t count,
         int to = sim_slot_of_url(client_urls[i]);
         const struct pod *pod = to < 0 ? NULL : &sim_pods.of[to];
         bool is_linked = pod != NULL && pods_are_linked(side->slot, to);
-        out_neighbours[i] = (struct neighbour){.word = is_linked ? NEIGHBOUR_ABSENT : NEIGHBOUR_UNKNOWN};
+        out_neighbours[i] = (struct peer_agent){.word = is_linked ? PEER_AGENT_ABSENT : PEER_AGENT_UNKNOWN};
         all_spoke &= is_linked;
         if (!is_linked || !pod->exists || pod->sidecar == NULL)
             continue;
-        out_neighbours[i].cluster = pod->beside->turn.cluster;
+        out_neighbours[i].cluster = pod->beside->iteration.cluster;
         out_neighbours[i].word =
-            cluster_id_is_known(out_neighbours[i].cluster) ? NEIGHBOUR_OF_CLUSTER : NEIGHBOUR_NO_CLUSTER;
+            cluster_id_is_known(out_neighbours[i].cluster) ? PEER_AGENT_HAS_CLUSTER : PEER_AGENT_NO_CLUSTER;
         out_neighbours[i].stands_first = pod->beside->usher.stands_first;
         snprintf(out_neighbours[i].name, NAME_BYTES, "%s", pod->settings.join.name);
     }

@@ -128,7 +128,7 @@ static bool read_status(const struct sim_set *site)
     bool has_other_cluster = false;
 
     for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
-        const struct snapshot *status = sim_pods.of[slot].published;
+        const struct published_status *status = sim_pods.of[slot].published;
         if (task_has_ended(sim_pods.of[slot].sidecar))
             continue;
         for (size_t i = 0; i < status->warning_count; i++)

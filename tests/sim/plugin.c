@@ -109,7 +109,7 @@ static bool call_agent(struct run *run, bool has_source, const char *plan_or_nul
     run->answer->step[0] = run->answer->reason[0] = '\0';
     if (!can_enter(run->slot))
         return false;
-    command = command_start(run->slot, &order_restore);
+    command = command_start(run->slot, &admin_restore_ops);
     command->settings.gone_count = run->call->gone_count;
     memcpy(command->settings.gone, run->call->gone, sizeof run->call->gone);
     if (has_source)

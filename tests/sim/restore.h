@@ -32,11 +32,11 @@ void launcher_kill(int slot); /* ends a restore that etcdutl has not finished */
 
 /* -- commands.c: processes in the agent's container. They end with it. -- */
 struct pod_command {
-    const struct order_kind *kind; /* NULL = this entry is free */
-    struct task *task;             /* NULL once it has ended */
-    bool has_owner;                /* somebody still wants its result */
-    bool is_terminated;            /* SIGTERM */
-    bool has_exited;               /* by itself: `exit`, `output` and `err` are valid */
+    const struct admin_ops *kind; /* NULL = this entry is free */
+    struct task *task;            /* NULL once it has ended */
+    bool has_owner;               /* somebody still wants its result */
+    bool is_terminated;           /* SIGTERM */
+    bool has_exited;              /* by itself: `exit`, `output` and `err` are valid */
     enum usher_exit exit;
     char output[4 * ERROR_TEXT_BYTES]; /* the last line on standard output */
     struct usher_error err;
@@ -54,11 +54,11 @@ struct pod_command {
     struct record_store store;
     struct settings settings;
     char words[2][PATH_BYTES];
-    struct order *order;
+    struct admin_command *order;
 };
 
 /* It has the pod's settings, and starts when the caller next sleeps: add words and flags before that. */
-struct pod_command *command_start(int slot, const struct order_kind *kind);
+struct pod_command *command_start(int slot, const struct admin_ops *kind);
 void command_add_word(struct pod_command *command, const char *word);
 void command_kill(struct pod_command *command);
 _Noreturn void command_dies(struct pod_command *command); /* called by its own task */

@@ -14,7 +14,7 @@ enum { STREAM_MS = 3000 };
 static struct pod_command *scheduled[SLOTS];
 
 /* NULL if no agent answers there. An init container has no port. */
-static const struct snapshot *status_at(const struct side *side, const char *url, bool *in_out_all_spoke)
+static const struct published_status *status_at(const struct side *side, const char *url, bool *in_out_all_spoke)
 {
     int to = sim_slot_of_url(url);
     bool is_linked = to >= 0 && pods_are_linked(side->slot, to);
@@ -31,7 +31,7 @@ static void await_silent(bool all_spoke, struct deadline deadline)
         task_sleep_until(deadline.at_ms);
 }
 
-static void tell_volume(const struct snapshot *status, struct told_volume *out)
+static void tell_volume(const struct published_status *status, struct volume_report *out)
 {
     int64_t quorum_at_ms = status->health.quorum_read_at_ms;
 
@@ -51,15 +51,15 @@ static void tell_volume(const struct snapshot *status, struct told_volume *out)
         out->data = status->last_data;
 }
 
-static void told_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct told_volume *out)
+static void read_agent_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                               struct volume_report *out)
 {
     bool all_spoke = true;
 
     sim_may_die(self);
     task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
     for (size_t i = 0; i < count; i++) {
-        const struct snapshot *status = status_at(self, client_urls[i], &all_spoke);
+        const struct published_status *status = status_at(self, client_urls[i], &all_spoke);
         if (status == NULL)
             continue;
         tell_volume(status, &out[i]);
@@ -68,18 +68,18 @@ static void told_volumes(void *self, const char *const *client_urls, size_t coun
     await_silent(all_spoke, deadline);
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX])
+static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                                 struct reported_snapshot out[MEMBERS_MAX])
 {
     bool all_spoke = true;
 
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
     for (size_t i = 0; i < list->count; i++) {
-        const struct snapshot *status = status_at(self, list->members[i].peer_urls.url[0], &all_spoke);
+        const struct published_status *status = status_at(self, list->members[i].peer_urls.url[0], &all_spoke);
         if (status == NULL)
             continue;
-        out[i] = (struct told_snapshot){.last = status->schedule.last, .is_taking = status->schedule.is_taking};
+        out[i] = (struct reported_snapshot){.last = status->schedule.last, .is_taking = status->schedule.is_taking};
         out[i].last.cluster = status->cluster;
     }
     await_silent(all_spoke, deadline);
@@ -89,7 +89,7 @@ static void identify_agent(void *self, const char *client_url, struct cluster_id
                            struct agent_identity *out)
 {
     bool has_spoken = true;
-    const struct snapshot *status = status_at(self, client_url, &has_spoken);
+    const struct published_status *status = status_at(self, client_url, &has_spoken);
 
     *out = (struct agent_identity){0};
     if (status != NULL && cluster_id_differs(status->cluster, ours))
@@ -100,7 +100,7 @@ static void identify_agent(void *self, const char *client_url, struct cluster_id
 
 /* The database is read at once: the writes of the one round trip between naming and reading a snapshot are not
  * simulated. */
-static bool stream_snapshot(void *self, const char *address, const struct snapshot_taker *taker,
+static bool stream_snapshot(void *self, const char *address, const struct snapshot_sink *taker,
                             struct deadline deadline, struct usher_error *err)
 {
     struct side *side = self;
@@ -130,13 +130,13 @@ static bool begin_snapshot(void *self, struct member_id from, struct deadline de
     (void)deadline, (void)err;
     id_to_hex(from.value, member);
     command_release(&scheduled[side->slot]);
-    scheduled[side->slot] = command_start(side->slot, &order_snapshot);
+    scheduled[side->slot] = command_start(side->slot, &admin_snapshot_ops);
     command_add_word(scheduled[side->slot], side->pod->settings.snapshot_to);
     command_add_word(scheduled[side->slot], member);
     return true;
 }
 
-static enum snapshot_progress ask_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
+static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
 {
     const struct side *side = self;
     const struct pod_command *command = scheduled[side->slot];
@@ -144,7 +144,7 @@ static enum snapshot_progress ask_snapshot(void *self, struct taken_snapshot *ou
     bool is_taken;
 
     if (command == NULL || command->task != NULL)
-        return command == NULL ? SNAPSHOT_PROGRESS_UNKNOWN : SNAPSHOT_GOES_ON;
+        return command == NULL ? SNAPSHOT_PROGRESS_UNKNOWN : SNAPSHOT_RUNNING;
     line = json_loads(command->output, 0, NULL);
     is_taken = command->has_exited && command->exit == USHER_EXIT_DONE && taken_snapshot_read(line, out);
     json_decref(line);
@@ -176,12 +176,12 @@ static void grant_lease(void *self, const char *address, struct deadline deadlin
 
 void sim_agents_init(struct world *world)
 {
-    world->told_volumes = told_volumes;
-    world->told_snapshots = told_snapshots;
+    world->read_agent_volumes = read_agent_volumes;
+    world->read_agent_snapshots = read_agent_snapshots;
     world->identify_agent = identify_agent;
     world->snapshot = stream_snapshot;
     world->begin_snapshot = begin_snapshot;
-    world->ask_snapshot = ask_snapshot;
+    world->poll_snapshot = poll_snapshot;
     world->end_snapshot = end_snapshot;
-    world->recount = grant_lease;
+    world->refresh_free_pages = grant_lease;
 }

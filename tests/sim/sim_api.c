@@ -80,7 +80,7 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     out->is_unscheduled = pod->is_unscheduled;
     out->ordinal = pod_ordinal(slot);
     out->grace_left_ms = pod->is_deleted ? pod->deleted_at_ms + sim_grace_ms() - sim_now_ms() : -1;
-    out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_GOES_WITH_POD : VOLUME_LASTS;
+    out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_EPHEMERAL : VOLUME_PERSISTENT;
 }
 
 static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
@@ -120,7 +120,7 @@ static void event(void *self, bool is_warning, const char *reason, const char *m
     person_reads(side->slot, message);
 }
 
-static void api_gives_way(void *self, bool gives_way) { (void)self, (void)gives_way; }
+static void set_api_interruptible(void *self, bool is_interruptible) { (void)self, (void)is_interruptible; }
 
 static bool record_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
@@ -133,7 +133,7 @@ static bool record_read(void *self, struct deadline deadline, struct set_record 
     snprintf(out->version, sizeof out->version, "%u", set->record_writes);
     if (side->pod->has_old_usher)
         old_usher_reads(out);
-    set_record_settle(out);
+    set_record_update_state(out);
     return true;
 }
 
@@ -170,6 +170,6 @@ void sim_api_init(struct side *side, struct world *out_world, struct record_stor
     out_world->read_pod = read_pod;
     out_world->read_set = read_set;
     out_world->event = event;
-    out_world->api_gives_way = api_gives_way;
+    out_world->set_api_interruptible = set_api_interruptible;
     *out_store = (struct record_store){.self = side, .keep_ms = 5000, .read = record_read, .swap = record_swap};
 }

@@ -66,7 +66,7 @@ void sim_list(const struct sim_cluster *cluster, struct member_list *list)
     }
 }
 
-static void add_endpoint(const struct side *side, const struct look_request *request, size_t i,
+static void add_endpoint(const struct side *side, const struct poll_request *request, size_t i,
                          struct cluster_view *view)
 {
     struct endpoint_view *endpoint = &view->endpoints[view->endpoint_count++];
@@ -81,7 +81,7 @@ static void add_endpoint(const struct side *side, const struct look_request *req
     fill_endpoint(side, endpoint);
 }
 
-static bool gives_list(const struct look_request *request, const struct endpoint_view *endpoint)
+static bool gives_list(const struct poll_request *request, const struct endpoint_view *endpoint)
 {
     return endpoint->state == ENDPOINT_SERVING &&
            (request->wanted.value == 0 || cluster_id_equals(request->wanted, endpoint->cluster));
@@ -89,7 +89,7 @@ static bool gives_list(const struct look_request *request, const struct endpoint
 
 /* The first barrier read counts; it ends the look for those who take longer than the others are given. Returns when
  * that is. */
-static int64_t take_first_list(const struct side *side, const struct look_request *request, int64_t began_ms,
+static int64_t take_first_list(const struct side *side, const struct poll_request *request, int64_t began_ms,
                                int64_t left_ms, struct cluster_view *view)
 {
     const struct endpoint_view *first = NULL;
@@ -108,10 +108,10 @@ static int64_t take_first_list(const struct side *side, const struct look_reques
     view->cluster = first->cluster;
     view->list_from = first->member;
     sim_list(etcd_cluster(first->cluster), &view->list);
-    if (!request->first_barrier_is_enough)
+    if (!request->first_linearizable_read_is_enough)
         return left_ms;
     took_ms = sim_now_ms() - began_ms + first_ms;
-    return first_ms + max_ms(max_ms(took_ms, FAIR_MS), request->others_get_ms);
+    return first_ms + max_ms(max_ms(took_ms, FAIR_MS), request->others_grace_ms);
 }
 
 /* Waits for all who answer by then, and forgets what the others would have said. */
@@ -139,7 +139,7 @@ static void wait_for_others(const struct side *side, struct cluster_view *view, 
     sleep_ms(wait_ms < left_ms ? wait_ms : left_ms);
 }
 
-bool sim_look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out_view,
+bool sim_look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out_view,
               struct usher_error *err)
 {
     struct side *side = self;

@@ -5,11 +5,11 @@
 
 int main(void)
 {
-    static struct snapshot snapshot;
+    static struct published_status snapshot;
     struct bounded_text text;
     bool is_printed;
 
-    snapshot_init(&snapshot);
+    published_status_init(&snapshot);
     snapshot.member_count = 1;
     snprintf(snapshot.members[0].version, sizeof snapshot.members[0].version, "3.6.0");
     snapshot.other_learner.id.value = 1;

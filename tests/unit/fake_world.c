@@ -36,17 +36,20 @@ void fake_world_let_pass(int64_t ms) { waited_ms += ms; }
 
 static void hang_api(struct fake_world *fake, struct deadline deadline)
 {
-    hang(fake->api_hangs && !(fake->gives_way && fake->is_poked), deadline);
+    hang(fake->api_hangs && !(fake->is_interruptible && fake->is_poked), deadline);
 }
 
-static void api_gives_way(void *self, bool gives_way) { ((struct fake_world *)self)->gives_way = gives_way; }
+static void set_api_interruptible(void *self, bool is_interruptible)
+{
+    ((struct fake_world *)self)->is_interruptible = is_interruptible;
+}
 
 static void assert_quick(const struct fake_world *fake, struct deadline deadline)
 {
     assert(deadline_left_ms(deadline) <= fake->silence_ms);
 }
 
-static bool look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
+static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
                  struct usher_error *err)
 {
     struct fake_world *fake = self;
@@ -96,7 +99,7 @@ static bool own_list(void *self, const char *address, struct deadline deadline, 
 }
 
 static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                   struct deadline deadline, struct gauge_reading *out)
+                   struct deadline deadline, struct peer_metrics *out)
 {
     struct fake_world *fake = self;
 
@@ -107,21 +110,21 @@ static void gauges(void *self, const char *const *addresses, size_t count, struc
     hang(fake->others_are_silent, deadline);
     fake->received_bytes += fake->bytes_a_read;
     for (size_t i = 0; i < count; i++)
-        out[i] = (struct gauge_reading){.was_read = !fake->gauges_unread && !fake->others_are_silent,
-                                        .shows_connected = fake->shows_connected,
-                                        .has_received_bytes = fake->counts_bytes,
-                                        .received_bytes = fake->received_bytes};
+        out[i] = (struct peer_metrics){.was_read = !fake->gauges_unread && !fake->others_are_silent,
+                                       .shows_connected = fake->shows_connected,
+                                       .has_received_bytes = fake->counts_bytes,
+                                       .received_bytes = fake->received_bytes};
 }
 
 static void hear(void *self, const char *const *addresses, size_t count, struct member_id target,
                  struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                 struct gauge_reading *out_readings)
+                 struct peer_metrics *out_readings)
 {
     const struct fake_world *fake = self;
 
     fake->world.statuses(self, addresses, count, deadline, out_statuses, out_known);
     if (count > 1)
-        fake->world.gauges(self, addresses + 1, count - 1, target, deadline, out_readings + 1);
+        fake->world.read_peer_metrics(self, addresses + 1, count - 1, target, deadline, out_readings + 1);
 }
 
 static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
@@ -198,7 +201,7 @@ static void reach(void *self, const char *const *urls, size_t count, struct dead
         out[i] = fake->reach;
 }
 
-static void nudge(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+static void propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     struct fake_world *fake = self;
 
@@ -324,23 +327,23 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
     memset(fake, 0, sizeof *fake);
     fake->world = (struct world){
         .self = fake,
-        .look = look,
+        .poll_cluster = look,
         .statuses = statuses,
         .own_list = own_list,
-        .gauges = gauges,
-        .hear = hear,
+        .read_peer_metrics = gauges,
+        .read_statuses_and_metrics = hear,
         .add_learner = add_learner,
         .update_peer_urls = update_peer_urls,
         .promote = promote,
         .remove = remove_member,
         .move_leader = move_leader,
         .reach = reach,
-        .nudge = nudge,
+        .propose_noop = propose_noop,
         .port_accepts = port_accepts,
         .read_pod = read_pod,
         .read_set = read_set,
         .event = event,
-        .api_gives_way = api_gives_way,
+        .set_api_interruptible = set_api_interruptible,
         .now_ms = now_ms,
         .random = some,
         .wait = wait_for,
@@ -360,7 +363,7 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
     settings->join.has_set_record = true;
     settings->leave = LEAVE_PROVEN;
     settings->leave_timeout_ms = 25000;
-    settings->leaves_by_grace = true;
+    settings->uses_grace_period = true;
     settings->ghost_after_ms = 300000;
     settings->promote_samples = 2;
     fake->answer.outcome = CALL_OK;
@@ -384,15 +387,15 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
         fake->record.slot_count++;
         fake->answers_status[i] = true;
     }
-    set_record_settle(&fake->record);
+    set_record_update_state(&fake->record);
     snprintf(fake->record.version, sizeof fake->record.version, "1");
     fake->own_pod = (struct pod_facts){.answer = API_FOUND,
                                        .uid = "pod-uid",
                                        .set_name = "etcd",
                                        .set_uid = "set-uid",
                                        .grace_left_ms = -1,
-                                       .data_volume = VOLUME_LASTS,
-                                       .wal_volume = VOLUME_LASTS};
+                                       .data_volume = VOLUME_PERSISTENT,
+                                       .wal_volume = VOLUME_PERSISTENT};
     fake->other_pod = (struct pod_facts){.answer = API_NOT_FOUND, .ordinal = -1, .grace_left_ms = -1};
     fake->set = (struct stateful_set_facts){
         .answer = API_FOUND, .name = "etcd", .uid = "set-uid", .replicas = (int64_t)voters, .created = (int64_t)voters};
@@ -424,44 +427,44 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
 
 /* Of duties that take a turn outside of the loop. */
 static struct {
-    const struct duty *duty;
+    const struct sidecar_task *task;
     void *memory;
-} taken[DUTIES_MAX];
+} taken[SIDECAR_TASKS_MAX];
 
 static void forget_all(void)
 {
-    for (size_t i = 0; i < DUTIES_MAX; i++)
+    for (size_t i = 0; i < SIDECAR_TASKS_MAX; i++)
         free(taken[i].memory);
     memset(taken, 0, sizeof taken);
 }
 
-void *fake_world_memory(const struct duty *duty)
+void *fake_world_memory(const struct sidecar_task *task)
 {
     size_t i = 0;
 
-    while (taken[i].duty != NULL && taken[i].duty != duty)
+    while (taken[i].task != NULL && taken[i].task != task)
         i++;
-    if (taken[i].duty == NULL) {
-        taken[i].duty = duty;
-        taken[i].memory = calloc(1, duty->memory_bytes + 1);
+    if (taken[i].task == NULL) {
+        taken[i].task = task;
+        taken[i].memory = calloc(1, task->memory_bytes + 1);
     }
     return taken[i].memory;
 }
 
-void fake_world_take(struct sidecar *sidecar, const struct duty *duty)
+void fake_world_take(struct sidecar *sidecar, const struct sidecar_task *task)
 {
-    duty->take_turn(fake_world_memory(duty), &sidecar->turn);
-    if (duty->report != NULL)
-        duty->report(fake_world_memory(duty), &sidecar->report);
+    task->run_iteration(fake_world_memory(task), &sidecar->iteration);
+    if (task->report != NULL)
+        task->report(fake_world_memory(task), &sidecar->report);
 }
 
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how)
 {
-    if (sidecar->turn.leaving_since_ms < 0)
-        sidecar->turn.leaving_since_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
-    sidecar->turn.asked = how;
-    fake_world_take(sidecar, &duty_leave);
-    return sidecar->turn.leaving_since_ms < 0;
+    if (sidecar->iteration.leaving_since_ms < 0)
+        sidecar->iteration.leaving_since_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
+    sidecar->iteration.asked = how;
+    fake_world_take(sidecar, &task_leave);
+    return sidecar->iteration.leaving_since_ms < 0;
 }
 
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar)
@@ -472,14 +475,15 @@ void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar)
     sidecar_done(sidecar);
     memset(sidecar, 0, sizeof *sidecar);
     if (!sidecar_init(sidecar, &fake->settings, &fake->world, &fake->store,
-                      &(struct leave_door){fake, nobody_asks, say, done}, &err))
+                      &(struct leave_channel){fake, nobody_asks, say, done}, &err))
         abort();
-    sidecar->turn.id.value = 1;
-    sidecar->turn.list_read_at_ms = fake->world.now_ms(fake->world.self);
-    sidecar->turn.cluster.value = FAKE_CLUSTER;
-    sidecar->turn.membership = MEMBERSHIP_VOTER;
-    sidecar->turn.standing.start_is_settled = sidecar->turn.standing.is_recorded = true;
-    sidecar->turn.own = (struct own_etcd){.answered = true, .has_quorum = true, .port_accepts = TRI_YES, .leader = {1}};
+    sidecar->iteration.id.value = 1;
+    sidecar->iteration.list_read_at_ms = fake->world.now_ms(fake->world.self);
+    sidecar->iteration.cluster.value = FAKE_CLUSTER;
+    sidecar->iteration.membership = MEMBERSHIP_VOTER;
+    sidecar->iteration.standing.start_is_settled = sidecar->iteration.standing.is_recorded = true;
+    sidecar->iteration.own =
+        (struct own_etcd){.answered = true, .has_quorum = true, .port_accepts = TRI_YES, .leader = {1}};
     sidecar->usher.view = fake->view;
     sidecar->usher.record = fake->record;
 }

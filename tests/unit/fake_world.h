@@ -40,7 +40,7 @@ struct fake_world {
     bool last_event_is_warning;
     char last_event[64], last_event_text[1024], other_pod_name[NAME_BYTES];
     enum reason verdict;
-    bool gives_way; /* as was last told */
+    bool is_interruptible; /* as was last told */
 };
 
 /* `folder`: of scratch.h; data and plan directory are made in it. A cluster of members 1 to `voters`, slots etcd-0 and
@@ -52,11 +52,11 @@ void fake_world_let_pass(int64_t ms);
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar);
 /* One turn of one duty, by what `sidecar->turn` says; then sidecar->report has what it shows. It remembers until the
  * next fake_world_sidecar(). */
-void fake_world_take(struct sidecar *sidecar, const struct duty *duty);
+void fake_world_take(struct sidecar *sidecar, const struct sidecar_task *task);
 /* One evaluation of the leave that somebody asks for in this way. True: it is answered. */
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how);
 /* The duty's own struct, for its own tests; its private header names the fields. */
-void *fake_world_memory(const struct duty *duty);
+void *fake_world_memory(const struct sidecar_task *task);
 
 enum { FAKE_CLUSTER = 0xc1 };
 

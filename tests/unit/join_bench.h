@@ -56,11 +56,11 @@ static inline struct bench *bench_new(void)
 
     if (bench == NULL)
         abort();
-    facts->etcd_lives_here = TRI_NO;
-    facts->data_place = PLACE_GOOD;
+    facts->etcd_runs_here = TRI_NO;
+    facts->data_dir_state = DATA_DIR_GOOD;
     facts->wal.state = WAL_NONE;
     facts->volume.is_readable = TRI_YES;
-    facts->volume.is_another_slots = TRI_NO;
+    facts->volume.is_of_other_slot = TRI_NO;
     facts->view = &bench->view;
     facts->record = &bench->record;
     facts->since_our_removal_ms = -1;

@@ -26,7 +26,7 @@ static void start(struct serve_bench *bench, int64_t leave_limit_ms)
     struct serve_parts parts = {
         .listen = "0.0.0.0:0", .plan_dir = bench->plan_dir, .version = "1.2.3-test", .leave_limit_ms = leave_limit_ms};
 
-    if (!snapshot_board_new(&bench->board, &err) || !leave_request_new(NULL, &bench->leave, &err))
+    if (!status_board_new(&bench->board, &err) || !leave_request_new(NULL, &bench->leave, &err))
         fail_msg("%s", err.text);
     parts.board = bench->board;
     parts.leave = bench->leave;
@@ -39,7 +39,7 @@ static void stop(struct serve_bench *bench)
 {
     serve_stop(bench->serve);
     leave_request_free(bench->leave);
-    snapshot_board_free(bench->board);
+    status_board_free(bench->board);
 }
 
 int serve_bench_start(void **state)
@@ -73,25 +73,25 @@ void serve_bench_restart(struct serve_bench *bench, int64_t leave_limit_ms)
 
 void serve_bench_publish_well(struct serve_bench *bench)
 {
-    struct snapshot *snapshot = calloc(1, sizeof *snapshot);
+    struct published_status *snapshot = calloc(1, sizeof *snapshot);
     int64_t now_ms = monotonic_ms();
 
     assert_non_null(snapshot);
-    snapshot_init(snapshot);
+    published_status_init(snapshot);
     snprintf(snapshot->name, sizeof snapshot->name, "etcd-0");
     snapshot->member.value = 0xa0;
     snapshot->cluster.value = 0xc1;
-    snapshot->membership = SNAPSHOT_VOTER;
+    snapshot->membership = PUBLISHED_VOTER;
     snapshot->plan = PLAN_START;
-    snapshot->health = (struct health_facts){.loop_turned_at_ms = now_ms,
+    snapshot->health = (struct health_facts){.last_iteration_at_ms = now_ms,
                                              .quorum_read_at_ms = now_ms,
                                              .port_accepted_at_ms = now_ms,
                                              .etcd_expected_since_ms = now_ms,
                                              .is_voter = true,
                                              .is_reached = true,
-                                             .founder_is_recorded = true,
+                                             .bootstrap_is_recorded = true,
                                              .plan_was_written = true};
-    snapshot_board_publish(bench->board, snapshot);
+    status_board_publish(bench->board, snapshot);
     free(snapshot);
 }
 

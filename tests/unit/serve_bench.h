@@ -12,7 +12,7 @@ enum { GENEROUS_MS = 60 * 1000 };
 
 struct serve_bench {
     char *plan_dir;
-    struct snapshot_board *board;
+    struct status_board *board;
     struct leave_request *leave;
     struct serve *serve;
     uint16_t port;

@@ -226,7 +226,7 @@ static struct bench *copy_in_staging(void)
 
     bench_with_data(bench);
     bench_set(bench_listed(bench)->peer_urls.url[0], URL_BYTES, "http://production:2380");
-    bench->facts.volume.is_another_slots = TRI_YES;
+    bench->facts.volume.is_of_other_slot = TRI_YES;
     bench_set(bench->facts.volume.owner_slot, NAME_BYTES, "pod-0"); /* of another namespace */
     return bench;
 }
@@ -295,8 +295,8 @@ static void a_member_of_another_slot_is_not_removed(void **state)
 
     (void)state;
     bench_listed(bench);
-    bench->facts.our_gauge = GAUGE_DOWN;
-    bench->facts.looked_for_ms = JOIN_LOOK_MS;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
+    bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     bench_recorded(bench);
     add_slot(bench, "pod-7", BENCH_OURS); /* an older record: one member in two slots */
     assert_prints_no_command(bench, REASON_LOST_UNPROVEN);
@@ -337,8 +337,8 @@ static void a_permit_for_another_one_is_told_so(void **state)
     (void)state;
     bench_listed(bench);
     bench->facts.settings.lost_data = DATA_POLICY_REFUSE;
-    bench->facts.our_gauge = GAUGE_DOWN;
-    bench->facts.looked_for_ms = JOIN_LOOK_MS;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
+    bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     bench_recorded(bench);
     bench_permit(bench, "replace=etcd-0");
     assert_int_equal(say(bench).reason, REASON_LOST_REFUSED);

@@ -49,10 +49,10 @@ static enum apply_result apply(enum join_action action, uint64_t target)
     return apply_join(&usher, &decision, &again_in_ms, &err);
 }
 
-static struct usher_file notes(void)
+static struct state_file notes(void)
 {
-    struct usher_file file = {0};
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &file, &err), USHER_FILE_READ);
+    struct state_file file = {0};
+    assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_READ);
     return file;
 }
 
@@ -79,10 +79,10 @@ static void the_list_that_an_add_left_is_taken(void **state)
     (void)state;
     fake.tells_list = true; /* without us: that is no word about this add */
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_false(usher.list_is_told);
+    assert_false(usher.list_is_from_own_change);
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_true(usher.list_is_told);
+    assert_true(usher.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
     looks = fake.looks;
     observe_cluster(&usher, deadline_in_ms(1000));
@@ -101,7 +101,7 @@ static void the_list_that_a_voters_add_left_is_taken(void **state)
     fake.tells_list = true;
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply_join(&usher, &decision, &again_in_ms, &err), APPLY_DONE);
-    assert_true(usher.list_is_told);
+    assert_true(usher.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
 }
 
@@ -128,7 +128,7 @@ static void notes_that_cannot_be_read_are_kept(void **state)
 {
     (void)state;
     scratch_write(scratch_path("%s/usher.json", fake.settings.data_dir), "{\"version\":2}", 13);
-    usher.notes_state = USHER_FILE_UNREADABLE;
+    usher.state_file_status = STATE_FILE_UNREADABLE;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_int_equal(notes().join_record.member.value, ADDED);
     assert_true(scratch_exists(scratch_path("%s/usher.json.kept-1", fake.settings.data_dir)));
@@ -189,13 +189,13 @@ static void each_ending_is_told_apart(void **state)
 /* An entry whose ID we do not know is nobody's: the list shows it to the next turn. */
 static void an_add_of_unknown_outcome_is_not_ours(void **state)
 {
-    struct usher_file file = {0};
+    struct state_file file = {0};
 
     (void)state;
     fake.answer.outcome = CALL_UNKNOWN;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_AMBIGUOUS);
     assert_true(usher.added.value == 0 && fake.record_swaps == 0 && fake.events == 0 && usher.counters.adds == 0);
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &file, &err), USHER_FILE_ABSENT);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_ABSENT);
 }
 
 static void waits_grow_until_a_call_goes_through(void **state)
@@ -230,8 +230,8 @@ static void a_learner_before_us_is_remembered(void **state)
 static void an_add_ends_the_old_mark(void **state)
 {
     (void)state;
-    usher.notes.left.cluster.value = FAKE_CLUSTER;
-    usher.notes.left.member.value = 9;
+    usher.state_file.left.cluster.value = FAKE_CLUSTER;
+    usher.state_file.left.member.value = 9;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_int_equal(notes().left.member.value, 0);
     assert_int_equal(notes().endpoint_count, 3); /* whom the learner's sidecar can ask */
@@ -303,13 +303,13 @@ static void mark_left_keeps_the_ids(void **state)
 
 static void an_archive_ends_the_old_life(void **state)
 {
-    struct usher_file file;
+    struct state_file file;
 
     (void)state;
     lay_data();
-    snprintf(usher.notes.nonce, NONCE_BYTES, "0123");
-    usher.notes.join_record.member.value = 7;
-    usher.notes.was_voter = true;
+    snprintf(usher.state_file.nonce, NONCE_BYTES, "0123");
+    usher.state_file.join_record.member.value = 7;
+    usher.state_file.was_voter = true;
     assert_int_equal(apply(JOIN_ARCHIVE, 7), APPLY_DONE);
     file = notes();
     assert_true(file.nonce[0] == '\0' && file.join_record.member.value == 0 && !file.was_voter);
@@ -334,9 +334,9 @@ static void remains_of_our_own_start_end_no_life(void **state)
 {
     (void)state;
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "x", 1);
-    usher.notes.join_record.cluster.value = FAKE_CLUSTER;
-    usher.notes.join_record.member.value = 7;
-    assert_true(apply_notes(&usher, &err));
+    usher.state_file.join_record.cluster.value = FAKE_CLUSTER;
+    usher.state_file.join_record.member.value = 7;
+    assert_true(apply_state(&usher, &err));
     assert_int_equal(apply(JOIN_DELETE_REMAINS, 0), APPLY_DONE);
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
     assert_int_equal(notes().join_record.member.value, 7);
@@ -389,24 +389,24 @@ static void an_own_learner_that_never_started_is_taken_back(void **state)
 {
     (void)state;
     add_ours(true, false);
-    assert_true(apply_take_back(&usher, deadline_in_ms(1000), &err));
+    assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err));
     assert_true(fake.removals == 1 && fake.removed.value == ADDED);
 }
 
 static void nothing_else_is_taken_back(void **state)
 {
     (void)state;
-    assert_true(apply_take_back(&usher, deadline_in_ms(1000), &err)); /* nothing was added */
+    assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err)); /* nothing was added */
     add_ours(true, true);
-    assert_false(apply_take_back(&usher, deadline_in_ms(1000), &err));
+    assert_false(apply_undo_add(&usher, deadline_in_ms(1000), &err));
     fake.view.list.count--;
     add_ours(false, false);
-    assert_false(apply_take_back(&usher, deadline_in_ms(1000), &err));
+    assert_false(apply_undo_add(&usher, deadline_in_ms(1000), &err));
     fake.view.list.count--;
-    assert_true(apply_take_back(&usher, deadline_in_ms(1000), &err)); /* somebody else has removed it */
+    assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err)); /* somebody else has removed it */
     add_ours(true, false);
     fake.view.live = LIVE_NO_QUORUM;
-    assert_false(apply_take_back(&usher, deadline_in_ms(1000), &err));
+    assert_false(apply_undo_add(&usher, deadline_in_ms(1000), &err));
     assert_int_equal(fake.removals, 0);
 }
 

@@ -48,7 +48,7 @@ static void a_founding_stands_on_its_claim(void **state)
         fake.swap_fails = cases[i].swap_fails;
         memset(&usher, 0, sizeof usher);
         usher_init(&usher, &fake.settings, &fake.world, &fake.store);
-        snprintf(usher.notes.nonce, sizeof usher.notes.nonce, "0123");
+        snprintf(usher.state_file.nonce, sizeof usher.state_file.nonce, "0123");
         is_planned = apply_join(&usher, &decision, &again_in_ms, &err) == APPLY_DONE;
         if (is_planned != cases[i].founds ||
             scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)) != cases[i].founds)

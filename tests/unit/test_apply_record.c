@@ -58,7 +58,7 @@ static void a_write_has_its_time(void **state)
     usher.record_store.swap = takes_note;
     assert_true(apply_record_empty(&usher, &err));
     assert_in_range(given_ms, 1500, 2000);
-    assert_true(apply_record_moved(&usher, deadline_in_ms(500), &err));
+    assert_true(apply_record_migrated(&usher, deadline_in_ms(500), &err));
     assert_in_range(given_ms, 1, 500);
 }
 
@@ -88,21 +88,21 @@ static void only_what_was_written_stands(void **state)
 static void each_founding_has_its_own_nonce(void **state)
 {
     struct join_decision decision = {.action = JOIN_FOUND, .reason = REASON_FOUND};
-    struct usher_file notes = {0};
+    struct state_file notes = {0};
 
     (void)state;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
-    snprintf(usher.notes.nonce, sizeof usher.notes.nonce, "0123");
-    usher.notes.nonce_was_used = usher.notes.was_voter = true;
+    snprintf(usher.state_file.nonce, sizeof usher.state_file.nonce, "0123");
+    usher.state_file.nonce_was_used = usher.state_file.was_voter = true;
     scratch_write(scratch_path("%s/launched", fake.settings.plan_dir), "x", 1);
     fake.swap_fails = true;
-    assert_false(apply_found(&usher, &decision, &err));
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &notes, &err), USHER_FILE_READ);
+    assert_false(apply_bootstrap(&usher, &decision, &err));
+    assert_int_equal(state_file_read(fake.settings.data_dir, &notes, &err), STATE_FILE_READ);
     assert_string_equal(notes.nonce, "00000000000000070000000000000007");
     assert_false(notes.nonce_was_used || notes.was_voter);
     assert_true(scratch_exists(scratch_path("%s/launched", fake.settings.plan_dir)));
     fake.swap_fails = false;
-    assert_true(apply_found(&usher, &decision, &err));
+    assert_true(apply_bootstrap(&usher, &decision, &err));
     assert_string_equal(fake.record.claim.nonce, notes.nonce);
     assert_string_equal(fake.record.claim.slot, "etcd-0");
     assert_int_equal(strlen(fake.record.claim.time), strlen("2026-01-01T00:00:00Z"));
@@ -224,14 +224,14 @@ static void a_set_has_moved(void **state)
 {
     (void)state;
     fake.record_is_unreadable = true;
-    assert_false(apply_record_moved(&usher, deadline_never(), &err));
+    assert_false(apply_record_migrated(&usher, deadline_never(), &err));
     fake.record_is_unreadable = false;
-    assert_true(apply_record_moved(&usher, deadline_never(), &err));
-    assert_true(fake.record.has_moved_away);
-    assert_true(apply_record_moved(&usher, deadline_never(), &err));
+    assert_true(apply_record_migrated(&usher, deadline_never(), &err));
+    assert_true(fake.record.has_migrated_away);
+    assert_true(apply_record_migrated(&usher, deadline_never(), &err));
     assert_int_equal(fake.record_swaps, 1);
     usher.record_store.read = NULL;
-    assert_true(apply_record_moved(&usher, deadline_never(), &err));
+    assert_true(apply_record_migrated(&usher, deadline_never(), &err));
 }
 
 static void the_last_good_snapshot_of_this_cluster(void **state)

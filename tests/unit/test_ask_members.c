@@ -31,7 +31,7 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
 }
 
 static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                   struct deadline deadline, struct gauge_reading *out)
+                   struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)target, (void)deadline, (void)out;
     gauges_read = count;
@@ -45,7 +45,7 @@ static int make(void **state)
 
     fake_world_init(&fake, *state, 4);
     fake.world.statuses = statuses;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     fake.view.endpoint_count = 0; /* nobody was waited for */
     for (unsigned i = 0; i < 4; i++) {
         struct url_list *urls = &fake.view.list.members[i].client_urls;
@@ -72,11 +72,11 @@ static void the_url_that_leads_to_it_is_found(void **state)
 
 static void gauges_are_read_where_the_voter_is(void **state)
 {
-    struct gauge_watch watch;
+    struct connectivity_watch watch;
 
     (void)state;
-    gauge_watch_reset(&watch);
-    (void)gauge_watch_read(&watch, &fake.world, &fake.view, (struct member_id){1}, deadline_in_ms(1000));
+    peer_connectivity_reset(&watch);
+    (void)connectivity_watch_read(&watch, &fake.world, &fake.view, (struct member_id){1}, deadline_in_ms(1000));
     assert_int_equal(gauges_read, 3);
     assert_string_equal(gauges_read_at[0], "http://inner-2:2379");
     assert_string_equal(gauges_read_at[2], "http://inner-4:2379");

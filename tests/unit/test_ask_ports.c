@@ -24,7 +24,7 @@ static struct port_answer ask(const char *url, int limit_ms)
 {
     struct port_answer answer;
 
-    etcd_ask_ports(&client, &url, 1, NULL, deadline_in_ms(limit_ms), &answer);
+    etcd_probe_ports(&client, &url, 1, NULL, deadline_in_ms(limit_ms), &answer);
     return answer;
 }
 
@@ -46,7 +46,7 @@ static void who_answers(void **state)
 {
     static const struct {
         const char *reply;
-        enum port_word word;
+        enum port_result word;
     } rows[] = {
         {"HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\",\"etcdcluster\":\"3.6.0\"}", PORT_ETCD},
         {"HTTP/1.0 200 x\r\n\r\n{\"" PREFLIGHT_GREETING_KEY "\":\"etcd-0\"}", PORT_PREFLIGHT},
@@ -81,11 +81,11 @@ static void who_is_trusted(void **state)
     fake_tls_start(&tls, own, "127.0.0.1", &reply, 1);
     fake_tls_start(&stranger, other, "127.0.0.1", &reply, 1);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&tls));
-    etcd_ask_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
+    etcd_probe_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
     assert_int_equal(answer.word, PORT_ETCD);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&stranger));
-    etcd_ask_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
-    assert_int_equal(answer.word, PORT_WE_DISTRUST);
+    etcd_probe_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
+    assert_int_equal(answer.word, PORT_SERVER_UNTRUSTED);
     fake_tls_stop(&stranger);
     fake_tls_stop(&tls);
 }
@@ -108,13 +108,13 @@ static void clocks(void **state)
         assert_int_equal(etcd_clock_off_ms(rows[i].date_s, rows[i].now_ms, rows[i].took_ms), rows[i].off_ms);
     assert_true(strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&late, &then)) > 0);
     snprintf(reply, sizeof reply, "HTTP/1.0 200 x\r\nDate: %s\r\n\r\n{\"etcdserver\":\"3.6.14\"}", date);
-    assert_in_range(hear(reply).clock_off_ms, 3500 * 1000, 3601 * 1000);
-    assert_int_equal(hear("HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\"}").clock_off_ms, 0);
+    assert_in_range(hear(reply).clock_skew_ms, 3500 * 1000, 3601 * 1000);
+    assert_int_equal(hear("HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\"}").clock_skew_ms, 0);
 }
 
-static struct started_how read_command(const char *text)
+static struct member_settings read_command(const char *text)
 {
-    struct started_how how = {.quota_bytes = 1};
+    struct member_settings how = {.quota_bytes = 1};
 
     if (!etcd_read_command(text, strlen(text), &how))
         how.quota_bytes = -1;
@@ -123,17 +123,17 @@ static struct started_how read_command(const char *text)
 
 static void how_a_member_was_started(void **state)
 {
-    struct started_how how = read_command(
+    struct member_settings how = read_command(
         "{\"cmdline\": [\"etcd\",\"--name\",\"a\",\"--heartbeat-interval\",\"150\",\"--quota-backend-bytes=5\"],"
         "\"memstats\": {\"Alloc\":18446744073709551615}}");
 
     (void)state;
-    assert_true(!how.is_of_bitnami && how.quota_bytes == 1);
+    assert_true(!how.is_bitnami && how.quota_bytes == 1);
     assert_int_equal(etcd_flags_number(&how.flags, FLAG_HEARTBEAT, 0), 150);
     assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0),
                      0); /* not the default: ETCD_ELECTION_TIMEOUT may be set */
     how = read_command("{\"cmdline\": [\"/opt/bitnami/etcd/bin/etcd\"]}");
-    assert_true(!how.flags.is_whole && how.is_of_bitnami); /* its settings are variables, which nobody sees */
+    assert_true(!how.flags.is_whole && how.is_bitnami); /* its settings are variables, which nobody sees */
     assert_false(read_command("{\"cmdline\": [\"etcd\",\"--config-file=/etc/etcd.yaml\"]}").flags.is_whole);
     assert_int_equal(read_command("{}").quota_bytes, -1);
     assert_int_equal(read_command("404 page not found\n").quota_bytes, -1);
@@ -142,12 +142,12 @@ static void how_a_member_was_started(void **state)
 static void a_port_that_is_held(void **state)
 {
     struct port_holder *holder = NULL, *second = NULL;
-    struct url_place place = {.count = 1};
-    char url[64], callers[4][PLACE_BYTES];
+    struct resolved_url place = {.count = 1};
+    char url[64], callers[4][RESOLVED_ADDRESS_BYTES];
     bool is_taken = false;
 
     (void)state;
-    snprintf(place.address[0], PLACE_BYTES, "127.0.0.1:%d", fake_refusing_port());
+    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%d", fake_refusing_port());
     snprintf(url, sizeof url, "http://%.40s", place.address[0]);
     assert_true(port_holder_new(url, &place, "{\"" PREFLIGHT_GREETING_KEY "\":\"etcd-0\"}", &holder, &is_taken, NULL));
     assert_int_equal(port_holder_callers(holder, callers, 4), 0);
@@ -162,7 +162,7 @@ static void a_port_that_is_held(void **state)
     assert_false(port_holder_new(url, &place, "{}", &second, &is_taken, NULL));
     assert_true(is_taken);
     port_holder_free(holder);
-    snprintf(place.address[0], PLACE_BYTES, "192.0.2.1%.8s",
+    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "192.0.2.1%.8s",
              strrchr(url, ':')); /* a balancer's address: nobody here has it */
     assert_true(port_holder_new(url, &place, "{\"" PREFLIGHT_GREETING_KEY "\":\"all\"}", &holder, &is_taken, NULL));
     assert_string_equal(ask(url, LONG_MS).text, "all");

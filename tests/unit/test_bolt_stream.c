@@ -226,7 +226,7 @@ static void each_change_at_each_page_size(void **state)
             make(&database, page_sizes[k / 3]);
             rows[i].change(&database);
             health = check(&database, piece_sizes[k % 3], &err);
-            if (rows[i].words == NULL ? health != DATA_SOUND
+            if (rows[i].words == NULL ? health != DATA_INTACT
                                       : health != DATA_DAMAGED || strstr(err.text, rows[i].words) == NULL)
                 fail_msg("%s, pages of %zu bytes: %d, %s", rows[i].name, database.page_bytes, (int)health, err.text);
         }
@@ -265,7 +265,7 @@ static enum data_health check_stale_branches(uint64_t page_count, uint64_t dista
 static void memory_is_reused_and_limited(void **state)
 {
     (void)state;
-    assert_int_equal(check_stale_branches(45000, 101), DATA_SOUND);
+    assert_int_equal(check_stale_branches(45000, 101), DATA_INTACT);
     assert_int_equal(check_stale_branches(45000, 45000), DATA_HEALTH_UNKNOWN);
 }
 

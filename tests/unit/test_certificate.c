@@ -84,7 +84,7 @@ static void out_of_time_has_its_date(void **state)
         char text[CERTIFICATE_DATES_BYTES] = "", date[32], expected[128];
         write_certificate(path, NULL, rows[i].from_s, rows[i].until_s);
         certificate_read(path, "", &facts);
-        assert_int_equal(certificate_is_in_time(&facts.times, "it", text), rows[i].words == NULL);
+        assert_int_equal(certificate_is_valid_now(&facts.times, "it", text), rows[i].words == NULL);
         assert_int_equal(facts.left_s > 0, rows[i].words == NULL);
         if (rows[i].words == NULL)
             continue;

@@ -28,7 +28,7 @@ static void run(const char *script, int64_t limit_ms)
 
 static void wait_for_end(void)
 {
-    while (!child_has_ended(&child))
+    while (!child_has_exited(&child))
         usleep(2000);
 }
 
@@ -37,10 +37,10 @@ static void what_it_says_is_heard(void **state)
     (void)state;
     run("echo \"$WORD\"; echo trouble >&2", 60 * 1000);
     wait_for_end();
-    assert_true(child_did_well(&child));
+    assert_true(child_succeeded(&child));
     assert_string_equal(child.output, "from the environment\n");
     assert_string_equal(child.errors, "trouble\n");
-    assert_true(child_has_ended(&child));
+    assert_true(child_has_exited(&child));
 }
 
 /* More than a pipe holds, and than is kept: it does not hang, and its last words stay. */
@@ -51,7 +51,7 @@ static void one_that_talks_too_much(void **state)
         "exit 3",
         60 * 1000);
     wait_for_end();
-    assert_false(child_did_well(&child));
+    assert_false(child_succeeded(&child));
     assert_memory_equal(child.output, "line 0\n", 7);
     assert_string_equal(child.errors + child.errors_bytes - 9, "the last\n");
 }
@@ -61,7 +61,7 @@ static void at_the_deadline_it_ends(void **state)
     (void)state;
     run("trap 'echo told; exit 0' TERM; echo up; while :; do sleep 0.01; done", 60 * 1000);
     while (child.output_bytes == 0)
-        assert_false(child_has_ended(&child));
+        assert_false(child_has_exited(&child));
     child.deadline = deadline_in_ms(0);
     wait_for_end();
     assert_true(child.was_told);
@@ -73,11 +73,11 @@ static void one_that_does_not_listen_is_killed(void **state)
     (void)state;
     run("trap '' TERM; echo up; while :; do sleep 0.01; done", 60 * 1000);
     while (child.output_bytes == 0)
-        assert_false(child_has_ended(&child));
-    child_tell_to_end(&child);
-    child.deadline = deadline_in_ms(0); /* CHILD_ENDS_MS are over */
+        assert_false(child_has_exited(&child));
+    child_terminate(&child);
+    child.deadline = deadline_in_ms(0); /* CHILD_KILL_AFTER_MS are over */
     child_done(&child);
-    assert_false(child_did_well(&child));
+    assert_false(child_succeeded(&child));
     child_done(&child);
 }
 
@@ -90,7 +90,7 @@ static void it_holds_none_of_our_descriptors(void **state)
     assert_int_equal(pipe(ends), 0); /* without O_CLOEXEC, as a library may do it */
     run("echo up; exec sleep 60", 60 * 1000);
     while (child.output_bytes == 0)
-        assert_false(child_has_ended(&child));
+        assert_false(child_has_exited(&child));
     close(ends[1]);
     assert_int_equal(read(ends[0], &byte, 1), 0); /* nobody else can write there */
     close(ends[0]);
@@ -105,7 +105,7 @@ static void a_program_that_is_not_there(void **state)
     (void)state;
     assert_true(child_start(&child, "/nowhere", nothing, nothing, deadline_in_ms(60 * 1000), &err));
     wait_for_end();
-    assert_false(child_did_well(&child));
+    assert_false(child_succeeded(&child));
 }
 
 int main(void)

@@ -36,10 +36,10 @@ static void who_answers_as_whom(void **state)
     add(OTHER_CLUSTER, 1, ENDPOINT_SERVING);
     add(CLUSTER, 2, ENDPOINT_SERVING);
     add(CLUSTER, 1, ENDPOINT_SERVING);
-    assert_ptr_equal(cluster_view_who_answers_as(&view, view.cluster, (struct member_id){1}), &view.endpoints[2]);
-    assert_ptr_equal(cluster_view_who_answers_as(&view, (struct cluster_id){0}, (struct member_id){1}),
+    assert_ptr_equal(cluster_view_find_endpoint(&view, view.cluster, (struct member_id){1}), &view.endpoints[2]);
+    assert_ptr_equal(cluster_view_find_endpoint(&view, (struct cluster_id){0}, (struct member_id){1}),
                      &view.endpoints[0]);
-    assert_null(cluster_view_who_answers_as(&view, view.cluster, (struct member_id){3}));
+    assert_null(cluster_view_find_endpoint(&view, view.cluster, (struct member_id){3}));
 }
 
 /* etcd 3.6 can list voters as learners. */

@@ -88,9 +88,9 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
         {command_status, "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
         {command_init, "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
-        {command_retire, "", USHER_EXIT_USAGE, "MEMBER is missing"},
-        {command_retire, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
-        {command_retire, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
+        {command_remove_member, "", USHER_EXIT_USAGE, "MEMBER is missing"},
+        {command_remove_member, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
+        {command_remove_member, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
         {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
          "--listen: '2383'"},
     };

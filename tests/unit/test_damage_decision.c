@@ -10,8 +10,8 @@
 #include "usher/core/join/damage_decision.h"
 
 static void nothing(struct bench *bench) { (void)bench; }
-static void etcd_runs(struct bench *bench) { bench->facts.etcd_lives_here = TRI_YES; }
-static void lock_unknown(struct bench *bench) { bench->facts.etcd_lives_here = TRI_UNKNOWN; }
+static void etcd_runs(struct bench *bench) { bench->facts.etcd_runs_here = TRI_YES; }
+static void lock_unknown(struct bench *bench) { bench->facts.etcd_runs_here = TRI_UNKNOWN; }
 static void others_gone(struct bench *bench) { bench_no_quorum(bench); }
 static void not_listed(struct bench *bench) { bench->view.list.count--; }
 static void other_cluster(struct bench *bench) { bench->view.cluster.value = BENCH_OTHER_CLUSTER; }
@@ -53,7 +53,7 @@ static void each_case(void **state)
         enum reason reason;
     } rows[] = {
         {"damaged, two others have it all", nothing, DATA_DAMAGED, JOIN_ARCHIVE, REASON_ARCHIVE_DAMAGED},
-        {"sound, and the others came back from a backup", newest_of_all, DATA_SOUND, JOIN_REFUSE,
+        {"sound, and the others came back from a backup", newest_of_all, DATA_INTACT, JOIN_REFUSE,
          REASON_CLUSTER_IS_OLDER},
         {"an etcd runs on it", etcd_runs, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"whether one runs is not known", lock_unknown, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
@@ -63,11 +63,11 @@ static void each_case(void **state)
         {"a copy is the member", copy_lives, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"a person is to be asked", asks_a_person, DATA_DAMAGED, JOIN_REFUSE, REASON_DATA_DAMAGED},
         {"no room beside it", no_room, DATA_DAMAGED, JOIN_REFUSE, REASON_NO_SPACE_TO_ARCHIVE},
-        {"whole data is never moved by itself", nothing, DATA_SOUND, JOIN_REFUSE, REASON_ETCD_NOT_UP},
-        {"whole, and nobody else is there", others_gone, DATA_SOUND, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"whole data is never moved by itself", nothing, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
+        {"whole, and nobody else is there", others_gone, DATA_INTACT, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"not read", nothing, DATA_HEALTH_UNKNOWN, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"a person says so", permitted, DATA_SOUND, JOIN_ARCHIVE, REASON_ARCHIVE_BY_PERMIT},
-        {"a person named another", permitted_for_another, DATA_SOUND, JOIN_REFUSE, REASON_ETCD_NOT_UP},
+        {"a person says so", permitted, DATA_INTACT, JOIN_ARCHIVE, REASON_ARCHIVE_BY_PERMIT},
+        {"a person named another", permitted_for_another, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
         {"no permit outweighs the quorum", permitted_without_quorum, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
     };
 

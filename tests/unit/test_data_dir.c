@@ -198,14 +198,14 @@ static void the_newest_archives_with_a_wal_stay(void **state)
     lay_archive(data_dir, "20260103T000000Z-left-c", true);
     lay_archive(data_dir, "20260104T000000Z-torn-d", false);
     scratch_write(scratch_path("%s/usher.json", data_dir), "{}", 2);
-    assert_true(data_dir_thin_archives(data_dir, "", 2, &err));
+    assert_true(data_dir_prune_archives(data_dir, "", 2, &err));
     assert_false(has_archive(data_dir, "20260101T000000Z-left-a"));
     assert_true(has_archive(data_dir, "20260102T000000Z-left-b"));
     assert_true(has_archive(data_dir, "20260103T000000Z-left-c"));
     assert_false(has_archive(data_dir, "20260104T000000Z-torn-d"));
-    assert_true(data_dir_thin_archives(data_dir, "", 0, &err));
+    assert_true(data_dir_prune_archives(data_dir, "", 0, &err));
     assert_int_equal(scratch_count(data_dir, ""), 1); /* usher.json */
-    assert_false(data_dir_thin_archives(scratch_path("%s/absent", data_dir), "", 1, &err));
+    assert_false(data_dir_prune_archives(scratch_path("%s/absent", data_dir), "", 1, &err));
 }
 
 static void data_that_a_restore_replaced_is_neither_thinned_nor_counted(void **state)
@@ -217,9 +217,9 @@ static void data_that_a_restore_replaced_is_neither_thinned_nor_counted(void **s
     lay_archive(data_dir, "20260102T000000Z-replaced-b", false);
     scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260102T000000Z-replaced-b/wal/0.wal", root), "wal", 3);
     lay_archive(data_dir, "20260103T000000Z-replaced-unknown-2", false);
-    assert_true(data_dir_thin_archives(data_dir, wal_dir, 1, &err));
+    assert_true(data_dir_prune_archives(data_dir, wal_dir, 1, &err));
     assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 3);
-    assert_true(data_dir_thin_archives(data_dir, wal_dir, 0, &err));
+    assert_true(data_dir_prune_archives(data_dir, wal_dir, 0, &err));
     assert_false(has_archive(data_dir, "20260101T000000Z-removed-a"));
     assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 2);
     assert_true(has_archive(root, "20260102T000000Z-replaced-b"));
@@ -234,7 +234,7 @@ static void replaced_data_does_not_complete_an_unfinished_archive_of_another_kin
     scratch_mkdir(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260101T000000Z-damaged-a", data_dir));
     lay_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", ARCHIVE_WHY_REPLACED, id, path, sizeof path, &err));
-    assert_true(data_dir_thin_archives(data_dir, "", 0, &err));
+    assert_true(data_dir_prune_archives(data_dir, "", 0, &err));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", path)));
 }
 
@@ -276,7 +276,7 @@ static void a_clock_that_was_set_back_ages_nothing(void **state)
     lay_archive(data_dir, "20990101T000000Z-left-a", true);
     scratch_lay_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", "left", (struct member_id){0xb}, path, sizeof path, &err));
-    assert_true(data_dir_thin_archives(data_dir, "", 1, &err));
+    assert_true(data_dir_prune_archives(data_dir, "", 1, &err));
     assert_true(scratch_exists(path));
     assert_false(has_archive(data_dir, "20990101T000000Z-left-a"));
 }
@@ -292,7 +292,7 @@ static void thinning_keeps_the_halves_together(void **state)
         scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "2026010%d-left-a/wal/0.wal", root, i), "wal", 3);
     }
     scratch_write(scratch_path("%s/0.wal", wal_dir), "wal", 3);
-    assert_true(data_dir_thin_archives(data_dir, wal_dir, 1, &err));
+    assert_true(data_dir_prune_archives(data_dir, wal_dir, 1, &err));
     assert_true(has_archive(data_dir, "20260103-left-a"));
     assert_true(has_archive(root, "20260103-left-a"));
     assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 1);
@@ -305,19 +305,22 @@ static void a_wrong_place_is_named(void **state)
     const char *root = *state, *data_dir = scratch_path("%s/data", root);
     char detail[512];
 
-    assert_int_equal(data_dir_place(data_dir, "", false, detail, sizeof detail), PLACE_MISSING);
+    assert_int_equal(data_dir_check_location(data_dir, "", false, detail, sizeof detail), DATA_DIR_MISSING);
     assert_non_null(strstr(detail, "/data is not a directory"));
     scratch_mkdir(data_dir);
-    assert_int_equal(data_dir_place(data_dir, "", false, detail, sizeof detail), PLACE_GOOD);
+    assert_int_equal(data_dir_check_location(data_dir, "", false, detail, sizeof detail), DATA_DIR_GOOD);
     assert_string_equal(detail, "");
-    assert_int_equal(data_dir_place(data_dir, scratch_path("%s/absent/wal", root), false, detail, sizeof detail),
-                     PLACE_MISSING);
+    assert_int_equal(
+        data_dir_check_location(data_dir, scratch_path("%s/absent/wal", root), false, detail, sizeof detail),
+        DATA_DIR_MISSING);
     assert_non_null(strstr(detail, "/absent, the parent of the WAL directory, is not a directory"));
-    assert_int_equal(data_dir_place(data_dir, scratch_path("%s/wal", root), false, detail, sizeof detail), PLACE_GOOD);
-    assert_int_equal(data_dir_place("/proc", "", true, detail, sizeof detail), PLACE_GOOD); /* a mount of its own */
-    assert_int_equal(data_dir_place("/proc", "/proc/wal", true, detail, sizeof detail), PLACE_GOOD);
-    assert_int_equal(data_dir_place("/proc", "/wal-of-another-container", true, detail, sizeof detail),
-                     PLACE_NOT_MOUNTED);
+    assert_int_equal(data_dir_check_location(data_dir, scratch_path("%s/wal", root), false, detail, sizeof detail),
+                     DATA_DIR_GOOD);
+    assert_int_equal(data_dir_check_location("/proc", "", true, detail, sizeof detail),
+                     DATA_DIR_GOOD); /* a mount of its own */
+    assert_int_equal(data_dir_check_location("/proc", "/proc/wal", true, detail, sizeof detail), DATA_DIR_GOOD);
+    assert_int_equal(data_dir_check_location("/proc", "/wal-of-another-container", true, detail, sizeof detail),
+                     DATA_DIR_NOT_MOUNTED);
     assert_string_equal(detail, "/wal-of-another-container is in the container's file system, not on a volume");
     assert_true(data_dir_free_bytes(data_dir) > 0);
     assert_int_equal(data_dir_free_bytes(scratch_path("%s/absent", root)), -1);

@@ -121,9 +121,9 @@ static void each_damage_is_told(void **state)
         enum data_health health;
         const char *words;
     } rows[] = {
-        {"whole", nothing, DATA_SOUND, ""},
-        {"the newer meta is whole", first_meta_lost, DATA_SOUND, ""},
-        {"the older meta is whole", second_meta_lost, DATA_SOUND, ""},
+        {"whole", nothing, DATA_INTACT, ""},
+        {"the newer meta is whole", first_meta_lost, DATA_INTACT, ""},
+        {"the older meta is whole", second_meta_lost, DATA_INTACT, ""},
         {"no meta", both_metas_lost, DATA_DAMAGED, "meta page"},
         {"garbage for a leaf", leaf_garbled, DATA_DAMAGED, "page 5"},
         {"zeros for a leaf", leaf_zeroed, DATA_DAMAGED, "page 4"},
@@ -134,9 +134,9 @@ static void each_damage_is_told(void **state)
         {"garbage in the last segment", last_segment_garbled, DATA_DAMAGED, "1.wal"},
         {"garbage for a length", no_length, DATA_DAMAGED, "record length"},
         {"a segment that does not go on", segment_from_elsewhere, DATA_DAMAGED, "1.wal"},
-        {"a record torn by a power cut", torn_by_a_power_cut, DATA_SOUND, ""},
+        {"a record torn by a power cut", torn_by_a_power_cut, DATA_INTACT, ""},
         {"zeros in an old segment", torn_in_an_old_segment, DATA_DAMAGED, "0.wal"},
-        {"the last record is missing", last_record_not_there, DATA_SOUND, ""},
+        {"the last record is missing", last_record_not_there, DATA_INTACT, ""},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -249,28 +249,28 @@ static void what_it_knows_of_the_past(void **state)
         abort();
     bolt_give_bucket(data->pages, "members", "a0", 0);
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_true(past.member_count == 1 && past.known_count == 1 && past.known[0].value == 0xa0 &&
                 past.applied_index == 0);
     bolt_give_bucket(data->pages, "members_removed", "a0", 0);
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_true(past.member_count == 0 && past.known_count == 1);
     bolt_give_bucket(data->pages, "meta", "consistent_index", 0x1234);
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_true(past.known_count == 0 && past.applied_index == 0x1234);
     bolt_give_bucket(data->pages, "alarm", "\x08\xa0\x01\x10\x02", 0); /* CORRUPT, about a0 */
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_int_equal(past.corrupt.value, 0xa0);
     bolt_give_bucket(data->pages, "alarm", "\x08\xa0\x01\x10\x01", 0); /* NOSPACE */
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_int_equal(past.corrupt.value, 0);
     bolt_give_bucket(data->pages, "members", "what?", 0);
     lay(data, folder);
-    data_read_past(folder, &past);
+    data_read_facts(folder, &past);
     assert_true(past.known_count == 0);
     free(data);
 }

@@ -21,16 +21,16 @@ static bool gauge_leaks;
 static uint64_t received_bytes[LAST + 1];
 
 static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                   struct deadline deadline, struct gauge_reading *out)
+                   struct deadline deadline, struct peer_metrics *out)
 {
     (void)self;
     (void)addresses;
     (void)deadline;
     for (size_t i = 0; i < count; i++)
-        out[i] = (struct gauge_reading){.was_read = true,
-                                        .shows_connected = gauge_leaks || is_connected[target.value - 1],
-                                        .has_received_bytes = true,
-                                        .received_bytes = received_bytes[target.value - 1]};
+        out[i] = (struct peer_metrics){.was_read = true,
+                                       .shows_connected = gauge_leaks || is_connected[target.value - 1],
+                                       .has_received_bytes = true,
+                                       .received_bytes = received_bytes[target.value - 1]};
 }
 
 /* Four voters; it is about the last one. */
@@ -41,7 +41,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, LAST + 1);
     fake.settings.janitor_after_ms = AFTER_S * SECOND_MS;
     fake.settings.min_voters = 2;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     fake_world_sidecar(&fake, &sidecar);
     gauge_leaks = false;
     for (size_t i = 0; i <= LAST; i++)
@@ -52,7 +52,7 @@ static int set_up(void **state)
 static void turn(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
-        fake_world_take(&sidecar, &duty_janitor);
+        fake_world_take(&sidecar, &task_janitor);
         fake.jumped_ms += SECOND_MS;
         for (size_t k = 0; k <= LAST; k++)
             received_bytes[k] += is_connected[k] ? 1000 : 0;
@@ -61,10 +61,10 @@ static void turn(int seconds)
 
 static void lead(bool leads)
 {
-    fake.view.endpoints[0].raft_term = ++sidecar.turn.own.raft_term;
+    fake.view.endpoints[0].raft_term = ++sidecar.iteration.own.raft_term;
     for (size_t i = 0; i < fake.view.endpoint_count; i++)
         fake.view.endpoints[i].leader.value = leads ? 1 : 2;
-    sidecar.turn.own.leader = fake.view.endpoints[0].leader;
+    sidecar.iteration.own.leader = fake.view.endpoints[0].leader;
 }
 
 static void is_up(size_t index, bool is_up)
@@ -159,7 +159,7 @@ static void a_gauge_that_may_leak(void **state)
     assert_int_equal(fake.removals, 0);
     fake.set.replicas = LAST;
     for (int i = 0; i < 340; i++) {
-        fake_world_take(&sidecar, &duty_ghost);
+        fake_world_take(&sidecar, &task_ghost);
         fake.jumped_ms += SECOND_MS;
     }
     assert_int_equal(fake.removals, 1);
@@ -190,14 +190,14 @@ static void gauges_are_about_one_member(void **state)
     is_up(LAST, false);
     is_up(LAST - 1, false);
     for (int i = 0; i < 3; i++) {
-        fake_world_take(&sidecar, &duty_ghost);
+        fake_world_take(&sidecar, &task_ghost);
         fake.jumped_ms += SECOND_MS;
     }
     assert_int_equal(fake.removals, 0);
     fake.view.list.members[2] = fake.view.list.members[3]; /* another sidecar was quicker */
     fake.view.list.count--;
     is_connected[LAST] = true;
-    fake_world_take(&sidecar, &duty_ghost);
+    fake_world_take(&sidecar, &task_ghost);
     assert_int_equal(fake.removals, 0);
 }
 

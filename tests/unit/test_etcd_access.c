@@ -137,10 +137,10 @@ static int tear_down(void **state)
 
 static const struct endpoint_view *look(struct bench *bench, int limit_ms)
 {
-    struct look_request request = {
+    struct poll_request request = {
         .address_count = 1, .addresses = {{.text = bench->etcd.server.url}}, .includes_own = true};
 
-    assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(limit_ms), &bench->view, NULL));
+    assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(limit_ms), &bench->view, NULL));
     assert_int_equal(bench->view.endpoint_count, 1);
     return &bench->view.endpoints[0];
 }
@@ -208,7 +208,7 @@ static void each_is_shown_what_it_takes(void **state)
 {
     struct bench *bench = *state;
     struct fake_etcd *other = calloc(1, sizeof *other);
-    struct look_request request = {.address_count = 2, .includes_own = true};
+    struct poll_request request = {.address_count = 2, .includes_own = true};
 
     assert_non_null(other);
     *other = (struct fake_etcd){
@@ -218,7 +218,7 @@ static void each_is_shown_what_it_takes(void **state)
     request.addresses[0].text = bench->etcd.server.url;
     request.addresses[1].text = other->server.url;
     for (int i = 0; i < 4; i++) {
-        assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
+        assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
         assert_int_equal(bench->view.endpoints[1].state,
                          ENDPOINT_SERVING); /* at once: the second login need not wait for its turn */
@@ -247,7 +247,7 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
     };
     struct bench *bench = *state;
     struct fake_etcd *learner = calloc(1, sizeof *learner);
-    struct look_request request = {.address_count = 2, .includes_own = true};
+    struct poll_request request = {.address_count = 2, .includes_own = true};
     const char *address;
 
     assert_non_null(learner);
@@ -263,7 +263,7 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
         struct etcd_status status = {0};
         bool is_known;
         bench->etcd.members = rows[i].members;
-        assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
+        assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
         if (is_known != rows[i].is_heard || member_id_is_known(seen->member) != rows[i].is_heard ||
             seen->state != ENDPOINT_LEARNER)
@@ -424,11 +424,11 @@ static void ports_that_speak_something_else(void **state)
     struct bench *bench = *state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct fake_server server;
-        struct look_request request = {.address_count = 1};
+        struct poll_request request = {.address_count = 1};
         fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].says);
         request.addresses[0].text = server.url;
         bench->settings.tls.user[0] = '\0';
-        assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
+        assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         if (bench->view.access != rows[i].access || bench->view.endpoints[0].state != ENDPOINT_REFUSES)
             fail_msg("%s: %s, %s", rows[i].what, reason_name(bench->view.access), bench->view.endpoints[0].problem);
         fake_server_stop(&server);
@@ -441,15 +441,15 @@ static void who_was_silent_is_not_waited_for_again(void **state)
     struct bench *bench = *state;
     char hole_url[64];
     int fillers[BLACK_HOLE_FILLERS], hole = fake_black_hole(hole_url, fillers);
-    struct look_request request = {.address_count = 2,
+    struct poll_request request = {.address_count = 2,
                                    .addresses = {{.text = bench->etcd.server.url}, {.text = hole_url}}};
     int64_t began_ms;
 
-    assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(SHORT_MS), &bench->view, NULL));
+    assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(SHORT_MS), &bench->view, NULL));
     assert_int_equal(bench->view.endpoints[1].reach, REACH_SILENT);
-    request.addresses[1].was_silent = true;
+    request.addresses[1].was_unresponsive = true;
     began_ms = monotonic_ms();
-    assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
+    assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
     assert_true(monotonic_ms() - began_ms < LONG_MS / 2);
     assert_int_equal(bench->view.live, LIVE_REACHABLE);
     assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);

@@ -36,7 +36,7 @@ static void words_of_a_command_line(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct etcd_flags flags = {0};
-        etcd_flags_take(&flags, rows[i].word, rows[i].next);
+        etcd_flags_parse_argument(&flags, rows[i].word, rows[i].next);
         assert_string_equal(etcd_flags_value(&flags, rows[i].flag), rows[i].value);
     }
 }
@@ -58,7 +58,7 @@ static void each_flag_has_its_name_and_default(void **state)
         {FLAG_QUOTA, "quota-backend-bytes", "0"},
         {FLAG_PEER_CERTIFICATE, "peer-cert-file", ""},
         {FLAG_PEER_KEY, "peer-key-file", ""},
-        {FLAG_PEER_AUTHORITY, "peer-trusted-ca-file", ""},
+        {FLAG_PEER_CA, "peer-trusted-ca-file", ""},
         {FLAG_SERVER_CERTIFICATE, "cert-file", ""},
     };
 
@@ -66,7 +66,7 @@ static void each_flag_has_its_name_and_default(void **state)
     assert_int_equal(sizeof rows / sizeof rows[0], FLAGS);
     for (size_t i = 0; i < FLAGS; i++) {
         assert_string_equal(etcd_flag_name(rows[i].flag), rows[i].name);
-        assert_string_equal(etcd_flag_usual(rows[i].flag), rows[i].usual);
+        assert_string_equal(etcd_flag_default(rows[i].flag), rows[i].usual);
     }
 }
 
@@ -80,16 +80,16 @@ static void what_is_not_given(void **state)
     assert_string_equal(etcd_flags_value(&whole, FLAG_ELECTION), "1000");
     assert_int_equal(etcd_flags_number(&some, FLAG_ELECTION, 7), 7);
     assert_false(etcd_flags_differ(&some, &whole, FLAG_ELECTION)); /* unknown is not different */
-    etcd_flags_take(&other, "--election-timeout=1000", NULL);
+    etcd_flags_parse_argument(&other, "--election-timeout=1000", NULL);
     assert_false(etcd_flags_differ(&other, &whole, FLAG_ELECTION));
-    etcd_flags_take(&other, "--election-timeout=2000", NULL);
+    etcd_flags_parse_argument(&other, "--election-timeout=2000", NULL);
     assert_true(etcd_flags_differ(&other, &whole, FLAG_ELECTION));
-    etcd_flags_take(&other, "--quota-backend-bytes=-1", NULL);
+    etcd_flags_parse_argument(&other, "--quota-backend-bytes=-1", NULL);
     assert_int_equal(etcd_flags_number(&other, FLAG_QUOTA, 0), -1);
-    etcd_flags_take(&other, "--quota-backend-bytes=8GB", NULL);
+    etcd_flags_parse_argument(&other, "--quota-backend-bytes=8GB", NULL);
     assert_int_equal(etcd_flags_number(&other, FLAG_QUOTA, 5), 5);
     memset(longest + strlen(longest), 'a', sizeof longest - strlen(longest) - 1);
-    etcd_flags_take(&other, longest, NULL);
+    etcd_flags_parse_argument(&other, longest, NULL);
     assert_int_equal(strlen(other.value[FLAG_AUTH_TOKEN]), FLAG_VALUE_BYTES - 1);
 }
 
@@ -112,13 +112,13 @@ static void variables_and_files(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct etcd_flags flags = {0};
-        etcd_flags_take_variable(&flags, rows[i].text);
+        etcd_flags_parse_variable(&flags, rows[i].text);
         assert_string_equal(etcd_flags_value(&flags, rows[i].flag), rows[i].value);
     }
     memset(longest + strlen(longest), 'a', sizeof longest - strlen(longest) - 1);
-    etcd_flags_take_variable(&file, longest);
+    etcd_flags_parse_variable(&file, longest);
     assert_string_equal(etcd_flags_value(&file, FLAG_AUTH_TOKEN), "simple");
-    etcd_flags_take_text(&file, " --heartbeat-interval=150\t --config-file /etc/etcd.yaml ");
+    etcd_flags_parse_command_line(&file, " --heartbeat-interval=150\t --config-file /etc/etcd.yaml ");
     assert_false(file.is_whole);
     assert_string_equal(etcd_flags_value(&file, FLAG_HEARTBEAT), ""); /* etcd does not heed it */
     assert_int_equal(etcd_flags_quota(&file), 0);
@@ -131,9 +131,9 @@ static void how_large_the_database_may_be(void **state)
         bool is_whole;
         int64_t bytes;
     } rows[] = {
-        {"", true, ETCD_USUAL_QUOTA_BYTES},
+        {"", true, ETCD_DEFAULT_QUOTA_BYTES},
         {"", false, 0},
-        {"--quota-backend-bytes=0", false, ETCD_USUAL_QUOTA_BYTES},
+        {"--quota-backend-bytes=0", false, ETCD_DEFAULT_QUOTA_BYTES},
         {"--quota-backend-bytes=-1", false, INT64_MAX},
         {"--quota-backend-bytes=8589934592", false, INT64_C(8589934592)},
         {"--quota-backend-bytes=$(QUOTA)", true, 0},
@@ -144,7 +144,7 @@ static void how_large_the_database_may_be(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct etcd_flags flags = {.is_whole = rows[i].is_whole};
-        etcd_flags_take_text(&flags, rows[i].text);
+        etcd_flags_parse_command_line(&flags, rows[i].text);
         assert_true(etcd_flags_quota(&flags) == rows[i].bytes);
     }
 }
@@ -187,11 +187,12 @@ static void settings_that_mislead(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (rows[i].misleads != (strchr(rows[i].word, 'E') != NULL ? etcd_variable_misleads(rows[i].word)
-                                                                   : etcd_flag_misleads(rows[i].word, rows[i].next)))
+        if (rows[i].misleads != (strchr(rows[i].word, 'E') != NULL
+                                     ? etcd_variable_overrides_plan(rows[i].word)
+                                     : etcd_flag_overrides_plan(rows[i].word, rows[i].next)))
             fail_msg("%s", rows[i].word);
     memset(longest + strlen(longest), 'a', sizeof longest - strlen(longest) - 1);
-    assert_true(etcd_variable_misleads(longest));
+    assert_true(etcd_variable_overrides_plan(longest));
     assert_true(etcd_config_is_planned("/run/x/etcd.json", "/run/x") &&
                 etcd_config_is_planned("/run/x//etcd.json", "/run/x/"));
     assert_false(etcd_config_is_planned("/etc/etcd.json", "/run/x") ||

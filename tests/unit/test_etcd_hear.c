@@ -31,7 +31,7 @@ static void one_way_brings_both(void **state)
 {
     static struct settings settings;
     struct etcd_status statuses[2];
-    struct gauge_reading gauges[2] = {0};
+    struct peer_metrics gauges[2] = {0};
     struct fake_server servers[2];
     const char *addresses[2];
     struct etcd_client client;
@@ -45,14 +45,14 @@ static void one_way_brings_both(void **state)
     }
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
     took_ms = monotonic_ms();
-    etcd_client_hear(&client, addresses, 2, (struct member_id){TARGET}, deadline_in_ms(LIMIT_MS), statuses, known,
-                     gauges);
+    etcd_client_statuses_with_peer_metrics(&client, addresses, 2, (struct member_id){TARGET}, deadline_in_ms(LIMIT_MS),
+                                           statuses, known, gauges);
     took_ms = monotonic_ms() - took_ms;
     assert_true(known[0] && known[1] && statuses[1].member.value == 1);
     assert_false(gauges[0].was_read); /* of itself it tells nothing */
     assert_int_equal(atomic_load(&servers[0].requests), 1);
     assert_true(gauges[1].was_read && gauges[1].shows_connected && gauges[1].received_bytes == 77);
-    assert_in_range(gauges[1].way_ms, ROUND_MS, took_ms);
+    assert_in_range(gauges[1].response_ms, ROUND_MS, took_ms);
     assert_true(gauges[1].is_here);
     assert_memory_equal(gauges[1].address, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x7f\0\0\x01", TCP_ADDRESS_BYTES);
     etcd_client_done(&client);

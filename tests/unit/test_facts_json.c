@@ -44,15 +44,15 @@ static void fill(struct bench *bench)
     struct join_facts *facts = &bench->facts;
 
     facts->has_plan = facts->pod_turned_removed = true;
-    facts->data_place = PLACE_WAL_ELSEWHERE;
+    facts->data_dir_state = DATA_DIR_WAL_ELSEWHERE;
     facts->wal = (struct wal_facts){.state = WAL_IDS, .cluster = {UINT64_MAX}, .member = {1}};
     facts->volume.left.cluster.value = facts->volume.join_record.cluster.value = 7;
     facts->volume.left.member.value = facts->volume.join_record.member.value = 8;
     bench_set(facts->volume.owner_slot, NAME_BYTES, "another");
     bench_set(facts->volume.nonce, NONCE_BYTES, "0123456789abcdef0123456789abcdef");
     facts->volume.nonce_was_used = facts->volume.has_trace = true;
-    facts->our_gauge = GAUGE_CONNECTED;
-    facts->looked_for_ms = 12345;
+    facts->our_connectivity = CONNECTIVITY_CONNECTED;
+    facts->polled_for_ms = 12345;
     facts->free_bytes = INT64_MAX;
     permit_list_parse(&facts->file_permits, "archive=ab, start=pod-0", PERMIT_FROM_FILE);
     bench->record.state = RECORD_CLUSTER;

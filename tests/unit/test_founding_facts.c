@@ -61,35 +61,35 @@ static void the_set_is_asked_where_it_counts(void **state)
 /* The last slot that comes up empty can tell by it that no data is left; once is enough. */
 static void the_record_hears_of_an_empty_volume(void **state)
 {
-    struct join_turn turn;
+    struct join_iteration turn;
     struct usher_error err = {0};
 
     (void)state;
-    assert_true(join_turn(&usher, &turn, &err));
+    assert_true(join_iteration(&usher, &turn, &err));
     assert_int_equal(turn.decision.reason, REASON_RECORD_HAS_CLUSTER);
     assert_true(fake.record.slots[0].is_empty && !fake.record.slots[1].is_empty && !fake.record.slots[2].is_empty);
     assert_int_equal(fake.record_swaps, 1);
-    assert_true(join_turn(&usher, &turn, &err));
+    assert_true(join_iteration(&usher, &turn, &err));
     assert_int_equal(fake.record_swaps, 1);
 }
 
 static void a_record_that_cannot_be_written_holds_nobody_up(void **state)
 {
-    struct join_turn turn;
+    struct join_iteration turn;
     struct usher_error err = {0};
 
     (void)state;
     fake.swap_fails = true;
-    assert_true(join_turn(&usher, &turn, &err));
+    assert_true(join_iteration(&usher, &turn, &err));
     assert_int_equal(turn.decision.action, JOIN_WAIT);
 }
 
 /* What the etcd-ushers beside the endpoints say, by their order in the view. */
-static struct neighbour words[2];
+static struct peer_agent words[2];
 static size_t asked;
 
 static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                 struct neighbour *out)
+                 struct peer_agent *out)
 {
     (void)self, (void)deadline;
     asked = count;
@@ -103,7 +103,7 @@ static void three_machines(enum reach reach)
     static const char *const urls[] = {"http://a:2379", "http://b:2379", "http://ours:2379"};
 
     memset(words, 0, sizeof words);
-    words[0].word = words[1].word = NEIGHBOUR_ABSENT;
+    words[0].word = words[1].word = PEER_AGENT_ABSENT;
     fake.world.neighbours = tell;
     fake.world.read_set = NULL;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
@@ -141,7 +141,7 @@ static void who_stands_first_founds(void **state)
     (void)state;
     three_machines(REACH_REFUSED);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
-    assert_string_equal(usher.facts.founding.founder, "http://a:2379");
+    assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://a:2379");
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_FOUND);
     fake.settings.endpoint_count = 0; /* nobody says in which order the machines stand: the set record alone decides */
@@ -152,13 +152,14 @@ static void who_stands_first_founds(void **state)
 }
 
 /* "ours" is where http://10.0.0.3:2379 leads, as --endpoints has it. */
-static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline, struct url_place *out)
+static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                    struct resolved_url *out)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
         bool is_ours = strstr(urls[i], "ours") != NULL || strstr(urls[i], "10.0.0.3") != NULL;
         out[i].count = 1;
-        snprintf(out[i].address[0], PLACE_BYTES, "%s", is_ours ? "10.0.0.3:2379" : urls[i]);
+        snprintf(out[i].address[0], RESOLVED_ADDRESS_BYTES, "%s", is_ours ? "10.0.0.3:2379" : urls[i]);
     }
 }
 
@@ -168,7 +169,7 @@ static void our_place_is_found_by_another_spelling(void **state)
     three_machines(REACH_REFUSED);
     snprintf(fake.settings.endpoints[2], URL_BYTES, "http://10.0.0.3:2379");
     assert_int_equal(decided(), REASON_FOUND);
-    fake.world.places = look_up;
+    fake.world.resolve_urls = look_up;
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     swap_endpoints(1, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
@@ -186,11 +187,11 @@ static void a_name_may_be_several_machines(void **state)
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     for (size_t i = 0; i < 2; i++) {
-        words[i].word = NEIGHBOUR_EMPTY;
+        words[i].word = PEER_AGENT_EMPTY;
         snprintf(words[i].name, NAME_BYTES, "%s", i == 0 ? "a" : "default");
     }
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
-    assert_string_equal(usher.facts.founding.founder, "http://b:2379"); /* a has said that it is another one */
+    assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://b:2379"); /* a has said that it is another one */
     snprintf(words[1].name, NAME_BYTES, "b");
     assert_int_equal(decided(), REASON_FOUND);
 }
@@ -206,10 +207,10 @@ static void two_founders_of_one_name_wait(void **state)
     fake.settings.join.has_set_record = false;
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "default");
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
-    words[1] = (struct neighbour){
-        .word = NEIGHBOUR_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
+    words[1] = (struct peer_agent){
+        .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
     assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
-    assert_string_equal(usher.facts.founding.rival, "http://b:2379");
+    assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     assert_int_equal(usher.stands_first, TRI_YES);
     words[1].stands_first = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
@@ -248,8 +249,8 @@ static bool sign(void *self, const char *ours, struct deadline deadline, char ou
 /* A set record on each machine's own disk, and each list begins with its own machine: both records are empty. */
 static void two_records_found_no_two_clusters(void **state)
 {
-    struct neighbour other = {
-        .word = NEIGHBOUR_EMPTY, .client_url = "http://b:2379", .stands_first = TRI_YES, .reader = "00000000000000bb"};
+    struct peer_agent other = {
+        .word = PEER_AGENT_EMPTY, .client_url = "http://b:2379", .stands_first = TRI_YES, .reader = "00000000000000bb"};
 
     (void)state;
     three_machines(REACH_REFUSED);
@@ -260,7 +261,7 @@ static void two_records_found_no_two_clusters(void **state)
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS); /* the other one has not heard of us yet */
     assert_int_equal(strlen(usher.reader), READER_BYTES - 1);
     assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
-    assert_string_equal(usher.facts.founding.rival, "http://b:2379");
+    assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     words[1].stands_first = TRI_NO; /* with one list for all */
     assert_int_equal(decided(), REASON_FOUND);
     words[1] = other;
@@ -289,10 +290,10 @@ static void the_others_may_remember_a_cluster(void **state)
     fake.view.endpoints[0].reach = REACH_NO_NAME;
     assert_int_equal(decided(), REASON_FOUND);
     assert_int_equal(asked, 1); /* nobody is there to be asked */
-    words[1].word = NEIGHBOUR_UNKNOWN;
+    words[1].word = PEER_AGENT_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    assert_string_equal(usher.facts.founding.silent, "http://b:2379");
-    words[1] = (struct neighbour){.word = NEIGHBOUR_OF_CLUSTER, .cluster = {0xc9}};
+    assert_string_equal(usher.facts.bootstrap.silent, "http://b:2379");
+    words[1] = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_CLUSTER_REMEMBERED);
     fake.record.forgotten[fake.record.forgotten_count++].value = 0xc9; /* a person gave it up */
     assert_int_equal(decided(), REASON_FOUND);
@@ -302,11 +303,11 @@ static void the_others_may_remember_a_cluster(void **state)
     assert_int_equal(asked, 0); /* nothing is to be founded */
 }
 
-static struct elder_volumes elders;
+static struct older_volumes elders;
 static bool api_tells_claims;
 
 static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                          struct elder_volumes *out)
+                          struct older_volumes *out)
 {
     (void)self;
     assert_string_equal(set->name, "etcd");
@@ -329,16 +330,16 @@ static void an_older_volume_may_hold_a_cluster(void **state)
     fake.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 3};
     fake.world.read_set = whole.read_set;
     fake.world.elder_volumes = elder_volumes;
-    elders = (struct elder_volumes){.count = 2, .ordinals = {1, 2}};
-    words[0] = (struct neighbour){.word = NEIGHBOUR_EMPTY, .slot = "etcd-1"};
+    elders = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
+    words[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
     assert_int_equal(decided(), REASON_ELDER_VOLUME);
-    assert_int_equal(usher.facts.founding.elder, 2);
-    words[1] = (struct neighbour){.word = NEIGHBOUR_NO_CLUSTER, .slot = "etcd-2"};
+    assert_int_equal(usher.facts.bootstrap.elder, 2);
+    words[1] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
     assert_int_equal(decided(), REASON_FOUND);
-    words[1] = (struct neighbour){.word = NEIGHBOUR_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
+    words[1] = (struct peer_agent){.word = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     elders.count = 0;
-    words[1].word = NEIGHBOUR_ABSENT;
+    words[1].word = PEER_AGENT_ABSENT;
     assert_int_equal(decided(), REASON_FOUND);
     api_tells_claims = false;
     assert_int_equal(decided(), REASON_SET_NOT_KNOWN);
@@ -347,7 +348,7 @@ static void an_older_volume_may_hold_a_cluster(void **state)
 }
 
 static void hear_nothing(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct neighbour *out)
+                         struct peer_agent *out)
 {
     (void)self, (void)client_urls, (void)count, (void)deadline, (void)out;
 }
@@ -386,13 +387,13 @@ static void a_port_that_takes_everything_is_no_etcd(void **state)
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoints[1].state = ENDPOINT_REFUSES;
-    words[0].word = words[1].word = NEIGHBOUR_EMPTY;
+    words[0].word = words[1].word = PEER_AGENT_EMPTY;
     assert_int_equal(decided(), REASON_FOUND);
-    for (enum neighbour_word word = NEIGHBOUR_UNKNOWN; word <= NEIGHBOUR_NO_CLUSTER; word++) {
+    for (enum peer_agent_state word = PEER_AGENT_UNKNOWN; word <= PEER_AGENT_NO_CLUSTER; word++) {
         words[1].word = word;
         assert_int_not_equal(decided(), REASON_FOUND);
     }
-    words[1].word = NEIGHBOUR_EMPTY;
+    words[1].word = PEER_AGENT_EMPTY;
     fake.view.endpoints[1].cluster.value = 0xc9; /* an etcd did speak */
     assert_int_not_equal(decided(), REASON_FOUND);
 }

@@ -81,14 +81,14 @@ static void alone_claimed_other_same_nonce(struct bench *b) { alone_claimed(b), 
 static void alone_claimed_forget(struct bench *b) { alone_claimed_other(b), bench_permit(b, "forget=n1"); }
 static void not_the_first_machine(struct bench *b)
 {
-    alone(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379");
+    alone(b), bench_set(b->facts.bootstrap.bootstrapper, URL_BYTES, "http://a:2379");
 }
 static void a_neighbour_keeps_silent(struct bench *b)
 {
-    alone(b), bench_set(b->facts.founding.silent, URL_BYTES, "http://a:2379");
+    alone(b), bench_set(b->facts.bootstrap.silent, URL_BYTES, "http://a:2379");
 }
-static void a_neighbour_remembers(struct bench *b) { alone(b), b->facts.founding.remembered.value = BENCH_CLUSTER; }
-static void an_older_volume(struct bench *b) { alone(b), b->facts.founding.has_elder = true; }
+static void a_neighbour_remembers(struct bench *b) { alone(b), b->facts.bootstrap.remembered.value = BENCH_CLUSTER; }
+static void an_older_volume(struct bench *b) { alone(b), b->facts.bootstrap.has_older_volume = true; }
 static void alone_expected(struct bench *b) { alone(b), b->facts.settings.expected_cluster.value = BENCH_CLUSTER; }
 static void alone_tls(struct bench *b) { alone(b), b->view.endpoints[0].state = ENDPOINT_REFUSES; }
 static void alone_unasked(struct bench *b) { alone(b), b->view.endpoints[0].state = ENDPOINT_UNKNOWN; }
@@ -99,7 +99,7 @@ static void once(struct bench *b)
 }
 static void once_namesake(struct bench *b)
 {
-    once(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379");
+    once(b), bench_set(b->facts.bootstrap.bootstrapper, URL_BYTES, "http://a:2379");
 }
 static void once_other(struct bench *b)
 {

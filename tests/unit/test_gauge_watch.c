@@ -23,7 +23,7 @@ struct fake {
 };
 
 static void fake_gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                        struct deadline deadline, struct gauge_reading *out_readings)
+                        struct deadline deadline, struct peer_metrics *out_readings)
 {
     const struct fake *fake = self;
 
@@ -31,7 +31,7 @@ static void fake_gauges(void *self, const char *const *addresses, size_t count, 
     assert_true(target.value == TARGET);
     for (size_t i = 0; i < count; i++) {
         char shown = fake->shows[addresses[i][strlen("http://")] - '0'];
-        out_readings[i] = (struct gauge_reading){.was_read = shown != 'u', .shows_connected = shown == '1'};
+        out_readings[i] = (struct peer_metrics){.was_read = shown != 'u', .shows_connected = shown == '1'};
         out_readings[i].has_received_bytes = shown == '0' || shown == '1';
         out_readings[i].received_bytes = out_readings[i].has_received_bytes ? fake->received_bytes : 0;
         out_readings[i].is_from_leader = shown == 'L';
@@ -66,34 +66,38 @@ static struct cluster_view *view_of(const char *version, bool target_is_voter)
 struct row {
     const char *first, *second;
     int64_t apart_ms;
-    enum gauge_verdict verdict;
+    enum peer_connectivity verdict;
 };
 
 static const struct row rows[] = {
-    {"000", "000", 2000, GAUGE_DOWN},      {"000", "000", 1999, GAUGE_UNKNOWN},   /* too near */
-    {"000", "000", 6001, GAUGE_UNKNOWN},                                          /* too far: what was between? */
-    {"000", "000", 6000, GAUGE_DOWN},      {"u00", "u01", 2000, GAUGE_CONNECTED}, /* the leader's word is missing */
-    {"u01", "u00", 2000, GAUGE_UNKNOWN},                                          /* two of four voters: no quorum */
-    {"00u", "00u", 2000, GAUGE_UNKNOWN},   {"uuu", "uuu", 2000, GAUGE_UNKNOWN},   /* silence is no death */
-    {"uuu", "000", 2000, GAUGE_UNKNOWN},   {"000", "uuu", 2000, GAUGE_UNKNOWN},
-    {"u00", "00u", 2000, GAUGE_UNKNOWN}, /* only one was read twice */
-    {"uuu", "1uu", 2000, GAUGE_CONNECTED},
+    {"000", "000", 2000, CONNECTIVITY_DISCONNECTED},
+    {"000", "000", 1999, CONNECTIVITY_UNKNOWN}, /* too near */
+    {"000", "000", 6001, CONNECTIVITY_UNKNOWN}, /* too far: what was between? */
+    {"000", "000", 6000, CONNECTIVITY_DISCONNECTED},
+    {"u00", "u01", 2000, CONNECTIVITY_CONNECTED}, /* the leader's word is missing */
+    {"u01", "u00", 2000, CONNECTIVITY_UNKNOWN},   /* two of four voters: no quorum */
+    {"00u", "00u", 2000, CONNECTIVITY_UNKNOWN},
+    {"uuu", "uuu", 2000, CONNECTIVITY_UNKNOWN}, /* silence is no death */
+    {"uuu", "000", 2000, CONNECTIVITY_UNKNOWN},
+    {"000", "uuu", 2000, CONNECTIVITY_UNKNOWN},
+    {"u00", "00u", 2000, CONNECTIVITY_UNKNOWN}, /* only one was read twice */
+    {"uuu", "1uu", 2000, CONNECTIVITY_CONNECTED},
 };
 
-static enum gauge_verdict watch_twice(struct cluster_view *view, const struct row *row, uint64_t received_between)
+static enum peer_connectivity watch_twice(struct cluster_view *view, const struct row *row, uint64_t received_between)
 {
     struct fake fake = {row->first, 1000, 5};
-    struct world world = {.self = &fake, .gauges = fake_gauges, .now_ms = fake_now_ms};
-    struct gauge_watch watch;
-    enum gauge_verdict first;
+    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
+    struct connectivity_watch watch;
+    enum peer_connectivity first;
 
-    gauge_watch_reset(&watch);
-    first = gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
-    assert_int_not_equal(first, GAUGE_DOWN); /* one read never shows death */
+    peer_connectivity_reset(&watch);
+    first = connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
+    assert_int_not_equal(first, CONNECTIVITY_DISCONNECTED); /* one read never shows death */
     fake.shows = row->second;
     fake.now_ms += row->apart_ms;
     fake.received_bytes += received_between;
-    return gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
+    return connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
 }
 
 static void each_row_is_judged(void **state)
@@ -101,7 +105,7 @@ static void each_row_is_judged(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct cluster_view *view = view_of("3.5.16", true);
-        enum gauge_verdict verdict = watch_twice(view, &rows[i], 0);
+        enum peer_connectivity verdict = watch_twice(view, &rows[i], 0);
         if (verdict != rows[i].verdict)
             fail_msg("%s then %s after %d ms: %d", rows[i].first, rows[i].second, (int)rows[i].apart_ms, (int)verdict);
         free(view);
@@ -111,12 +115,13 @@ static void each_row_is_judged(void **state)
 /* Without the target's vote two of three are a quorum. */
 static void a_learner_s_death_needs_a_quorum_of_the_voters(void **state)
 {
-    static const struct row row = {"00u", "00u", 2000, GAUGE_DOWN}, one = {"0uu", "0uu", 2000, GAUGE_UNKNOWN};
+    static const struct row row = {"00u", "00u", 2000, CONNECTIVITY_DISCONNECTED},
+                            one = {"0uu", "0uu", 2000, CONNECTIVITY_UNKNOWN};
     struct cluster_view *view = view_of("3.5.16", false);
 
     (void)state;
-    assert_int_equal(watch_twice(view, &row, 0), GAUGE_DOWN);
-    assert_int_equal(watch_twice(view, &one, 0), GAUGE_UNKNOWN);
+    assert_int_equal(watch_twice(view, &row, 0), CONNECTIVITY_DISCONNECTED);
+    assert_int_equal(watch_twice(view, &one, 0), CONNECTIVITY_UNKNOWN);
     free(view);
 }
 
@@ -128,11 +133,11 @@ static void the_leader_s_ear_outweighs_the_gauges(void **state)
         struct row row;
         uint64_t received;
     } cases[] = {
-        {{"111", "111", 2000, GAUGE_DOWN}, 0},      {{"111", "111", 2000, GAUGE_CONNECTED}, 1},
-        {{"000", "000", 2000, GAUGE_CONNECTED}, 1}, {{"000", "001", 2000, GAUGE_DOWN}, 0},
-        {{"L01", "L01", 2000, GAUGE_DOWN}, 0},      /* elected after the member died */
-        {{"L01", "101", 2000, GAUGE_CONNECTED}, 0}, /* its first message arrives */
-        {{"F01", "F01", 2000, GAUGE_CONNECTED}, 0}, /* a load balancer led to a follower */
+        {{"111", "111", 2000, CONNECTIVITY_DISCONNECTED}, 0}, {{"111", "111", 2000, CONNECTIVITY_CONNECTED}, 1},
+        {{"000", "000", 2000, CONNECTIVITY_CONNECTED}, 1},    {{"000", "001", 2000, CONNECTIVITY_DISCONNECTED}, 0},
+        {{"L01", "L01", 2000, CONNECTIVITY_DISCONNECTED}, 0}, /* elected after the member died */
+        {{"L01", "101", 2000, CONNECTIVITY_CONNECTED}, 0},    /* its first message arrives */
+        {{"F01", "F01", 2000, CONNECTIVITY_CONNECTED}, 0},    /* a load balancer led to a follower */
     };
 
     (void)state;
@@ -157,20 +162,20 @@ static void an_etcd_that_runs_is_heard_twice(void **state)
         {0, "111", true},  {0, "111", false},
     };
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .gauges = fake_gauges, .now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.5.16", true);
-    struct gauge_watch watch;
+    struct connectivity_watch watch;
 
     (void)state;
-    gauge_watch_reset(&watch);
+    peer_connectivity_reset(&watch);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         fake.received_bytes += steps[i].received;
         fake.shows = steps[i].shows;
-        (void)gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
-        if (gauge_hears(&watch, (struct member_id){TARGET}) != steps[i].is_heard)
+        (void)connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
+        if (peer_connectivity_has_traffic(&watch, (struct member_id){TARGET}) != steps[i].is_heard)
             fail_msg("step %zu", i);
-        assert_false(gauge_hears(&watch, (struct member_id){TARGET + 1}));
-        fake.now_ms += GAUGE_APART_MS;
+        assert_false(peer_connectivity_has_traffic(&watch, (struct member_id){TARGET + 1}));
+        fake.now_ms += CONNECTIVITY_APART_MS;
     }
     free(view);
 }
@@ -187,26 +192,28 @@ static void let_lead(struct cluster_view *view, uint64_t leader, uint64_t raft_t
 static void silence_counts_within_one_term(void **state)
 {
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .gauges = fake_gauges, .now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.6.4", true);
-    struct gauge_watch watch;
+    struct connectivity_watch watch;
     static const struct {
         uint64_t leader, raft_term;
-        enum gauge_verdict verdict;
+        enum peer_connectivity verdict;
     } steps[] = {
-        {1, 7, GAUGE_CONNECTED},                           /* the first read */
-        {2, 8, GAUGE_CONNECTED},                           /* who leads only now */
-        {2, 8, GAUGE_DOWN},      {2, 10, GAUGE_CONNECTED}, /* the same one again, and another in between */
-        {2, 10, GAUGE_DOWN},
+        {1, 7, CONNECTIVITY_CONNECTED}, /* the first read */
+        {2, 8, CONNECTIVITY_CONNECTED}, /* who leads only now */
+        {2, 8, CONNECTIVITY_DISCONNECTED},
+        {2, 10, CONNECTIVITY_CONNECTED}, /* the same one again, and another in between */
+        {2, 10, CONNECTIVITY_DISCONNECTED},
     };
 
     (void)state;
-    gauge_watch_reset(&watch);
+    peer_connectivity_reset(&watch);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         let_lead(view, steps[i].leader, steps[i].raft_term);
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
-                         steps[i].verdict);
-        fake.now_ms += GAUGE_APART_MS;
+        assert_int_equal(
+            connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+            steps[i].verdict);
+        fake.now_ms += CONNECTIVITY_APART_MS;
     }
     free(view);
 }
@@ -215,7 +222,7 @@ static void silence_counts_within_one_term(void **state)
 static void the_newest_term_leads(void **state)
 {
     struct cluster_view *view = view_of("3.6.4", true);
-    struct gauge_asked *asked = calloc(1, sizeof *asked);
+    struct connectivity_sample *asked = calloc(1, sizeof *asked);
 
     (void)state;
     if (asked == NULL)
@@ -226,7 +233,7 @@ static void the_newest_term_leads(void **state)
     view->endpoints[2].leader.value = 3;
     view->endpoints[2].raft_term = 9;
     view->endpoints[2].cluster.value = 0xbad;
-    gauge_choose(asked, view, (struct member_id){TARGET});
+    peer_connectivity_choose(asked, view, (struct member_id){TARGET});
     assert_true(asked->raft_term == 8 && !asked->is_leader[0] && asked->is_leader[1]);
     free(asked);
     free(view);
@@ -235,7 +242,7 @@ static void the_newest_term_leads(void **state)
 /* Who advertises somebody else's address, ours say, has not been asked. */
 static void one_etcd_s_word_counts_once(void **state)
 {
-    static const struct row row = {"000", "000", 2000, GAUGE_UNKNOWN};
+    static const struct row row = {"000", "000", 2000, CONNECTIVITY_UNKNOWN};
     struct cluster_view *view = view_of("3.5.16", true);
 
     (void)state;
@@ -267,21 +274,23 @@ static void a_voter_is_found_by_its_other_url(void **state)
     for (size_t at = 0; at < 2; at++) {
         struct cluster_view *view = view_of("3.5.16", true);
         struct fake fake = {"000u", 1000, 5};
-        struct world world = {.self = &fake, .gauges = fake_gauges, .now_ms = fake_now_ms, .statuses = tell};
+        struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms, .statuses = tell};
         struct member *voter = &view->list.members[at];
-        struct gauge_watch watch;
+        struct connectivity_watch watch;
         answers_at_1 = at + 1;
         snprintf(view->endpoints[1 - at].address, URL_BYTES, "http://0");
         view->endpoints[at] = view->endpoints[--view->endpoint_count];
         voter->client_urls.count = 2;
         snprintf(voter->client_urls.url[0], URL_BYTES, "http://3");
         snprintf(voter->client_urls.url[1], URL_BYTES, "http://1");
-        gauge_watch_reset(&watch);
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
-                         GAUGE_UNKNOWN);
-        fake.now_ms += GAUGE_APART_MS;
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
-                         GAUGE_DOWN);
+        peer_connectivity_reset(&watch);
+        assert_int_equal(
+            connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+            CONNECTIVITY_UNKNOWN);
+        fake.now_ms += CONNECTIVITY_APART_MS;
+        assert_int_equal(
+            connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+            CONNECTIVITY_DISCONNECTED);
         free(view);
     }
 }
@@ -292,7 +301,7 @@ static void without_a_list_nothing_is_known(void **state)
 
     (void)state;
     view->live = LIVE_NO_QUORUM;
-    assert_int_equal(watch_twice(view, &rows[0], 0), GAUGE_UNKNOWN);
+    assert_int_equal(watch_twice(view, &rows[0], 0), CONNECTIVITY_UNKNOWN);
     free(view);
 }
 

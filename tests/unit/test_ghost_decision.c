@@ -35,7 +35,7 @@ static void begin(void)
     }
     view.list.count = record.slot_count = MEMBERS;
     facts = (struct ghost_facts){
-        .dead = {.view = &view, .gauge = GAUGE_DOWN, .now_ms = AFTER_MS},
+        .dead = {.view = &view, .gauge = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
         .record = &record,
         .peer_urls = &urls,
         .ours = {1},
@@ -84,7 +84,7 @@ static void not_yet(void) { facts.dead.now_ms = AFTER_MS - 1; }
 static void ghost_learner(void) { view.list.members[2].is_learner = true; }
 static void never_started(void) { view.list.members[2].client_urls.count = 0; }
 static void learner_never_started(void) { ghost_learner(), never_started(), not_yet(); }
-static void learner_never_started_unread(void) { learner_never_started(), facts.dead.gauge = GAUGE_UNKNOWN; }
+static void learner_never_started_unread(void) { learner_never_started(), facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
 static void learner_never_started_with_a_pod(void) { learner_never_started(), facts.pod = API_FOUND; }
 static void came_and_went(const char *domain, uint64_t recorded) /* while the API was away: its ID stands nowhere */
 {
@@ -102,8 +102,8 @@ static void start_moved_up(void)
 }
 static void pod_exists(void) { facts.pod = API_FOUND; }
 static void pod_unknown(void) { facts.pod = API_UNKNOWN; }
-static void connected(void) { facts.dead.gauge = GAUGE_CONNECTED; }
-static void gauges_unread(void) { facts.dead.gauge = GAUGE_UNKNOWN; }
+static void connected(void) { facts.dead.gauge = CONNECTIVITY_CONNECTED; }
+static void gauges_unread(void) { facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
 static void too_few_left(void) { facts.dead.health.is_healthy[1] = facts.dead.health.is_healthy[3] = false; }
 static void nobody_healthy(void) { facts.dead.health = (struct quorum_health){0}; }
 
@@ -149,7 +149,7 @@ static const struct row {
     ROW(ghost_learner, GHOST, DEAD_REMOVE),
     ROW(never_started, GHOST, DEAD_REMOVE),
     ROW(learner_never_started, GHOST, DEAD_REMOVE),
-    ROW(learner_never_started_unread, GHOST, DEAD_READ_GAUGES),
+    ROW(learner_never_started_unread, GHOST, DEAD_READ_PEER_METRICS),
     ROW(learner_never_started_with_a_pod, GHOST, DEAD_UNKNOWN),
     ROW(came_and_went_by_service, GHOST, DEAD_REMOVE),
     ROW(came_and_went_by_short_name, GHOST, DEAD_REMOVE),
@@ -158,7 +158,7 @@ static const struct row {
     ROW(pod_exists, GHOST, DEAD_UNKNOWN),
     ROW(pod_unknown, GHOST, DEAD_WAIT),
     ROW(connected, GHOST, DEAD_UNKNOWN),
-    ROW(gauges_unread, GHOST, DEAD_READ_GAUGES),
+    ROW(gauges_unread, GHOST, DEAD_READ_PEER_METRICS),
     ROW(not_yet, GHOST, DEAD_WAIT),
     ROW(too_few_left, GHOST, DEAD_WAIT),
     ROW(nobody_healthy, GHOST, DEAD_WAIT),

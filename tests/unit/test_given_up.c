@@ -51,9 +51,9 @@ static int set_up(void **state)
 static enum reason turn(void)
 {
     struct usher_error err = {0};
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
 
-    if (!join_turn(&usher, &turn, &err))
+    if (!join_iteration(&usher, &turn, &err))
         fail_msg("%s", err.text);
     return turn.decision.reason;
 }
@@ -129,7 +129,7 @@ static void who_comes_later(void **state)
     assert_int_equal(turn(), REASON_RESTORE_AWAITED);
     assert_true(has_data());
     fake.record.cluster.value = 0xc2;
-    set_record_settle(&fake.record);
+    set_record_update_state(&fake.record);
     fake.view.live = LIVE_REACHABLE; /* a quorum of the old one lives all the same */
     fake.view.cluster.value = OLD;
     fake.view.list.count = 1;
@@ -141,7 +141,7 @@ static void who_comes_later(void **state)
     fake.view.cluster.value = 0;
     assert_int_equal(turn(), REASON_ARCHIVE_REPLACED);
     fake.record.cluster.value = 0;
-    set_record_settle(&fake.record);
+    set_record_update_state(&fake.record);
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     no_setting();
     assert_int_equal(turn(), REASON_RESTORE_UNSAID);
@@ -166,7 +166,7 @@ static void the_record_keeps_it(void **state)
     assert_true(set_record_replaced(&back, (struct cluster_id){OLD}) && set_record_awaits_restore(&back));
     assert_int_equal(back.state, RECORD_EMPTY);
     back.cluster.value = 0xc2;
-    set_record_settle(&back);
+    set_record_update_state(&back);
     assert_false(set_record_awaits_restore(&back));
     assert_true(set_record_forget(&back)); /* given up for an empty one */
     assert_false(set_record_awaits_restore(&back));
@@ -185,7 +185,7 @@ static void the_record_names_it_again(void **state)
     (void)state;
     assert_true(set_record_replace(&fake.record));
     fake.record.cluster.value = OLD;
-    set_record_settle(&fake.record);
+    set_record_update_state(&fake.record);
     assert_int_equal(turn(), REASON_FORGOTTEN_CLUSTER);
     assert_true(has_data());
 }

@@ -117,17 +117,17 @@ static void what_a_call_does_not_ask_is_refused(void **state)
 static void assert_reads(const char *path, struct bytes reply, const char *expected_or_null)
 {
     for (size_t piece = 1; piece <= reply.count + 1; piece++) {
-        struct grpc_reading reading;
+        struct grpc_reader reading;
         struct bounded_text text;
         bool is_read = true;
         bounded_text_init(&text, MOST_BYTES);
-        grpc_reading_init(&reading, etcd_grpc(path), MOST_BYTES);
+        grpc_reader_init(&reading, etcd_grpc(path), MOST_BYTES);
         for (size_t at = 0; is_read && at < reply.count; at += piece)
             is_read = grpc_read(&reading, reply.data + at, piece < reply.count - at ? piece : reply.count - at, &text);
-        assert_int_equal(is_read && grpc_is_whole(&reading), expected_or_null != NULL);
+        assert_int_equal(is_read && grpc_is_complete(&reading), expected_or_null != NULL);
         if (expected_or_null != NULL)
             assert_string_equal(bounded_text_c(&text), expected_or_null);
-        grpc_reading_done(&reading);
+        grpc_reader_done(&reading);
         bounded_text_done(&text);
     }
 }
@@ -207,16 +207,16 @@ static void refusals_are_the_gateways(void **state)
     (void)state;
     bounded_text_init(&text, MOST_BYTES);
     (void)bounded_text_add_c(&text, "what came before");
-    grpc_write_refusal(5, "etcdserver: member not found", &text);
+    grpc_write_error(5, "etcdserver: member not found", &text);
     assert_string_equal(bounded_text_c(&text), "{\"code\":5,\"message\":\"etcdserver: member not found\"}");
     assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words),
                      REFUSAL_MEMBER_NOT_FOUND);
-    grpc_write_refusal(2, "100%25 \"%C3%A4\"%0A", &text);
+    grpc_write_error(2, "100%25 \"%C3%A4\"%0A", &text);
     (void)etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words);
     assert_string_equal(words, "100% \"\xc3\xa4\" ");
-    grpc_write_refusal(14, "%ff", &text);
+    grpc_write_error(14, "%ff", &text);
     assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words), REFUSAL_UNKNOWN);
-    grpc_write_refusal(14, NULL, &text);
+    grpc_write_error(14, NULL, &text);
     assert_true(etcd_wire_is_object(text.data, text.length_bytes));
     bounded_text_done(&text);
 }

@@ -18,10 +18,10 @@ struct row {
 
 static void healthy(struct health_facts *f) { (void)f; }
 static void zeroed(struct health_facts *f) { *f = (struct health_facts){.now_ms = NOW}; }
-static void loop_at_its_limit(struct health_facts *f) { f->loop_turned_at_ms = NOW - HEALTH_LOOP_MS; }
-static void loop_stuck(struct health_facts *f) { f->loop_turned_at_ms = NOW - HEALTH_LOOP_MS - 1; }
-static void loop_never(struct health_facts *f) { f->loop_turned_at_ms = -1; }
-static void loop_in_the_future(struct health_facts *f) { f->loop_turned_at_ms = NOW + 1; }
+static void loop_at_its_limit(struct health_facts *f) { f->last_iteration_at_ms = NOW - HEALTH_LOOP_MS; }
+static void loop_stuck(struct health_facts *f) { f->last_iteration_at_ms = NOW - HEALTH_LOOP_MS - 1; }
+static void loop_never(struct health_facts *f) { f->last_iteration_at_ms = -1; }
+static void loop_in_the_future(struct health_facts *f) { f->last_iteration_at_ms = NOW + 1; }
 static void quorum_at_its_limit(struct health_facts *f) { f->quorum_read_at_ms = NOW - HEALTH_QUORUM_READ_MS; }
 static void quorum_lost(struct health_facts *f) { f->quorum_read_at_ms = NOW - HEALTH_QUORUM_READ_MS - 1; }
 static void quorum_never(struct health_facts *f) { f->quorum_read_at_ms = -1; }
@@ -30,7 +30,7 @@ static void learner_by_one_word(struct health_facts *f) { f->is_learner = true; 
 static void no_member(struct health_facts *f) { f->is_voter = false; }
 static void removed(struct health_facts *f) { f->was_removed = true; }
 static void left(struct health_facts *f) { f->has_left = true; }
-static void unrecorded(struct health_facts *f) { f->founder_is_recorded = false; }
+static void unrecorded(struct health_facts *f) { f->bootstrap_is_recorded = false; }
 static void port_at_its_limit(struct health_facts *f) { f->port_accepted_at_ms = NOW - HEALTH_ETCD_PORT_MS; }
 static void port_closed(struct health_facts *f) { f->port_accepted_at_ms = NOW - HEALTH_ETCD_PORT_MS - 1; }
 static void port_closed_just_started(struct health_facts *f) { port_closed(f), f->etcd_expected_since_ms = NOW - 1000; }
@@ -106,13 +106,13 @@ static void each_row_is_judged(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct health_facts facts = {.now_ms = NOW,
-                                     .loop_turned_at_ms = NOW - 100,
+                                     .last_iteration_at_ms = NOW - 100,
                                      .quorum_read_at_ms = NOW - 100,
                                      .port_accepted_at_ms = NOW - 100,
                                      .etcd_expected_since_ms = 0,
                                      .is_voter = true,
                                      .is_reached = true,
-                                     .founder_is_recorded = true,
+                                     .bootstrap_is_recorded = true,
                                      .plan_was_written = true};
         struct health_verdict verdict;
         rows[i].bend(&facts);

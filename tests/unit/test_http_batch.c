@@ -158,9 +158,9 @@ static void look_who_knocks(void *self, struct http_batch *batch, void *tag, con
     take_answer(NULL, batch, tag, reply);
     if (tag != &knocking->good)
         return;
-    knocking->silent_knocks = http_batch_knocks(batch, &knocking->silent);
-    knocking->hole_knocks = http_batch_knocks(batch, &knocking->hole);
-    knocking->good_knocks = http_batch_knocks(batch, &knocking->good);
+    knocking->silent_knocks = http_batch_is_connecting(batch, &knocking->silent);
+    knocking->hole_knocks = http_batch_is_connecting(batch, &knocking->hole);
+    knocking->good_knocks = http_batch_is_connecting(batch, &knocking->good);
     http_batch_end_by(batch, deadline_in_ms(1));
 }
 

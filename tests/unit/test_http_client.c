@@ -60,7 +60,7 @@ static void a_body_may_come_compressed(void **state)
         struct answer answer = {0};
         struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS);
         http_batch_add(batch, &(struct http_request){
-                                  .url = server.url, .max_body_bytes = cap, .takes_gzip = true, .tag = &answer});
+                                  .url = server.url, .max_body_bytes = cap, .accepts_gzip = true, .tag = &answer});
         assert_true(http_batch_run(batch, false));
         assert_int_equal(answer.outcome, cap == 2000 ? HTTP_ANSWERED : HTTP_UNKNOWN);
         assert_int_equal(strspn(answer.body, "y"), cap == 2000 ? 255 : 0);
@@ -275,7 +275,7 @@ static void a_connection_dies_under_a_write(void **state)
 {
     (void)state;
     for (int round = 0; round < 4; round++) {
-        bool listens_on = round % 2 == 1, takes_kept = round / 2 == 1;
+        bool listens_on = round % 2 == 1, reuses_connection = round / 2 == 1;
         struct fake_server server;
         struct http_client *client = new_client(-1);
         struct answer answer = {0};
@@ -286,7 +286,7 @@ static void a_connection_dies_under_a_write(void **state)
         http_batch_add(batch, &(struct http_request){.url = server.url,
                                                      .body = "{}",
                                                      .is_write = true,
-                                                     .takes_kept = takes_kept,
+                                                     .reuses_connection = reuses_connection,
                                                      .max_body_bytes = 64,
                                                      .tag = &answer});
         assert_true(http_batch_run(batch, true));
@@ -302,7 +302,7 @@ static void a_connection_dies_under_a_write(void **state)
 static void a_write_may_take_a_connection_that_just_answered(void **state)
 {
     (void)state;
-    for (int takes_kept = 0; takes_kept < 2; takes_kept++) {
+    for (int reuses_connection = 0; reuses_connection < 2; reuses_connection++) {
         struct fake_server server;
         struct http_client *client = new_client(-1);
         struct answer answer = {0};
@@ -313,12 +313,12 @@ static void a_write_may_take_a_connection_that_just_answered(void **state)
         http_batch_add(batch, &(struct http_request){.url = server.url,
                                                      .body = "{\"a\":1}",
                                                      .is_write = true,
-                                                     .takes_kept = takes_kept == 1,
+                                                     .reuses_connection = reuses_connection == 1,
                                                      .max_body_bytes = 64,
                                                      .tag = &answer});
         assert_true(http_batch_run(batch, true));
         assert_string_equal(answer.body, "yes");
-        assert_int_equal(atomic_load(&server.connections), takes_kept == 1 ? 1 : 2);
+        assert_int_equal(atomic_load(&server.connections), reuses_connection == 1 ? 1 : 2);
         http_client_free(client);
         fake_server_stop(&server);
         assert_non_null(strstr(server.last_request, "\r\nContent-Length: 7\r\n"));

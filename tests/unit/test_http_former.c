@@ -45,9 +45,9 @@ static struct told ask_with(struct http_client *client, const struct fake_tls *s
 }
 
 static struct told ask(struct http_client *client, const struct fake_tls *server, const char *ca_file,
-                       bool keeps_former)
+                       bool keeps_previous)
 {
-    return ask_with(client, server, &(struct http_tls){.ca_file = ca_file, .keeps_former = keeps_former});
+    return ask_with(client, server, &(struct http_tls){.ca_file = ca_file, .keeps_previous = keeps_previous});
 }
 
 static void exchange(const char *from, const char *to)
@@ -66,20 +66,20 @@ static void the_former_authority_is_tried_too(void **state)
 
     fake_tls_start(&old, first, "127.0.0.1", &yes, 1);
     fake_tls_start(&new, second, "127.0.0.1", &yes, 1);
-    for (int keeps_former = 0; keeps_former < 2; keeps_former++) {
+    for (int keeps_previous = 0; keeps_previous < 2; keeps_previous++) {
         struct http_client *client = new_client(-1);
         struct told told;
         exchange(first, ca_file);
-        assert_int_equal(ask(client, &old, ca_file, keeps_former).answer.outcome, HTTP_ANSWERED);
-        told = ask(client, &new, ca_file, keeps_former);
+        assert_int_equal(ask(client, &old, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);
+        told = ask(client, &new, ca_file, keeps_previous);
         assert_int_equal(told.answer.outcome, HTTP_NOT_SENT);
         assert_int_equal(told.distrust, HTTP_WE_DISTRUST);
         exchange(second, ca_file);
         for (int turn = 0; turn < 2; turn++) {
-            assert_int_equal(ask(client, &new, ca_file, keeps_former).answer.outcome, HTTP_ANSWERED);
-            assert_int_equal(ask(client, &old, ca_file, keeps_former).answer.outcome,
-                             keeps_former ? HTTP_ANSWERED : HTTP_NOT_SENT);
-            assert_int_equal(http_client_former_hosts(client), keeps_former);
+            assert_int_equal(ask(client, &new, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);
+            assert_int_equal(ask(client, &old, ca_file, keeps_previous).answer.outcome,
+                             keeps_previous ? HTTP_ANSWERED : HTTP_NOT_SENT);
+            assert_int_equal(http_client_previous_tls_hosts(client), keeps_previous);
         }
         http_client_free(client);
     }
@@ -93,7 +93,7 @@ static void between_a_key_and_its_certificate(void **state)
     const char *folder = *state, *ca_file = scratch_path("%s/ca.crt", folder),
                *certificate = scratch_path("%s/client.crt", folder), *key = scratch_path("%s/client.key", folder),
                *next = scratch_path("%s/next.crt", folder);
-    const struct http_tls tls = {.ca_file = ca_file, .cert_file = certificate, .key_file = key, .keeps_former = true};
+    const struct http_tls tls = {.ca_file = ca_file, .cert_file = certificate, .key_file = key, .keeps_previous = true};
     struct http_client *client = new_client(-1);
     struct fake_tls server;
 
@@ -103,12 +103,12 @@ static void between_a_key_and_its_certificate(void **state)
     fake_tls_write_client(next, key);
     for (int turn = 0; turn < 2; turn++) {
         assert_int_equal(ask_with(client, &server, &tls).answer.outcome, HTTP_ANSWERED);
-        assert_int_equal(http_client_former_hosts(client), 0);
+        assert_int_equal(http_client_previous_tls_hosts(client), 0);
         assert_false(http_client_files_are_unusable(client)); /* not after so short a time */
     }
     exchange(next, certificate);
     assert_int_equal(ask_with(client, &server, &tls).answer.outcome, HTTP_ANSWERED);
-    assert_int_equal(http_client_former_hosts(client), 0);
+    assert_int_equal(http_client_previous_tls_hosts(client), 0);
     http_client_free(client);
     fake_tls_stop(&server);
 }

@@ -72,15 +72,15 @@ static void zeroed_facts_change_nothing(void **state)
 static void a_clearance_is_no_deletion(void **state)
 {
     (void)state;
-    assert_false(import_is_clearance(10, 10));
-    assert_true(import_is_clearance(11, 11));
-    assert_true(import_is_clearance(51, 100));
-    assert_false(import_is_clearance(50, 100));
-    assert_false(import_is_clearance(0, 0));
+    assert_false(import_is_mass_deletion(10, 10));
+    assert_true(import_is_mass_deletion(11, 11));
+    assert_true(import_is_mass_deletion(51, 100));
+    assert_false(import_is_mass_deletion(50, 100));
+    assert_false(import_is_mass_deletion(0, 0));
 }
 
 /* Three members with raft's indexes; 0 = it keeps silent. */
-static struct order_decision await(uint64_t a, uint64_t b, uint64_t c, uint64_t *seen)
+static struct admin_decision await(uint64_t a, uint64_t b, uint64_t c, uint64_t *seen)
 {
     static struct cluster_view view;
     const uint64_t indexes[] = {a, b, c};
@@ -104,20 +104,20 @@ static void it_begins_when_all_agree(void **state)
     uint64_t seen = 0;
 
     (void)state;
-    assert_int_equal(await(100, 99, 100, &seen).action, ORDER_UNKNOWN);
+    assert_int_equal(await(100, 99, 100, &seen).action, ADMIN_UNKNOWN);
     seen = 0;
     assert_int_equal(await(100, 98, 100, &seen).reason, REASON_VERIFY_BEHIND);
-    assert_int_equal(await(100, 98, 100, &seen).action, ORDER_WAIT);
+    assert_int_equal(await(100, 98, 100, &seen).action, ADMIN_WAIT);
     assert_int_equal(seen, 100);
     assert_int_equal(await(1, 100, 100, &seen).reason, REASON_VERIFY_BEHIND);
     assert_int_equal(await(1, 100, 100, &seen).target.value, 1);
     assert_int_equal(await(300, 99, 200, &seen).action,
-                     ORDER_UNKNOWN); /* clients write: it has what all had when the waiting began */
+                     ADMIN_UNKNOWN); /* clients write: it has what all had when the waiting began */
     seen = 0;
     assert_int_equal(await(100, 100, 0, &seen).reason, REASON_VERIFY_SILENT);
     assert_int_equal(await(100, 100, 0, &seen).target.value, 3);
     assert_int_equal(await(0, 100, 100, &seen).reason, REASON_ORDER_NO_LEADER);
-    assert_int_equal(import_awaits(&(struct cluster_view){0}, &seen).action, ORDER_WAIT);
+    assert_int_equal(import_awaits(&(struct cluster_view){0}, &seen).action, ADMIN_WAIT);
 }
 
 int main(void)

@@ -220,7 +220,7 @@ static json_t *answer_to(const char *path, const char *body, long *status)
 }
 
 static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
-                struct plain_answer *out)
+                struct plain_response *out)
 {
     bool is_lost = ++calls == fails_at;
     json_t *answer;
@@ -282,7 +282,7 @@ static bool is_stopping(void *self)
 
 static enum usher_exit run(bool writers_moved)
 {
-    struct order *order = calloc(1, sizeof *order);
+    struct admin_command *order = calloc(1, sizeof *order);
     enum usher_exit result;
 
     assert_non_null(order);
@@ -291,9 +291,9 @@ static enum usher_exit run(bool writers_moved)
     was_killed = false;
     err = (struct usher_error){0};
     fake.settings.writers_moved = writers_moved;
-    order_init(order, &fake.settings, &fake.world, &fake.store);
+    admin_init(order, &fake.settings, &fake.world, &fake.store);
     order->say = say;
-    result = order_run(order, &order_import_v2, &err);
+    result = admin_run(order, &admin_import_v2_ops, &err);
     free(order);
     return result;
 }

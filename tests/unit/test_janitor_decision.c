@@ -26,8 +26,10 @@ static void begin(void)
         view.list.members[i].client_urls.count = 1;
     }
     view.list.count = MEMBERS;
-    facts = (struct janitor_facts){
-        .dead = {.view = &view, .gauge = GAUGE_DOWN, .now_ms = AFTER_MS}, .ours = {1}, .leader = {1}, .min_voters = 3};
+    facts = (struct janitor_facts){.dead = {.view = &view, .gauge = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
+                                   .ours = {1},
+                                   .leader = {1},
+                                   .min_voters = 3};
     facts.is_down[DEAD - 1] = true;
     for (size_t i = 0; i < MEMBERS; i++)
         facts.dead.health.is_healthy[i] = i != DEAD - 1;
@@ -48,8 +50,8 @@ static void it_is_ourselves(void) { facts.ours.value = facts.leader.value = DEAD
 static void no_barrier_read(void) { view.live = LIVE_NO_QUORUM; }
 static void two_are_down(void) { facts.is_down[OTHER - 1] = true, facts.dead.health.is_healthy[OTHER - 1] = false; }
 static void an_earlier_one_is_down_too(void) { facts.is_down[1] = true, facts.dead.health.is_healthy[1] = false; }
-static void connected(void) { facts.dead.gauge = GAUGE_CONNECTED; }
-static void gauges_unread(void) { facts.dead.gauge = GAUGE_UNKNOWN; }
+static void connected(void) { facts.dead.gauge = CONNECTIVITY_CONNECTED; }
+static void gauges_unread(void) { facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
 static void not_yet(void) { facts.dead.now_ms = AFTER_MS - 1; }
 static void too_few_are_healthy(void) { facts.dead.health.is_healthy[1] = facts.dead.health.is_healthy[3] = false; }
 static void nobody_is_healthy(void) { facts.dead.health = (struct quorum_health){0}; }
@@ -85,7 +87,7 @@ static const struct row {
     ROW(two_are_down, DEAD, DEAD_REMOVE),               /* two of three are healthy after it */
     ROW(an_earlier_one_is_down_too, DEAD, DEAD_REMOVE), /* the watch holds on to whom it has seen down for so long */
     ROW(connected, DEAD, DEAD_UNKNOWN),
-    ROW(gauges_unread, DEAD, DEAD_READ_GAUGES),
+    ROW(gauges_unread, DEAD, DEAD_READ_PEER_METRICS),
     ROW(not_yet, DEAD, DEAD_WAIT),
     ROW(too_few_are_healthy, DEAD, DEAD_WAIT),
     ROW(nobody_is_healthy, DEAD, DEAD_WAIT),

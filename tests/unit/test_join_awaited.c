@@ -45,7 +45,7 @@ static void it_calls_elsewhere(struct bench *b) { b->facts.is_called = TRI_NO; }
 static void it_has_not_called_for_long(struct bench *b)
 {
     b->facts.is_called = TRI_NO;
-    b->facts.looked_for_ms = JOIN_CALL_MS;
+    b->facts.polled_for_ms = JOIN_DIAL_WAIT_MS;
 }
 static void notes_cannot_be_read(struct bench *b) { b->facts.volume.is_readable = TRI_NO; }
 

@@ -19,7 +19,7 @@ struct row {
 
 static void all(struct bench *b, enum reach reach)
 {
-    struct way_facts *ways = &b->facts.ways;
+    struct reachability_facts *ways = &b->facts.ways;
 
     ways->is_asked = true;
     ways->ours[0] = REACH_REFUSED; /* our etcd does not run yet */
@@ -68,7 +68,10 @@ static void own_url_keeps_silent(struct bench *b) { b->facts.ways.ours[0] = REAC
 static void members_name_is_unknown(struct bench *b) { b->facts.ways.members[1][0] = REACH_NO_NAME; }
 static void own_name_is_unclear(struct bench *b) { b->facts.ways.ours[0] = REACH_UNKNOWN; }
 static void members_name_is_unclear(struct bench *b) { b->facts.ways.members[2][0] = REACH_UNKNOWN; }
-static void unclear_for_long(struct bench *b) { members_name_is_unclear(b), b->facts.ways.asked_for_ms = JOIN_LOOK_MS; }
+static void unclear_for_long(struct bench *b)
+{
+    members_name_is_unclear(b), b->facts.ways.asked_for_ms = JOIN_POLL_WINDOW_MS;
+}
 
 /* -- addresses -- */
 static void a_member_holds_our_url(struct bench *b)
@@ -199,7 +202,7 @@ static void who_cannot_start_changes_nothing(void **state)
     assert_int_equal(join_decide(&bench->facts).action, JOIN_REFUSE);
     bench_listed(bench);
     bench_recorded(bench);
-    bench->facts.our_gauge = GAUGE_DOWN;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
     bench->facts.has_api = true;
     assert_int_equal(join_decide(&bench->facts).reason, REASON_ETCD_CANNOT_START);
     bench->facts.etcd_starts = TRI_UNKNOWN;
@@ -224,9 +227,9 @@ static void a_learner_that_was_left_behind_gives_way(void **state)
     bench->record.slots[bench->record.slot_count++].id.value = 0xe1;
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS;
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT); /* the voters may hear of it */
-    bench->facts.learner_gauge = GAUGE_CONNECTED;
+    bench->facts.learner_connectivity = CONNECTIVITY_CONNECTED;
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
-    bench->facts.learner_gauge = GAUGE_DOWN;
+    bench->facts.learner_connectivity = CONNECTIVITY_DISCONNECTED;
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS - 1;
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS;

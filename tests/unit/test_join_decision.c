@@ -10,16 +10,16 @@
 
 /* -- guards -- */
 static void zeroed(struct bench *b) { memset(&b->facts, 0, sizeof b->facts); }
-static void etcd_lives(struct bench *b) { b->facts.etcd_lives_here = TRI_YES, b->facts.has_plan = true; }
-static void etcd_lives_unplanned(struct bench *b) { b->facts.etcd_lives_here = TRI_YES; }
-static void etcd_unknown(struct bench *b) { b->facts.etcd_lives_here = TRI_UNKNOWN; }
+static void etcd_lives(struct bench *b) { b->facts.etcd_runs_here = TRI_YES, b->facts.has_plan = true; }
+static void etcd_lives_unplanned(struct bench *b) { b->facts.etcd_runs_here = TRI_YES; }
+static void etcd_unknown(struct bench *b) { b->facts.etcd_runs_here = TRI_UNKNOWN; }
 static void pod_removed(struct bench *b) { b->facts.pod_turned_removed = true; }
 static void pod_removed_always(struct bench *b) { pod_removed(b), b->facts.settings.rejoin = REJOIN_ALWAYS; }
-static void place_missing(struct bench *b) { b->facts.data_place = PLACE_MISSING; }
-static void place_unmounted(struct bench *b) { b->facts.data_place = PLACE_NOT_MOUNTED; }
-static void wal_is_mount(struct bench *b) { b->facts.data_place = PLACE_WAL_IS_MOUNT; }
-static void place_elsewhere(struct bench *b) { b->facts.data_place = PLACE_WAL_ELSEWHERE; }
-static void place_unknown(struct bench *b) { b->facts.data_place = PLACE_UNKNOWN; }
+static void place_missing(struct bench *b) { b->facts.data_dir_state = DATA_DIR_MISSING; }
+static void place_unmounted(struct bench *b) { b->facts.data_dir_state = DATA_DIR_NOT_MOUNTED; }
+static void wal_is_mount(struct bench *b) { b->facts.data_dir_state = DATA_DIR_WAL_IS_MOUNT; }
+static void place_elsewhere(struct bench *b) { b->facts.data_dir_state = DATA_DIR_WAL_ELSEWHERE; }
+static void place_unknown(struct bench *b) { b->facts.data_dir_state = DATA_DIR_UNKNOWN; }
 static void wal_unknown(struct bench *b) { b->facts.wal.state = WAL_UNKNOWN; }
 static void not_looked(struct bench *b) { b->facts.view = NULL; }
 static void data(struct bench *b) { bench_with_data(b), bench_listed(b); }
@@ -37,8 +37,8 @@ static void foreign_by_expected(struct bench *b)
 {
     data(b), b->facts.settings.expected_cluster.value = BENCH_OTHER_CLUSTER;
 }
-static void foreign_slot(struct bench *b) { data(b), b->facts.volume.is_another_slots = TRI_YES; }
-static void foreign_slot_empty(struct bench *b) { b->facts.volume.is_another_slots = TRI_YES; }
+static void foreign_slot(struct bench *b) { data(b), b->facts.volume.is_of_other_slot = TRI_YES; }
+static void foreign_slot_empty(struct bench *b) { b->facts.volume.is_of_other_slot = TRI_YES; }
 static void foreign_archive_permit(struct bench *b) { foreign_slot(b), bench_permit(b, "archive=a0"); }
 static void foreign_wrong_permit(struct bench *b) { foreign_slot(b), bench_permit(b, "archive=a1"); }
 static void foreign_start_permit(struct bench *b) { foreign_slot(b), bench_permit(b, "start=00000000000000A0"); }
@@ -129,9 +129,9 @@ static void older_copy_and_a_quorum(struct bench *b) { data(b), alone_in_the_pas
 static void older_mark(struct bench *b) { dead_unreachable(b), b->facts.volume.left.member.value = 0xdead; }
 static void copy_answers(struct bench *b) { data(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING); }
 static void copy_answers_permit(struct bench *b) { copy_answers(b), bench_permit(b, "start=a0"); }
-static void copy_connected(struct bench *b) { data(b), b->facts.our_gauge = GAUGE_CONNECTED; }
-static void copy_connected_long(struct bench *b) { copy_connected(b), b->facts.looked_for_ms = JOIN_LOOK_MS; }
-static void copy_heard(struct bench *b) { copy_connected(b), b->facts.our_id_is_heard = true; }
+static void copy_connected(struct bench *b) { data(b), b->facts.our_connectivity = CONNECTIVITY_CONNECTED; }
+static void copy_connected_long(struct bench *b) { copy_connected(b), b->facts.polled_for_ms = JOIN_POLL_WINDOW_MS; }
+static void copy_heard(struct bench *b) { copy_connected(b), b->facts.our_id_has_traffic = true; }
 static void copy_heard_permit(struct bench *b) { copy_heard(b), bench_permit(b, "start=a0"); }
 static void url_changed(struct bench *b)
 {
@@ -139,7 +139,7 @@ static void url_changed(struct bench *b)
 }
 static void entry_elsewhere(struct bench *b)
 {
-    url_changed(b), b->facts.volume.is_another_slots = TRI_YES, bench_permit(b, "start=a0");
+    url_changed(b), b->facts.volume.is_of_other_slot = TRI_YES, bench_permit(b, "start=a0");
 }
 static void url_changed_learner(struct bench *b) { url_changed(b), b->view.list.members[3].is_learner = true; }
 static void url_of_another(struct bench *b)
@@ -150,7 +150,7 @@ static void url_of_another(struct bench *b)
  * address. */
 static void volumes_swapped(struct bench *b)
 {
-    url_of_another(b), b->facts.volume.is_another_slots = TRI_YES, bench_permit(b, "start=a0");
+    url_of_another(b), b->facts.volume.is_of_other_slot = TRI_YES, bench_permit(b, "start=a0");
     bench_set(b->view.list.members[3].client_urls.url[0], URL_BYTES, "http://endpoint-1:2379");
 }
 static void volumes_swapped_silent(struct bench *b) { volumes_swapped(b), b->view.endpoints[0].member.value = 0; }
@@ -243,7 +243,7 @@ static void fresh_second_learner(struct bench *b) { fresh_blocked(b), b->facts.l
 static void fresh_record_unreadable(struct bench *b) { b->record.state = RECORD_UNREADABLE; }
 static void fresh_record_long_unreadable(struct bench *b)
 {
-    fresh_record_unreadable(b), b->facts.record_unread_ms = JOIN_LOOK_MS;
+    fresh_record_unreadable(b), b->facts.record_unread_ms = JOIN_POLL_WINDOW_MS;
 }
 static void told_to_join_record_unreadable(struct bench *b)
 {
@@ -262,7 +262,10 @@ static void own_unstarted_answers(struct bench *b)
 static void others_unstarted(struct bench *b) { unstarted(b); }
 static void twin(struct bench *b) { bench_listed(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING); }
 static void twin_permit(struct bench *b) { twin(b), bench_permit(b, "replace=a0"); }
-static void lost(struct bench *b) { bench_listed(b), bench_recorded(b), b->facts.our_gauge = GAUGE_DOWN; }
+static void lost(struct bench *b)
+{
+    bench_listed(b), bench_recorded(b), b->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
+}
 static void led_by_the_record(struct bench *b)
 {
     for (size_t i = 0; i < b->view.endpoint_count; i++)
@@ -277,8 +280,11 @@ static void lost_elsewhere(struct bench *b)
 {
     lost(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380");
 }
-static void lost_elsewhere_long(struct bench *b) { lost_elsewhere(b), b->facts.looked_for_ms = JOIN_MACHINE_GONE_MS; }
-static void lost_elsewhere_unclear(struct bench *b) { lost_elsewhere_long(b), b->facts.our_gauge = GAUGE_UNKNOWN; }
+static void lost_elsewhere_long(struct bench *b) { lost_elsewhere(b), b->facts.polled_for_ms = JOIN_MACHINE_GONE_MS; }
+static void lost_elsewhere_unclear(struct bench *b)
+{
+    lost_elsewhere_long(b), b->facts.our_connectivity = CONNECTIVITY_UNKNOWN;
+}
 static void lost_elsewhere_pod(struct bench *b) { lost_elsewhere(b), b->facts.has_api = true; }
 static void lost_elsewhere_permit(struct bench *b) { lost_elsewhere(b), bench_permit(b, "replace=a0"); }
 static void lost_and_only_remembered(struct bench *b) { lost(b), led_by_the_record(b); }
@@ -303,9 +309,12 @@ static void led_by_our_sets_record(struct bench *b)
                                    b->record.slots[1] = (struct record_slot){.name = "pod-7", .id = {0xa1}};
 }
 static void lost_no_record(struct bench *b) { lost(b), b->record.slot_count = 0; }
-static void lost_no_gauge(struct bench *b) { lost(b), b->facts.our_gauge = GAUGE_UNKNOWN; }
-static void lost_no_gauge_long(struct bench *b) { lost_no_gauge(b), b->facts.looked_for_ms = JOIN_LOOK_MS; }
-static void lost_connected_long(struct bench *b) { lost_no_gauge_long(b), b->facts.our_gauge = GAUGE_CONNECTED; }
+static void lost_no_gauge(struct bench *b) { lost(b), b->facts.our_connectivity = CONNECTIVITY_UNKNOWN; }
+static void lost_no_gauge_long(struct bench *b) { lost_no_gauge(b), b->facts.polled_for_ms = JOIN_POLL_WINDOW_MS; }
+static void lost_connected_long(struct bench *b)
+{
+    lost_no_gauge_long(b), b->facts.our_connectivity = CONNECTIVITY_CONNECTED;
+}
 static void lost_permit(struct bench *b) { lost_no_gauge_long(b), bench_permit(b, "replace=a0"); }
 static void lost_permit_connected(struct bench *b) { lost_connected_long(b), bench_permit(b, "replace=a0"); }
 static void lost_refuse(struct bench *b) { lost(b), b->facts.settings.lost_data = DATA_POLICY_REFUSE; }
@@ -357,7 +366,7 @@ static void no_quorum_unknown(struct bench *b)
 }
 
 /* -- a set that moved away -- */
-static void moved(struct bench *b) { bench_recorded(b), b->record.has_moved_away = true; }
+static void moved(struct bench *b) { bench_recorded(b), b->record.has_migrated_away = true; }
 static void moved_forget(struct bench *b) { moved(b), bench_permit(b, "forget=c1"); }
 static void forgotten_lives(struct bench *b)
 {

@@ -10,19 +10,19 @@
 #include "join_bench.h"
 
 /* Our slot's member has started before, this volume is empty, and it is ten seconds on. */
-static struct bench *lost(enum gauge_verdict gauge)
+static struct bench *lost(enum peer_connectivity gauge)
 {
     struct bench *bench = bench_new();
     bench_listed(bench);
     bench_recorded(bench);
-    bench->facts.our_gauge = gauge;
-    bench->facts.looked_for_ms = JOIN_LOOK_MS;
+    bench->facts.our_connectivity = gauge;
+    bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     return bench;
 }
 
 static void no_permit_is_offered_against_a_sign_of_life(void **state)
 {
-    struct bench *bench = lost(GAUGE_CONNECTED);
+    struct bench *bench = lost(CONNECTIVITY_CONNECTED);
     struct join_decision decision = join_decide(&bench->facts);
 
     (void)state;
@@ -35,7 +35,7 @@ static void no_permit_is_offered_against_a_sign_of_life(void **state)
 
 static void the_policy_offers_none_against_a_sign_of_life_either(void **state)
 {
-    struct bench *bench = lost(GAUGE_CONNECTED);
+    struct bench *bench = lost(CONNECTIVITY_CONNECTED);
     struct join_decision decision;
 
     (void)state;
@@ -49,15 +49,15 @@ static void the_policy_offers_none_against_a_sign_of_life_either(void **state)
 /* Who knows the permit may give it; a command that removes is printed only against a member that is shown down. */
 static void an_unknown_gauge_offers_nothing_and_is_outweighed(void **state)
 {
-    struct bench *bench = lost(GAUGE_UNKNOWN);
+    struct bench *bench = lost(CONNECTIVITY_UNKNOWN);
 
     (void)state;
     assert_int_equal(join_decide(&bench->facts).would_help.kind, PERMIT_UNKNOWN);
-    bench->facts.our_gauge = GAUGE_DOWN;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
     bench->record.slot_count = 0;
     assert_int_equal(join_decide(&bench->facts).would_help.kind, PERMIT_REPLACE);
     assert_true(join_decide(&bench->facts).would_help.id == BENCH_OURS);
-    bench->facts.our_gauge = GAUGE_UNKNOWN;
+    bench->facts.our_connectivity = CONNECTIVITY_UNKNOWN;
     bench_permit(bench, "replace=a0");
     assert_int_equal(join_decide(&bench->facts).action, JOIN_REMOVE);
     free(bench);
@@ -102,7 +102,7 @@ static void data_with_an_id_is_not_dropped_by_a_name(void **state)
 
 static void an_unreadable_record_grants_nothing(void **state)
 {
-    struct bench *bench = lost(GAUGE_UNKNOWN);
+    struct bench *bench = lost(CONNECTIVITY_UNKNOWN);
 
     (void)state;
     permit_list_parse(&bench->record.permits, "replace=a0", PERMIT_FROM_RECORD);
@@ -115,7 +115,7 @@ static void an_unreadable_record_grants_nothing(void **state)
 /* The cluster would have a voter fewer, and nobody in its place. */
 static void nobody_is_replaced_by_an_etcd_that_cannot_start(void **state)
 {
-    struct bench *bench = lost(GAUGE_UNKNOWN);
+    struct bench *bench = lost(CONNECTIVITY_UNKNOWN);
 
     (void)state;
     bench_permit(bench, "replace=a0");
@@ -153,7 +153,7 @@ static void a_permit_that_nobody_asks_for_is_not_used(void **state)
 /* A lost volume that is proven, and a removed member's data: the table does by itself what the permit says. */
 static void what_needs_no_permit_uses_none(void **state)
 {
-    struct bench *bench = lost(GAUGE_DOWN);
+    struct bench *bench = lost(CONNECTIVITY_DISCONNECTED);
 
     (void)state;
     bench_permit(bench, "replace=a0");
@@ -218,9 +218,9 @@ static void what_a_permit_moves_aside_needs_room(void **state)
         bench->view.endpoints[0].db_size_bytes = 11;
         bench_permit(bench, "archive=a0");
         bench->facts.free_bytes = 11;
-        assert_int_equal(join_ask_permits(&bench->facts, question).action, JOIN_ARCHIVE);
+        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_ARCHIVE);
         bench->facts.free_bytes = 10;
-        if (join_ask_permits(&bench->facts, question).action != (rows[i].needs_room ? JOIN_REFUSE : JOIN_ARCHIVE))
+        if (join_apply_permits(&bench->facts, question).action != (rows[i].needs_room ? JOIN_REFUSE : JOIN_ARCHIVE))
             fail_msg("%s", reason_name(rows[i].question));
         free(bench);
     }
@@ -269,7 +269,7 @@ static void each_question_has_its_permits(void **state)
         bench_set(bench->record.claim.nonce, NONCE_BYTES, "n1");
         bench->facts.free_bytes = bench->view.endpoints[0].db_size_bytes = 11;
         bench_permit(bench, rows[i].permit);
-        decision = join_ask_permits(&bench->facts, question);
+        decision = join_apply_permits(&bench->facts, question);
         if (decision.action != rows[i].action || decision.reason != rows[i].then ||
             decision.used_permit.kind != bench->facts.file_permits.permits[0].kind)
             fail_msg("%s with %s: %s, %s", reason_name(rows[i].question), rows[i].permit,
@@ -290,9 +290,9 @@ static void a_lost_cluster_is_forgotten(void **state)
         const struct join_decision question = {.action = JOIN_WAIT, .reason = questions[i]};
         bench_recorded(bench);
         bench_permit(bench, "forget=c1");
-        assert_int_equal(join_ask_permits(&bench->facts, question).action, JOIN_FORGET);
+        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_FORGET);
         bench->record.slots[bench->record.slot_count++] = (struct record_slot){.name = "pod-1", .id = {BENCH_OURS + 9}};
-        assert_int_equal(join_ask_permits(&bench->facts, question).action, JOIN_WAIT); /* pod-1 may hold it */
+        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_WAIT); /* pod-1 may hold it */
         free(bench);
     }
 }

@@ -82,15 +82,15 @@ static void who_is_away_for_long_is_named(void **state)
 /* All answer, and one has no connection to the others: nobody is to be removed for that. */
 static void who_does_not_reach_whom_is_named(void **state)
 {
-    char text[WHOM_BYTES];
+    char text[WAIT_DETAILS_BYTES];
 
     (void)state;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_non_null(
         strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0"));
     assert_null(strstr(text, "remove"));
     fake.shows_connected = true;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_non_null(strstr(text, "all voters respond"));
 }
 
@@ -104,13 +104,13 @@ static void ways_are_asked_right_before_an_add_alone(void **state)
     observe_join(&usher);
     assert_int_equal(fake.reaches, 0);
     assert_false(usher.facts.ways.is_asked);
-    usher.facts.data_place = PLACE_GOOD;
+    usher.facts.data_dir_state = DATA_DIR_GOOD;
     usher.facts.wal.state = WAL_NONE;
     usher.facts.volume.is_readable = TRI_YES;
-    usher.facts.etcd_lives_here = TRI_NO;
+    usher.facts.etcd_runs_here = TRI_NO;
     usher.facts.free_bytes = -1;
     fake.reach = REACH_NO_NAME;
-    observe_ways(&usher);
+    observe_reachability(&usher);
     assert_int_equal(fake.reaches, 1);
     assert_int_equal(join_decide(&usher.facts).reason, REASON_OWN_URL_UNKNOWN);
 }

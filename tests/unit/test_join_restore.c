@@ -26,7 +26,7 @@ static void others_lost(void)
 static void one_has_newer_data(void) { (void)set_record_note_stopped(&bench->record, "pod-2", SCENE_REVISION + 1); }
 static void newer_data_is_given_up(void) { bench->record.restore.accepts_newer_data = true; }
 static void withdrawn(void) { (void)set_record_withdraw_restore(&bench->record, "cancelled"); }
-static void etcd_runs(void) { bench->facts.etcd_lives_here = TRI_YES; }
+static void etcd_runs(void) { bench->facts.etcd_runs_here = TRI_YES; }
 static void empty_volume(void) { bench->facts.wal = (struct wal_facts){.state = WAL_NONE}; }
 static void torn_wal(void) { bench->facts.wal = (struct wal_facts){.state = WAL_TORN}; }
 static void restored_data(void) { bench->facts.wal.cluster.value = BENCH_OTHER_CLUSTER; }
@@ -241,7 +241,7 @@ static void objections_to_the_pod(void **state)
             OBJECTION_NONE);
     OBJECTS(facts->wal.is_denied = true, OBJECTION_VOLUME);
     OBJECTS(facts->volume.is_readable = TRI_NO, OBJECTION_VOLUME);
-    OBJECTS(facts->volume.is_another_slots = TRI_YES, OBJECTION_VOLUME);
+    OBJECTS(facts->volume.is_of_other_slot = TRI_YES, OBJECTION_VOLUME);
     OBJECTS(facts->wal.cluster.value = 0xc9, OBJECTION_VOLUME);
 }
 

@@ -92,7 +92,7 @@ static void in_a_downgrade_a_lost_voter_stays(void **state)
     (void)state;
     bench_listed(bench);
     bench_recorded(bench);
-    bench->facts.our_gauge = GAUGE_DOWN;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
     assert_int_equal(join_decide(&bench->facts).reason, REASON_REPLACE_LOST);
     bench_set(bench->facts.downgrade_to, VERSION_BYTES, "3.5.0");
     decision = join_decide(&bench->facts);
@@ -105,13 +105,13 @@ static void what_ends_an_etcd_is_said_before(void **state)
 {
     static const struct {
         const char *ours;
-        enum log_language log;
+        enum wal_compat log;
         enum reason reason;
     } rows[] = {
-        {"3.5.36", LOG_UP_TO_3_5, REASON_START_LISTED}, {"3.6.17", LOG_UP_TO_3_5, REASON_LOG_OF_V2},
-        {"3.6.17", LOG_UP_TO_3_6, REASON_START_LISTED}, {"3.7.4", LOG_UP_TO_3_6, REASON_LOG_TOO_OLD},
-        {"3.7.4", LOG_UP_TO_3_5, REASON_LOG_OF_V2},     {"3.7.4", LOG_FOR_ALL, REASON_START_LISTED},
-        {"3.7.4", LOG_UNKNOWN, REASON_START_LISTED},    {"", LOG_UP_TO_3_5, REASON_START_LISTED},
+        {"3.5.36", WAL_COMPAT_UP_TO_3_5, REASON_START_LISTED}, {"3.6.17", WAL_COMPAT_UP_TO_3_5, REASON_LOG_OF_V2},
+        {"3.6.17", WAL_COMPAT_UP_TO_3_6, REASON_START_LISTED}, {"3.7.4", WAL_COMPAT_UP_TO_3_6, REASON_LOG_TOO_OLD},
+        {"3.7.4", WAL_COMPAT_UP_TO_3_5, REASON_LOG_OF_V2},     {"3.7.4", WAL_COMPAT_ALL, REASON_START_LISTED},
+        {"3.7.4", WAL_COMPAT_UNKNOWN, REASON_START_LISTED},    {"", WAL_COMPAT_UP_TO_3_5, REASON_START_LISTED},
     };
     struct bench *bench = bench_new();
 
@@ -137,7 +137,7 @@ static void lowest_and_highest_are_told(void **state)
 
     (void)state;
     say_versions(bench, (const char *const[3]){"3.5.36", "3.6.17", ""});
-    assert_int_equal(member_versions(&bench->view, &range), VERSIONS_SOME_TOLD);
+    assert_int_equal(member_versions(&bench->view, &range), VERSIONS_SOME_REPORTED);
     assert_int_equal(range.lowest.minor, 5);
     assert_int_equal(range.highest.minor, 6);
     member_versions_text(&bench->view, text);

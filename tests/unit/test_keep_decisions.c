@@ -54,7 +54,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void check(struct order_decision decision, enum order_action action, enum reason reason, uint64_t target)
+static void check(struct admin_decision decision, enum admin_action action, enum reason reason, uint64_t target)
 {
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
         fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason),
@@ -65,7 +65,7 @@ static const struct member_id anybody = {0}, second = {FIRST + 1}, third = {FIRS
 
 /* --- whom a snapshot is read from
  * -------------------------------------------------------------------------------------------------------- */
-static struct order_decision read_from(struct member_id from)
+static struct admin_decision read_from(struct member_id from)
 {
     return snapshot_decide(&facts, &(struct snapshot_request){.from = from});
 }
@@ -74,24 +74,24 @@ static void the_one_that_has_most_and_does_not_lead(void **state)
 {
     (void)state;
     view->endpoints[1].raft_applied_index = 4990;
-    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
     view->endpoints[2].raft_applied_index = 4980;
-    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, second.value);
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
     facts.health.is_healthy[1] = false;
     view->endpoints[2].raft_applied_index = 100; /* far behind */
-    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
     facts.health.is_healthy[0] = false;
-    check(read_from(anybody), ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
+    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
 }
 
 static void or_who_is_named(void **state)
 {
     (void)state;
-    check(read_from((struct member_id){FIRST}), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
-    check(read_from(learner), ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, learner.value);
-    check(read_from((struct member_id){0x99}), ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0x99);
+    check(read_from((struct member_id){FIRST}), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(learner), ADMIN_REFUSE, REASON_SNAPSHOT_LEARNER, learner.value);
+    check(read_from((struct member_id){0x99}), ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0x99);
     view->endpoints[1].raft_applied_index = 100;
-    check(read_from(second), ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, second.value);
+    check(read_from(second), ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, second.value);
 }
 
 static void a_copy_of_wrong_data_is_worth_nothing(void **state)
@@ -100,10 +100,10 @@ static void a_copy_of_wrong_data_is_worth_nothing(void **state)
     view->endpoints[0].is_corrupt = true;
     for (uint64_t about = 0; about <= third.value; about += about == 0 ? FIRST : 1) {
         view->endpoints[0].corrupt_member.value = about;
-        check(read_from(anybody), ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
-        check(snapshot_decide(&facts, &(struct snapshot_request){.from = second, .joins_series = true}), ORDER_REFUSE,
+        check(read_from(anybody), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
+        check(snapshot_decide(&facts, &(struct snapshot_request){.from = second, .joins_series = true}), ADMIN_REFUSE,
               REASON_SNAPSHOT_CORRUPT, 0);
-        check(read_from(second), ORDER_READ, REASON_SNAPSHOT_READ, second.value);
+        check(read_from(second), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
         assert_false(snapshot_is_fit(&facts, &view->list.members[1]));
     }
 }
@@ -113,28 +113,28 @@ static void a_damaged_member_is_passed_over(void **state)
     struct snapshot_request request = {.damaged_count = 1, .damaged = {second, third, {FIRST}}};
 
     (void)state;
-    check(snapshot_decide(&facts, &request), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
+    check(snapshot_decide(&facts, &request), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
     request.damaged_count++;
-    check(snapshot_decide(&facts, &request), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(snapshot_decide(&facts, &request), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
     request.damaged_count++;
-    check(snapshot_decide(&facts, &request), ORDER_REFUSE, REASON_SNAPSHOT_DAMAGED, FIRST);
+    check(snapshot_decide(&facts, &request), ADMIN_REFUSE, REASON_SNAPSHOT_DAMAGED, FIRST);
 }
 
 static void without_a_quorum_only_who_is_named(void **state)
 {
     (void)state;
     view->live = LIVE_NO_QUORUM;
-    check(read_from(anybody), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
-    check(read_from(second), ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, second.value);
-    check(read_from((struct member_id){0x99}), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
+    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
+    check(read_from(second), ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, second.value);
+    check(read_from((struct member_id){0x99}), ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
     view->access = REASON_ACCESS_NO_USER; /* it lives, and does not let us in */
-    check(read_from(second), ORDER_WAIT, REASON_ACCESS_NO_USER, 0);
+    check(read_from(second), ADMIN_WAIT, REASON_ACCESS_NO_USER, 0);
     view->access = REASON_UNKNOWN;
     view->live = LIVE_UNREACHABLE;
-    check(read_from(second), ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(read_from(second), ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
     view->live = LIVE_REACHABLE;
     view->access = REASON_ACCESS_NOT_ROOT;
-    check(read_from(second), ORDER_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
+    check(read_from(second), ADMIN_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
 }
 
 /* --- do all hold the same?
@@ -142,20 +142,20 @@ static void without_a_quorum_only_who_is_named(void **state)
 static void all_that_was_asked_agrees(void **state)
 {
     (void)state;
-    check(verify_awaits(&verify), ORDER_UNKNOWN, REASON_UNKNOWN, 0);
-    check(verify_decide(&verify), ORDER_DONE, REASON_VERIFY_SAME, 0);
+    check(verify_awaits(&verify), ADMIN_UNKNOWN, REASON_UNKNOWN, 0);
+    check(verify_decide(&verify), ADMIN_DONE, REASON_VERIFY_SAME, 0);
 }
 
 static void who_differs_is_named(void **state)
 {
     (void)state;
     verify.keys[2].hash++;
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
     assert_true(verify_is_odd(&verify, 2) && !verify_is_odd(&verify, 1) && !verify_is_odd(&verify, 3));
     verify.keys[1].hash--; /* three opinions */
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
     verify.keys[1].answer = KEYS_UNKNOWN; /* two that answered, and each is another */
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
 }
 
 /* What is not compared is never the same, whoever it is. */
@@ -165,47 +165,47 @@ static void nor_is_silence_a_yes(void **state)
     view->list.count = 3; /* all voters */
     for (size_t i = 0; i < view->list.count; i++) {
         verify.keys[i].answer = KEYS_UNKNOWN;
-        check(verify_decide(&verify), ORDER_UNKNOWN, REASON_VERIFY_NOT_READ, FIRST + i);
+        check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, FIRST + i);
         verify.keys[i].answer = KEYS_HASHED;
     }
     verify.keys[1].answer = KEYS_NOT_OFFERED;
-    check(verify_decide(&verify), ORDER_UNKNOWN, REASON_VERIFY_NOT_OFFERED, second.value);
+    check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_OFFERED, second.value);
     verify.keys[1].answer = KEYS_UNKNOWN;
-    check(verify_decide(&verify), ORDER_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
+    check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
     verify.keys[1].answer = KEYS_HASHED;
     verify.keys[1].compacted = 6; /* and then hashes differ without any harm */
     verify.keys[1].hash++;
-    check(verify_decide(&verify), ORDER_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
+    check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
     memset(verify.keys, 0, sizeof verify.keys);
-    check(verify_decide(&verify), ORDER_UNKNOWN, REASON_VERIFY_NOT_READ, third.value);
+    check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, third.value);
     view->access = REASON_ACCESS_NOT_ROOT;
-    check(verify_decide(&verify), ORDER_UNKNOWN, REASON_ACCESS_NOT_ROOT, 0);
+    check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_ACCESS_NOT_ROOT, 0);
 }
 
 static void what_may_pass_is_waited_for(void **state)
 {
     (void)state;
     view->endpoints[1].revision = 69;
-    check(verify_awaits(&verify), ORDER_WAIT, REASON_VERIFY_BEHIND, second.value);
-    check(verify_decide(&verify), ORDER_WAIT, REASON_VERIFY_BEHIND, second.value);
+    check(verify_awaits(&verify), ADMIN_WAIT, REASON_VERIFY_BEHIND, second.value);
+    check(verify_decide(&verify), ADMIN_WAIT, REASON_VERIFY_BEHIND, second.value);
     view->endpoints[1].state = ENDPOINT_NO_QUORUM;
-    check(verify_decide(&verify), ORDER_WAIT, REASON_VERIFY_SILENT, second.value);
+    check(verify_decide(&verify), ADMIN_WAIT, REASON_VERIFY_SILENT, second.value);
     verify.keys[2].hash++; /* a difference is no matter of patience */
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
     view->live = LIVE_NO_QUORUM;
-    check(verify_decide(&verify), ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(verify_decide(&verify), ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
 }
 
 static void what_else_must_agree(void **state)
 {
     (void)state;
     view->endpoints[2].no_space.count = 1;
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_ALARM, 0);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ALARM, 0);
     verify.has_same_list[1] = TRI_NO;
-    check(verify_awaits(&verify), ORDER_WAIT, REASON_VERIFY_LISTS_DIFFER, second.value);
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_LISTS_DIFFER, second.value);
+    check(verify_awaits(&verify), ADMIN_WAIT, REASON_VERIFY_LISTS_DIFFER, second.value);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_LISTS_DIFFER, second.value);
     verify.has_other_cluster = true;
-    check(verify_decide(&verify), ORDER_REFUSE, REASON_VERIFY_TWO_CLUSTERS, 0);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS, 0);
 }
 
 static void when_lists_agree(void **state)

@@ -19,7 +19,7 @@ enum { VOTERS = 3, SUM_BYTES = 32 };
 static const char SUM[] = "0123456789abcdef0123456789abcdef";
 static uint8_t database[BOLT_BYTES];
 static struct fake_world fake;
-static struct order *order;
+static struct admin_command *order;
 static struct usher_error err;
 static struct key_hash keys[VOTERS]; /* as each says */
 static char said[8192], asked[64];   /* lines; who was asked for snapshots and hashes, in this order */
@@ -48,7 +48,7 @@ static bool wait_for(void *self, struct deadline deadline)
     return false;
 }
 
-static bool snapshot(void *self, const char *address, const struct snapshot_taker *taker, struct deadline deadline,
+static bool snapshot(void *self, const char *address, const struct snapshot_sink *taker, struct deadline deadline,
                      struct usher_error *why)
 {
     (void)self;
@@ -91,7 +91,7 @@ static int begin(void **state)
         keys[i] = (struct key_hash){KEYS_HASHED, 0x77, 5};
     }
     order = calloc(1, sizeof *order);
-    order_init(order, &fake.settings, &fake.world, &fake.store);
+    admin_init(order, &fake.settings, &fake.world, &fake.store);
     order->say = say;
     bolt_give_text(database, "meta", "keys", "data");
     said[0] = asked[0] = '\0';
@@ -108,9 +108,9 @@ static int end(void **state)
     return scratch_remove(state);
 }
 
-static void run(const struct order_kind *kind, enum usher_exit exit, const char *whom, const char *words)
+static void run(const struct admin_ops *kind, enum usher_exit exit, const char *whom, const char *words)
 {
-    enum usher_exit result = order_run(order, kind, &err);
+    enum usher_exit result = admin_run(order, kind, &err);
 
     if (result != exit || strcmp(asked, whom) != 0 || strstr(exit == USHER_EXIT_DONE ? said : err.text, words) == NULL)
         fail_msg("%d, asked %s: %s%s", (int)result, asked, said, err.text);
@@ -143,7 +143,7 @@ static void a_follower_is_read(void **state)
     (void)state;
     scratch_write(path, "old", 3);
     name(path);
-    run(&order_snapshot, USHER_EXIT_DONE, "1", "revision 70 or later");
+    run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "revision 70 or later");
     check_snapshot();
     assert_non_null(strstr(said, "SHA-256 3031323334353637383961626364656630"));
 }
@@ -154,7 +154,7 @@ static void what_broke_off_replaces_nothing(void **state)
     scratch_write(path, "old", 3);
     name(path);
     breaks_off = true;
-    run(&order_snapshot, USHER_EXIT_FAILED, "1", "backup.db was not written. Seen: it broke off");
+    run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", "backup.db was not written. Seen: it broke off");
     check_file("old");
     assert_int_equal(scratch_count(*state, "backup"), 1);
 }
@@ -162,15 +162,15 @@ static void what_broke_off_replaces_nothing(void **state)
 static void a_word_is_missing_or_wrong(void **state)
 {
     (void)state;
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "missing argument FILE");
+    run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "missing argument FILE");
     name(path);
     name("nobody");
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "no member \"nobody\"");
+    run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "no member \"nobody\"");
     fake.settings.words[1] = "1,2";
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "separate several members with spaces");
+    run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "separate several members with spaces");
     fake.settings.words[0] = "save";
     fake.settings.words[1] = path;
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "run `etcd-usher snapshot /");
+    run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "run `etcd-usher snapshot /");
     assert_false(scratch_exists(path));
 }
 
@@ -182,10 +182,10 @@ static void without_a_quorum(void **state)
     (void)state;
     fake.view.live = LIVE_NO_QUORUM;
     name(path);
-    run(&order_snapshot, USHER_EXIT_TIMEOUT, "", reason_sentence(REASON_SNAPSHOT_NO_QUORUM));
+    run(&admin_snapshot_ops, USHER_EXIT_TIMEOUT, "", reason_sentence(REASON_SNAPSHOT_NO_QUORUM));
     name("3");
     began_ms = monotonic_ms();
-    run(&order_snapshot, USHER_EXIT_DONE, "2", "the latest writes may be missing");
+    run(&admin_snapshot_ops, USHER_EXIT_DONE, "2", "the latest writes may be missing");
     assert_true(monotonic_ms() - began_ms >= 10 * 1000);
 }
 
@@ -197,7 +197,7 @@ static void a_place_gets_one_more(void **state)
     for (size_t i = 0; i < VOTERS; i++)
         fake.view.endpoints[i].cluster.value = fake.view.cluster.value;
     name(word);
-    run(&order_snapshot, USHER_EXIT_DONE, "1", "/etcd-20");
+    run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "/etcd-20");
     assert_int_equal(scratch_count(*state, "etcd-20"), 1);
     path = scratch_only(*state, "etcd-20");
     check_snapshot();
@@ -205,7 +205,7 @@ static void a_place_gets_one_more(void **state)
     breaks_off = true;
     fake.view.endpoints[1].revision = 71;
     asked[0] = '\0';
-    run(&order_snapshot, USHER_EXIT_FAILED, "1", ".db was not written. Seen: it broke off");
+    run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", ".db was not written. Seen: it broke off");
     assert_int_equal(scratch_count(*state, "etcd-20"), 1);
 }
 
@@ -215,15 +215,15 @@ static void one_line_of_json(void **state)
 
     fake.settings.output = STATUS_OUTPUT_JSON;
     name(word);
-    run(&order_snapshot, USHER_EXIT_DONE, "1", "/x.db\",\"time\":\"20");
+    run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "/x.db\",\"time\":\"20");
     assert_int_equal(strlen(said), strcspn(said, "\n") + 1);
     assert_non_null(strstr(said, ",\"revision\":70,\"bytes\":24608,\"sha256\":\"3031323334353637383961626364656630"));
     assert_non_null(strstr(said, ",\"member\":\"2\""));
     asked[0] = '\0';
-    run(&order_snapshot, USHER_EXIT_FAILED, "1", "x.db already exists");
+    run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", "x.db already exists");
     asked[0] = '\0';
     fake.settings.words[0] = "s3:/bucket";
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "must be followed by two slashes");
+    run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "must be followed by two slashes");
 }
 
 /* --- verify
@@ -236,7 +236,7 @@ static void who_was_asked_is_named(void **state)
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
     snprintf(fake.view.endpoints[0].problem, sizeof fake.view.endpoints[0].problem, "nobody listens");
-    run(&order_verify, USHER_EXIT_TIMEOUT, "", "nothing was changed. Seen: http://0: unreachable");
+    run(&admin_verify_ops, USHER_EXIT_TIMEOUT, "", "nothing was changed. Seen: http://0: unreachable");
     assert_non_null(strstr(err.text, "(nobody listens)"));
     assert_non_null(strstr(said, "  http://0: unreachable"));
 }
@@ -244,24 +244,24 @@ static void who_was_asked_is_named(void **state)
 static void the_leader_reads_its_keys_last(void **state)
 {
     (void)state;
-    run(&order_verify, USHER_EXIT_DONE, "120", "all voters hold the same keys");
+    run(&admin_verify_ops, USHER_EXIT_DONE, "120", "all voters hold the same keys");
 }
 
 static void a_compaction_in_between_is_no_difference(void **state)
 {
     (void)state;
     compactions = 2;
-    run(&order_verify, USHER_EXIT_DONE, "120120120", "all voters hold the same keys");
+    run(&admin_verify_ops, USHER_EXIT_DONE, "120120120", "all voters hold the same keys");
     asked[0] = '\0';
     compactions = 1000;
-    run(&order_verify, USHER_EXIT_FAILED, "120120120120120", "were not compared");
+    run(&admin_verify_ops, USHER_EXIT_FAILED, "120120120120120", "were not compared");
 }
 
 static void who_differs_is_named(void **state)
 {
     (void)state;
     keys[2].hash = 0x99;
-    run(&order_verify, USHER_EXIT_REFUSED, "120", reason_sentence(REASON_VERIFY_ONE_DIFFERS));
+    run(&admin_verify_ops, USHER_EXIT_REFUSED, "120", reason_sentence(REASON_VERIFY_ONE_DIFFERS));
     assert_non_null(strstr(err.text, "(3, http://2)"));
     assert_non_null(strstr(said, "00000099 differs"));
 }
@@ -272,12 +272,12 @@ static void one_is_silent(void **state)
     (void)state;
     fake.view.endpoints[1].state = ENDPOINT_UNREACHABLE;
     fake.view.endpoints[1].member.value = 0;
-    run(&order_verify, USHER_EXIT_TIMEOUT, "20", reason_sentence(REASON_VERIFY_SILENT));
+    run(&admin_verify_ops, USHER_EXIT_TIMEOUT, "20", reason_sentence(REASON_VERIFY_SILENT));
     assert_non_null(strstr(said, "waiting: "));
     assert_non_null(strstr(said, reason_sentence(REASON_VERIFY_SILENT)));
     asked[0] = '\0';
     keys[2].hash = 0x99;
-    run(&order_verify, USHER_EXIT_REFUSED, "20", reason_sentence(REASON_VERIFY_KEYS_DIFFER));
+    run(&admin_verify_ops, USHER_EXIT_REFUSED, "20", reason_sentence(REASON_VERIFY_KEYS_DIFFER));
 }
 
 static void an_old_etcd_cannot_be_asked(void **state)
@@ -285,7 +285,7 @@ static void an_old_etcd_cannot_be_asked(void **state)
     (void)state;
     for (size_t i = 0; i < VOTERS; i++)
         keys[i] = (struct key_hash){.answer = KEYS_NOT_OFFERED};
-    run(&order_verify, USHER_EXIT_FAILED, "120", "the keys were not compared");
+    run(&admin_verify_ops, USHER_EXIT_FAILED, "120", "the keys were not compared");
     assert_null(strstr(said, "the same keys"));
 }
 

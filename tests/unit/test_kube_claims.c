@@ -10,7 +10,7 @@
              "Z\"},\"status\":{\"phase\":\"" phase "\"}}")
 #define MISSING(name) SAY(404, STATUS_OF("NotFound", "persistentvolumeclaims", name))
 
-static struct elder_volumes elders;
+static struct older_volumes elders;
 
 static bool look_from(const char *claim)
 {
@@ -18,7 +18,7 @@ static bool look_from(const char *claim)
     struct usher_error err;
 
     elders.count = 99;
-    return kube_elder_volumes(&client, claim, "etcd-0", &set, deadline_in_ms(LONG_MS), &elders, &err);
+    return kube_older_volumes(&client, claim, "etcd-0", &set, deadline_in_ms(LONG_MS), &elders, &err);
 }
 
 static void in_a_new_set_nobodys_is(void **state)

@@ -204,7 +204,7 @@ static void a_call_that_gives_way(void **state)
     assert_true(kube_client_init(&client, &settings, ends[0], NULL));
     asked = ask("GET", PATH, NULL, 300);
     assert_true(!asked.is_good && asked.took_ms >= 250);
-    client.gives_way = true;
+    client.is_interruptible = true;
     asked = ask("PUT", PATH, "{}", LONG_MS);
     assert_true(!asked.is_good && asked.status == 0 && asked.took_ms < KUBE_CALL_MS - 500);
     assert_non_null(strstr(asked.problem, "interrupted"));

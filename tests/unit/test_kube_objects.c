@@ -61,8 +61,8 @@ static void a_pod_that_lives(void **state)
     assert_false(facts.is_deleted);
     assert_int_equal(facts.grace_left_ms, -1);
     assert_int_equal(facts.grace_ms, 45000);
-    assert_int_equal(facts.data_volume, VOLUME_LASTS);
-    assert_int_equal(facts.wal_volume, VOLUME_LASTS);
+    assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
+    assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
 }
 
 static void a_pod_that_ends(void **state)
@@ -72,21 +72,20 @@ static void a_pod_that_ends(void **state)
     (void)state;
     assert_true(facts.is_deleted);
     assert_int_equal(facts.grace_left_ms, 30000);
-    assert_int_equal(facts.data_volume, VOLUME_LASTS);
+    assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
 }
 
 static void volumes(void **state)
 {
     (void)state;
     assert_int_equal(pod(POD_HEAD SPEC("\"emptyDir\":{\"medium\":\"Memory\"}"), "/var/lib/etcd", "").data_volume,
-                     VOLUME_GOES_WITH_POD);
-    assert_int_equal(pod(POD_HEAD SPEC("\"ephemeral\":{}"), "/var/lib/etcd", "").data_volume, VOLUME_GOES_WITH_POD);
+                     VOLUME_EPHEMERAL);
+    assert_int_equal(pod(POD_HEAD SPEC("\"ephemeral\":{}"), "/var/lib/etcd", "").data_volume, VOLUME_EPHEMERAL);
     assert_int_equal(pod(POD_HEAD SPEC("\"hostPath\":{\"path\":\"/x\"}"), "/var/lib/etcd", "").data_volume,
-                     VOLUME_LASTS);
+                     VOLUME_PERSISTENT);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/elsewhere", "").data_volume, VOLUME_UNKNOWN);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd2", "").data_volume, VOLUME_UNKNOWN);
-    assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/run/etcd-usher/wal").wal_volume,
-                     VOLUME_GOES_WITH_POD);
+    assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/run/etcd-usher/wal").wal_volume, VOLUME_EPHEMERAL);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/wal").wal_volume, VOLUME_UNKNOWN);
 }
 
@@ -102,8 +101,8 @@ static void containers_that_disagree(void **state)
     assert_int_equal(pod(TWO(MOUNT("data", "/d"), MOUNT("tmp", "/d")), "/d", "").data_volume, VOLUME_UNKNOWN);
     assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("data", "/d")), "/d", "").data_volume, VOLUME_UNKNOWN);
     assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("data", "/")), "/d", "").data_volume, VOLUME_UNKNOWN);
-    assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("tmp", "/d/e")), "/d", "").data_volume, VOLUME_GOES_WITH_POD);
-    assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("nowhere", "/x")), "/d", "").data_volume, VOLUME_GOES_WITH_POD);
+    assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("tmp", "/d/e")), "/d", "").data_volume, VOLUME_EPHEMERAL);
+    assert_int_equal(pod(TWO(MOUNT("tmp", "/d"), MOUNT("nowhere", "/x")), "/d", "").data_volume, VOLUME_EPHEMERAL);
     assert_int_equal(pod(TWO(MOUNT("nowhere", "/d"), MOUNT("tmp", "/x")), "/d", "").data_volume, VOLUME_UNKNOWN);
 }
 

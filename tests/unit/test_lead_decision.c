@@ -11,13 +11,13 @@
 
 #include "usher/core/sidecar/leader_site_decision.h"
 
-enum { CLUSTER = 0xc1, MEMBERS = 3, MINUTE = LEAD_CALM_MS };
+enum { CLUSTER = 0xc1, MEMBERS = 3, MINUTE = LEADER_SITE_STABLE_MS };
 
 struct scene { /* members 1, 2, 3, each on a side of its own; we are the first, the second leads */
     struct cluster_view view;
     struct leave_facts seen;
-    struct told_end told[MEMBERS_MAX];
-    struct lead_facts facts;
+    struct termination_report told[MEMBERS_MAX];
+    struct leader_site_facts facts;
 };
 
 static struct scene *s;
@@ -43,7 +43,7 @@ static int set_up(void **state)
     s->seen.cluster.value = CLUSTER;
     s->seen.ours.value = 1;
     s->seen.leader.value = 2;
-    s->facts = (struct lead_facts){.seen = &s->seen, .told = s->told, .led_for_ms = MINUTE};
+    s->facts = (struct leader_site_facts){.seen = &s->seen, .told = s->told, .leader_stable_ms = MINUTE};
     s->told[0].wants_to_lead = true;
     return 0;
 }
@@ -62,7 +62,7 @@ static void may_only_look(void) { s->view.access = REASON_ACCESS_NOT_ROOT; }
 static void no_leader(void) { s->seen.leader.value = 0; }
 static void we_lead(void) { s->seen.leader.value = 1; }
 static void not_listed(void) { s->seen.ours.value = 9; }
-static void a_moment_ago(void) { s->facts.led_for_ms = MINUTE - 1; }
+static void a_moment_ago(void) { s->facts.leader_stable_ms = MINUTE - 1; }
 static void a_learner(void) { s->view.list.members[2].is_learner = true; }
 static void we_learn(void) { s->view.list.members[0].is_learner = true; }
 static void one_is_away(void) { s->seen.health.is_healthy[2] = false; }
@@ -75,36 +75,36 @@ static void they_want_it(void) { s->told[1].wants_to_lead = true; }
 static void they_want_it_and_one_is_away(void) { they_want_it(), one_is_away(); }
 static void a_third_wants_it(void) { s->told[2].wants_to_lead = true; }
 static void we_are_the_third(void) { s->seen.ours.value = 3, s->told[2].wants_to_lead = true; }
-static void we_are_the_third_a_minute_later(void) { we_are_the_third(), s->facts.led_for_ms = 2 * MINUTE; }
+static void we_are_the_third_a_minute_later(void) { we_are_the_third(), s->facts.leader_stable_ms = 2 * MINUTE; }
 static void we_are_the_third_and_the_first_lags(void) { we_are_the_third(), we_lag(); }
 
 static const struct row {
     const char *name;
     void (*bend)(void);
-    enum lead_verdict expected;
+    enum leader_site_verdict expected;
 } rows[] = {
-    {"another side leads", nothing, LEAD_COMES},
-    {"no quorum", no_quorum, LEAD_LATER},
-    {"a view of another cluster", another_cluster, LEAD_LATER},
-    {"we may change nothing", may_only_look, LEAD_LATER},
-    {"nobody leads", no_leader, LEAD_LATER},
-    {"we lead", we_lead, LEAD_STAYS},
-    {"we are no member", not_listed, LEAD_LATER},
-    {"an election a moment ago", a_moment_ago, LEAD_LATER},
-    {"somebody joins", a_learner, LEAD_LATER},
-    {"we join", we_learn, LEAD_LATER},
-    {"a voter is away", one_is_away, LEAD_LATER},
-    {"a pod ends", one_ends, LEAD_LATER},
-    {"we lag behind", we_lag, LEAD_LATER},
-    {"we are a little behind", we_nearly_lag, LEAD_COMES},
-    {"nobody says what the leader's side wants", its_usher_is_silent, LEAD_UNTOLD},
-    {"nobody says what a third one wants", anothers_usher_is_silent, LEAD_COMES},
-    {"the leader's side wants it, too", they_want_it, LEAD_STAYS},
-    {"it does while one is away", they_want_it_and_one_is_away, LEAD_STAYS},
-    {"a third side wants it, behind us", a_third_wants_it, LEAD_COMES},
-    {"a third side wants it, before us", we_are_the_third, LEAD_LATER},
-    {"and does not take it", we_are_the_third_a_minute_later, LEAD_COMES},
-    {"and cannot", we_are_the_third_and_the_first_lags, LEAD_COMES},
+    {"another side leads", nothing, LEADER_SITE_TRANSFER},
+    {"no quorum", no_quorum, LEADER_SITE_RETRY},
+    {"a view of another cluster", another_cluster, LEADER_SITE_RETRY},
+    {"we may change nothing", may_only_look, LEADER_SITE_RETRY},
+    {"nobody leads", no_leader, LEADER_SITE_RETRY},
+    {"we lead", we_lead, LEADER_SITE_KEEP},
+    {"we are no member", not_listed, LEADER_SITE_RETRY},
+    {"an election a moment ago", a_moment_ago, LEADER_SITE_RETRY},
+    {"somebody joins", a_learner, LEADER_SITE_RETRY},
+    {"we join", we_learn, LEADER_SITE_RETRY},
+    {"a voter is away", one_is_away, LEADER_SITE_RETRY},
+    {"a pod ends", one_ends, LEADER_SITE_RETRY},
+    {"we lag behind", we_lag, LEADER_SITE_RETRY},
+    {"we are a little behind", we_nearly_lag, LEADER_SITE_TRANSFER},
+    {"nobody says what the leader's side wants", its_usher_is_silent, LEADER_SITE_UNREPORTED},
+    {"nobody says what a third one wants", anothers_usher_is_silent, LEADER_SITE_TRANSFER},
+    {"the leader's side wants it, too", they_want_it, LEADER_SITE_KEEP},
+    {"it does while one is away", they_want_it_and_one_is_away, LEADER_SITE_KEEP},
+    {"a third side wants it, behind us", a_third_wants_it, LEADER_SITE_TRANSFER},
+    {"a third side wants it, before us", we_are_the_third, LEADER_SITE_RETRY},
+    {"and does not take it", we_are_the_third_a_minute_later, LEADER_SITE_TRANSFER},
+    {"and cannot", we_are_the_third_and_the_first_lags, LEADER_SITE_TRANSFER},
 };
 enum { ROWS = sizeof rows / sizeof rows[0] };
 
@@ -114,7 +114,7 @@ static void a_row(void **state)
 
     assert_int_equal(set_up(NULL), 0);
     row->bend();
-    assert_int_equal(lead_decide(&s->facts), row->expected);
+    assert_int_equal(leader_site_decide(&s->facts), row->expected);
     tear_down(NULL);
 }
 
@@ -128,14 +128,14 @@ static void two_sides_that_want_it_are_calm(void **state)
             unsigned moves = 0;
             s->told[2].wants_to_lead = true; /* and the first */
             s->seen.leader.value = first;
-            s->facts.led_for_ms = 0;
-            for (int second = 0; second < 3600; second++, s->facts.led_for_ms += 1000)
+            s->facts.leader_stable_ms = 0;
+            for (int second = 0; second < 3600; second++, s->facts.leader_stable_ms += 1000)
                 for (int turn = 0; turn < 2; turn++) {
                     s->seen.ours.value = turn == order ? 1 : 3;
-                    if (lead_decide(&s->facts) != LEAD_COMES)
+                    if (leader_site_decide(&s->facts) != LEADER_SITE_TRANSFER)
                         continue;
                     s->seen.leader = s->seen.ours;
-                    s->facts.led_for_ms = 0;
+                    s->facts.leader_stable_ms = 0;
                     moves++;
                 }
             assert_int_equal(moves, first == 2 ? 1 : 0);

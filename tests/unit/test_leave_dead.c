@@ -24,32 +24,32 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum leave_action taken(enum api_answer answer, bool is_deleted, enum gauge_verdict gauge)
+static enum leave_action taken(enum api_answer answer, bool is_deleted, enum peer_connectivity gauge)
 {
     const struct pod_facts pod = {.answer = answer, .is_deleted = is_deleted};
-    return leave_take_dead(&facts, dead, &pod, gauge).action;
+    return leave_decide_dead(&facts, dead, &pod, gauge).action;
 }
 
 static void only_who_is_shown_down_goes(void **state)
 {
     (void)state;
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_DOWN), LEAVE_REMOVE_DEAD);
-    assert_int_equal(taken(API_FOUND, true, GAUGE_DOWN), LEAVE_REMOVE_DEAD);
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_UNKNOWN), LEAVE_WAIT);
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_CONNECTED),
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_REMOVE_DEAD);
+    assert_int_equal(taken(API_FOUND, true, CONNECTIVITY_DISCONNECTED), LEAVE_REMOVE_DEAD);
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_UNKNOWN), LEAVE_WAIT);
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_CONNECTED),
                      LEAVE_ACTION_UNKNOWN); /* it lives: nobody waits for that */
-    assert_int_equal(taken(API_FOUND, false, GAUGE_DOWN), LEAVE_ACTION_UNKNOWN);
-    assert_int_equal(taken(API_UNKNOWN, false, GAUGE_DOWN), LEAVE_ACTION_UNKNOWN);
+    assert_int_equal(taken(API_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_ACTION_UNKNOWN);
+    assert_int_equal(taken(API_UNKNOWN, false, CONNECTIVITY_DISCONNECTED), LEAVE_ACTION_UNKNOWN);
 }
 
 static void by_a_list_that_is_fresh_and_in_time(void **state)
 {
     (void)state;
     facts.list_age_ms = LEAVE_LIST_FRESH_MS + 1;
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_DOWN), LEAVE_WAIT);
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_WAIT);
     facts.list_age_ms = 0;
     facts.is_deadline_over = true;
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_DOWN), LEAVE_ACTION_UNKNOWN);
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_ACTION_UNKNOWN);
 }
 
 int main(void)

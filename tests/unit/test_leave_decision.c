@@ -61,7 +61,7 @@ static struct bench *bench_new(void)
     bench->facts.ours.value = OURS;
     bench->facts.leader.value = FIRST;
     bench->facts.policy = LEAVE_ASKED;
-    bench->facts.asked = LEAVE_ASKED_ORDER;
+    bench->facts.asked = LEAVE_ASKED_ADMIN;
     add(bench, FIRST, "pod-5");
     add(bench, SECOND, "pod-1");
     add(bench, OURS, "pod-0");
@@ -91,7 +91,7 @@ static void always_signal_port_closed(struct bench *b) { always_signal(b), b->fa
 static void always_signal_deadline(struct bench *b) { always_signal(b), b->facts.is_deadline_over = true; }
 static void proven(struct bench *b)
 {
-    asked_by_hook(b), b->facts.policy = LEAVE_PROVEN, b->facts.proof = PROOF_SEAT_GIVEN_UP;
+    asked_by_hook(b), b->facts.policy = LEAVE_PROVEN, b->facts.proof = PROOF_WILL_NOT_RETURN;
 }
 static void proven_unknown(struct bench *b) { proven(b), b->facts.proof = PROOF_UNKNOWN; }
 static void proven_comes_back(struct bench *b) { proven(b), b->facts.proof = PROOF_NONE; }
@@ -136,21 +136,24 @@ static void deleted_set_alone(struct bench *b)
 }
 static void proven_unknown_yet(struct bench *b)
 {
-    proven(b), b->facts.proof = PROOF_UNKNOWN, b->facts.api_may_say = true;
+    proven(b), b->facts.proof = PROOF_UNKNOWN, b->facts.api_may_respond = true;
 }
 static void proven_unknown_to_the_end(struct bench *b) { proven_unknown_yet(b), b->facts.is_deadline_over = true; }
 static void always_hook_not_deleted(struct bench *b) { always_hook(b), b->facts.pod_is_deleted = TRI_NO; }
-static void always_hook_unknown_yet(struct bench *b) { always_hook(b), b->facts.api_may_say = true; }
+static void always_hook_unknown_yet(struct bench *b) { always_hook(b), b->facts.api_may_respond = true; }
 static void always_hook_unknown_to_the_end(struct bench *b)
 {
     always_hook_unknown_yet(b), b->facts.is_deadline_over = true;
 }
-static void always_http_unknown_yet(struct bench *b) { always_http(b), b->facts.api_may_say = true; }
+static void always_http_unknown_yet(struct bench *b) { always_http(b), b->facts.api_may_respond = true; }
 static void always_http_unknown_to_the_end(struct bench *b)
 {
     always_http_unknown_yet(b), b->facts.is_deadline_over = true;
 }
-static void always_signal_unknown_yet(struct bench *b) { always_signal_port_closed(b), b->facts.api_may_say = true; }
+static void always_signal_unknown_yet(struct bench *b)
+{
+    always_signal_port_closed(b), b->facts.api_may_respond = true;
+}
 static void always_signal_unknown_to_the_end(struct bench *b)
 {
     always_signal_unknown_yet(b), b->facts.is_deadline_over = true;
@@ -240,9 +243,12 @@ static void last_voter_of_sites_to_the_end(struct bench *b)
 }
 static void removal_taken_and_wanted_again(struct bench *b)
 {
-    proven_comes_back(b), b->view.live = LIVE_NO_QUORUM, b->facts.removal_is_open = true;
+    proven_comes_back(b), b->view.live = LIVE_NO_QUORUM, b->facts.removal_may_have_applied = true;
 }
-static void removal_refused_and_wanted_again(struct bench *b) { proven_comes_back(b), b->facts.removal_is_open = true; }
+static void removal_refused_and_wanted_again(struct bench *b)
+{
+    proven_comes_back(b), b->facts.removal_may_have_applied = true;
+}
 static void removal_seen_and_wanted_again(struct bench *b)
 {
     removal_refused_and_wanted_again(b), b->view.list.count = 2;

@@ -68,7 +68,7 @@ static void a_pod_that_the_record_lacks_may_be_the_outsider(void **state)
 {
     (void)state;
     add(FOURTH, "renamed.old"); /* etcd-4's, which has not told the record yet */
-    set_record_settle(&record);
+    set_record_update_state(&record);
     assert_int_not_equal(leave_decide(&facts).action, LEAVE_REMOVE);
 }
 
@@ -76,7 +76,7 @@ static void a_set_whose_pods_are_all_recorded_leaves(void **state)
 {
     (void)state;
     record.slots[record.slot_count++] = (struct record_slot){.name = "etcd-4", .id = {FOURTH}};
-    set_record_settle(&record);
+    set_record_update_state(&record);
     assert_int_equal(leave_decide(&facts).action, LEAVE_REMOVE);
 }
 

@@ -25,8 +25,8 @@ static struct bench scaled_down(void)
                 .set_name = "etcd",
                 .set_uid = "set-uid",
                 .ordinal = 2,
-                .data_volume = VOLUME_LASTS,
-                .wal_volume = VOLUME_LASTS},
+                .data_volume = VOLUME_PERSISTENT,
+                .wal_volume = VOLUME_PERSISTENT},
         .set = {.answer = API_FOUND, .name = "etcd", .uid = "set-uid", .replicas = 2, .created = 3},
         .our_uid = "pod-uid",
     };
@@ -53,10 +53,10 @@ static void behind_start(struct bench *b) { b->set.start = 1, b->pod.ordinal = 3
 static void no_ordinal(struct bench *b) { b->pod.ordinal = -1; }
 static void paused(struct bench *b) { b->set.replicas = 0; }
 static void replicas_unknown(struct bench *b) { b->set.replicas = -1; }
-static void data_goes(struct bench *b) { wanted(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_GOES_WITH_POD; }
+static void data_goes(struct bench *b) { wanted(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_EPHEMERAL; }
 static void data_goes_set_unknown(struct bench *b) { data_goes(b), b->set.answer = API_UNKNOWN; }
 static void data_goes_not_deleted(struct bench *b) { data_goes(b), b->pod.is_deleted = false; }
-static void data_goes_wal_lasts(struct bench *b) { data_goes(b), b->pod.wal_volume = VOLUME_LASTS; }
+static void data_goes_wal_lasts(struct bench *b) { data_goes(b), b->pod.wal_volume = VOLUME_PERSISTENT; }
 static void volume_unknown(struct bench *b) { wanted(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_UNKNOWN; }
 
 static const struct row {
@@ -68,7 +68,7 @@ static const struct row {
     {                                                                                                                  \
 #bend, bend, proof                                                                                             \
     }
-    ROW(plain, PROOF_SEAT_GIVEN_UP),
+    ROW(plain, PROOF_WILL_NOT_RETURN),
     ROW(pod_unknown, PROOF_UNKNOWN),
     ROW(pod_not_found, PROOF_UNKNOWN),
     ROW(another_pod, PROOF_UNKNOWN),
@@ -82,15 +82,15 @@ static const struct row {
     ROW(set_is_deleted, PROOF_PAUSED),
     ROW(wanted, PROOF_NONE),
     ROW(first_wanted, PROOF_NONE),
-    ROW(below_start, PROOF_SEAT_GIVEN_UP),
+    ROW(below_start, PROOF_WILL_NOT_RETURN),
     ROW(at_start, PROOF_NONE),
     ROW(last_of_start, PROOF_NONE),
-    ROW(behind_start, PROOF_SEAT_GIVEN_UP),
+    ROW(behind_start, PROOF_WILL_NOT_RETURN),
     ROW(no_ordinal, PROOF_UNKNOWN),
     ROW(paused, PROOF_PAUSED),
     ROW(replicas_unknown, PROOF_UNKNOWN),
-    ROW(data_goes, PROOF_SEAT_GIVEN_UP),
-    ROW(data_goes_set_unknown, PROOF_SEAT_GIVEN_UP),
+    ROW(data_goes, PROOF_WILL_NOT_RETURN),
+    ROW(data_goes_set_unknown, PROOF_WILL_NOT_RETURN),
     ROW(data_goes_not_deleted, PROOF_NONE),
     ROW(data_goes_wal_lasts, PROOF_NONE),
     ROW(volume_unknown, PROOF_NONE),
@@ -117,7 +117,7 @@ static void nothing_proves_nothing(void **state)
     (void)state;
     assert_int_equal(leave_prove(&no_pod, &no_set, ""), PROOF_UNKNOWN);
     assert_int_equal(leave_pod_is_deleted(&no_pod, ""), TRI_UNKNOWN);
-    assert_int_equal(stateful_set_gave_up(&no_set, 0), TRI_UNKNOWN);
+    assert_int_equal(stateful_set_excludes(&no_set, 0), TRI_UNKNOWN);
 }
 
 static void ordinals(void **state)

@@ -107,21 +107,21 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum log_language read_it(void) { return log_language_read(data, "", deadline_in_ms(1000)); }
+static enum wal_compat read_it(void) { return wal_compat_read(data, "", deadline_in_ms(1000)); }
 
 static void each_request_is_judged(void **state)
 {
     static const struct {
         const char *method, *path;
-        enum log_language language;
+        enum wal_compat language;
     } rows[] = {
-        {"PUT", "/0/members/8e9e05c52164694d/attributes", LOG_UP_TO_3_6},
-        {"PUT", "/0/version", LOG_UP_TO_3_6},
-        {"PUT", "/1/coreos.com/network/config", LOG_UP_TO_3_5},
-        {"DELETE", "/0/version", LOG_UP_TO_3_5},
-        {"SYNC", "", LOG_UP_TO_3_5},
-        {"PUT", "/1/a/very/long/path/of/somebody/who/likes/to/write/long/paths/attributes", LOG_UP_TO_3_5},
-        {"put", "/1/no/method", LOG_FOR_ALL},
+        {"PUT", "/0/members/8e9e05c52164694d/attributes", WAL_COMPAT_UP_TO_3_6},
+        {"PUT", "/0/version", WAL_COMPAT_UP_TO_3_6},
+        {"PUT", "/1/coreos.com/network/config", WAL_COMPAT_UP_TO_3_5},
+        {"DELETE", "/0/version", WAL_COMPAT_UP_TO_3_5},
+        {"SYNC", "", WAL_COMPAT_UP_TO_3_5},
+        {"PUT", "/1/a/very/long/path/of/somebody/who/likes/to/write/long/paths/attributes", WAL_COMPAT_UP_TO_3_5},
+        {"put", "/1/no/method", WAL_COMPAT_ALL},
     };
 
     (void)state;
@@ -147,20 +147,20 @@ static void what_a_snapshot_holds_is_not_read_again(void **state)
     write_record(file, STATE, 6, &old);
     write_record(file, ENTRY, 6, &usual);
     fclose(file);
-    assert_int_equal(read_it(), LOG_UP_TO_3_6);
+    assert_int_equal(read_it(), WAL_COMPAT_UP_TO_3_6);
     fclose(open_in("snap", "0000000000000002-0000000000000004.snap"));
-    assert_int_equal(read_it(), LOG_UP_TO_3_6);
+    assert_int_equal(read_it(), WAL_COMPAT_UP_TO_3_6);
     fclose(open_in("snap", "0000000000000002-0000000000000005.snap"));
-    assert_int_equal(read_it(), LOG_FOR_ALL);
+    assert_int_equal(read_it(), WAL_COMPAT_ALL);
 }
 
 static void without_a_log_nothing_is_known(void **state)
 {
     (void)state;
-    assert_int_equal(read_it(), LOG_UNKNOWN);
+    assert_int_equal(read_it(), WAL_COMPAT_UNKNOWN);
     fclose(open_in("wal", "0000000000000000-0000000000000000.wal"));
-    assert_int_equal(read_it(), LOG_FOR_ALL);
-    assert_int_equal(log_language_read(data, "/nonexistent", deadline_in_ms(1000)), LOG_UNKNOWN);
+    assert_int_equal(read_it(), WAL_COMPAT_ALL);
+    assert_int_equal(wal_compat_read(data, "/nonexistent", deadline_in_ms(1000)), WAL_COMPAT_UNKNOWN);
 }
 
 int main(void)

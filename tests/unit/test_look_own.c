@@ -96,7 +96,7 @@ static void who_has_told_himself_is_not_waited_for(void **state)
     struct cluster_view *view = calloc(1, sizeof *view);
     struct fake_server far, slower;
     struct etcd_client client;
-    struct look_request request = {.first_barrier_is_enough = true, .address_count = 2};
+    struct poll_request request = {.first_linearizable_read_is_enough = true, .address_count = 2};
     int64_t began_ms = real_ms();
 
     (void)state;
@@ -106,7 +106,7 @@ static void who_has_told_himself_is_not_waited_for(void **state)
     request.addresses[0].text = far.url;
     request.addresses[1].text = slower.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    assert_true(etcd_client_look(&client, &request, deadline_in_ms(10 * FAR_MS), view, NULL));
+    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(10 * FAR_MS), view, NULL));
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[1].state, ENDPOINT_UNKNOWN);
     assert_int_equal(view->endpoints[1].member.value, 1);
@@ -123,7 +123,7 @@ static void our_learner_answers_late(void **state)
     struct cluster_view *view = calloc(1, sizeof *view);
     struct fake_server ours, other;
     struct etcd_client client;
-    struct look_request request = {.first_barrier_is_enough = true, .includes_own = true, .address_count = 2};
+    struct poll_request request = {.first_linearizable_read_is_enough = true, .includes_own = true, .address_count = 2};
     int64_t took_ms = monotonic_ms();
 
     (void)state;
@@ -133,7 +133,7 @@ static void our_learner_answers_late(void **state)
     request.addresses[0].text = ours.url;
     request.addresses[1].text = other.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    assert_true(etcd_client_look(&client, &request, deadline_in_ms(LOOK_MS), view, NULL));
+    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(LOOK_MS), view, NULL));
     took_ms = monotonic_ms() - took_ms;
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[0].state, ENDPOINT_LEARNER);
@@ -173,10 +173,12 @@ static void be_a_lister(struct fake_server *server, int connection)
 
 static void look_at(struct etcd_client *client, const struct fake_server *ours, struct cluster_view *view)
 {
-    struct look_request request = {
-        .first_barrier_is_enough = true, .includes_own = true, .address_count = 1, .addresses = {{.text = ours->url}}};
+    struct poll_request request = {.first_linearizable_read_is_enough = true,
+                                   .includes_own = true,
+                                   .address_count = 1,
+                                   .addresses = {{.text = ours->url}}};
 
-    assert_true(etcd_client_look(client, &request, deadline_in_ms(LOOK_MS), view, NULL));
+    assert_true(etcd_client_poll(client, &request, deadline_in_ms(LOOK_MS), view, NULL));
     assert_int_equal(view->endpoint_count, 1);
 }
 

@@ -33,11 +33,11 @@ static struct cluster_view *look(const char *url)
     static struct settings settings;
     struct cluster_view *view = calloc(1, sizeof *view);
     struct etcd_client client;
-    struct look_request request = {.address_count = 1, .addresses[0].text = url};
+    struct poll_request request = {.address_count = 1, .addresses[0].text = url};
 
     assert_non_null(view);
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    assert_true(etcd_client_look(&client, &request, deadline_in_ms(LOOK_MS), view, NULL));
+    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(LOOK_MS), view, NULL));
     etcd_client_done(&client);
     return view;
 }

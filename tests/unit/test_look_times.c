@@ -14,13 +14,13 @@ static void a_slow_look_brings_old_news(void **state)
 {
     static struct fake_world fake;
     static struct sidecar sidecar;
-    const struct turn *turn = &sidecar.turn;
+    const struct iteration *turn = &sidecar.iteration;
     int64_t ended_ms;
 
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
     fake.etcd_hangs = true; /* it answers after 2 s */
-    sidecar_look(&sidecar);
+    sidecar_poll(&sidecar);
     ended_ms = fake.world.now_ms(&fake);
     assert_true(ended_ms - turn->list_read_at_ms >= 1900);
     assert_true(ended_ms - turn->quorum_read_at_ms >= 1900);

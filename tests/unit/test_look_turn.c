@@ -14,9 +14,9 @@
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct look_request asked;
+static struct poll_request asked;
 
-static bool look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
+static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
                  struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
@@ -31,7 +31,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.look = look;
+    fake.world.poll_cluster = look;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://given");
     return 0;
@@ -56,23 +56,23 @@ static void each_state_of_our_etcd(void **state)
     own->raft_term = 7;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         own->state = rows[i].state;
-        sidecar_look(&sidecar);
-        assert_int_equal(sidecar.turn.own.port_accepts, rows[i].port_accepts);
-        assert_int_equal(sidecar.turn.own.has_quorum, rows[i].has_quorum);
-        assert_true(sidecar.turn.own.answered && sidecar.turn.own.is_learner);
-        assert_true(sidecar.turn.own.leader.value == 3 && sidecar.turn.own.raft_term == 7);
+        sidecar_poll(&sidecar);
+        assert_int_equal(sidecar.iteration.own.port_accepts, rows[i].port_accepts);
+        assert_int_equal(sidecar.iteration.own.has_quorum, rows[i].has_quorum);
+        assert_true(sidecar.iteration.own.answered && sidecar.iteration.own.is_learner);
+        assert_true(sidecar.iteration.own.leader.value == 3 && sidecar.iteration.own.raft_term == 7);
     }
     own->state = ENDPOINT_UNKNOWN; /* cut off from its peers: it took the connection, and was not waited for */
     own->reach = REACH_ACCEPTS;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.own.port_accepts, TRI_YES);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.own.port_accepts, TRI_YES);
     own->state = ENDPOINT_LEARNER;
     own->has_quorum = true; /* a learner's quorum read goes by its leader */
-    sidecar_look(&sidecar);
-    assert_true(sidecar.turn.own.has_quorum);
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.own.has_quorum);
     fake.view.endpoint_count = 0;
-    sidecar_look(&sidecar);
-    assert_false(sidecar.turn.own.answered || sidecar.turn.own.has_quorum);
+    sidecar_poll(&sidecar);
+    assert_false(sidecar.iteration.own.answered || sidecar.iteration.own.has_quorum);
 }
 
 /* Both of its IDs have to be there, and ours. */
@@ -86,17 +86,17 @@ static void who_answers_in_our_place(void **state)
     struct endpoint_view *own = &fake.view.endpoints[0];
 
     (void)state;
-    sidecar.usher.notes.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
-    sidecar.usher.notes.join_record.member.value = 1;
-    sidecar.usher.notes_state = USHER_FILE_READ;
+    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.member.value = 1;
+    sidecar.usher.state_file_status = STATE_FILE_READ;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         own->member.value = rows[i].member;
         own->cluster.value = rows[i].cluster;
-        sidecar.usher.facts.etcd_lives_here = TRI_NO; /* as it was a turn ago */
-        sidecar_look(&sidecar);
-        assert_int_equal(sidecar.turn.own.answered, rows[i].counts);
+        sidecar.usher.facts.etcd_runs_here = TRI_NO; /* as it was a turn ago */
+        sidecar_poll(&sidecar);
+        assert_int_equal(sidecar.iteration.own.answered, rows[i].counts);
         if (rows[i].counts)
-            assert_int_equal(sidecar.usher.facts.etcd_lives_here, TRI_UNKNOWN); /* nobody looked at its lock */
+            assert_int_equal(sidecar.usher.facts.etcd_runs_here, TRI_UNKNOWN); /* nobody looked at its lock */
     }
 }
 
@@ -104,34 +104,34 @@ static void who_answers_in_our_place(void **state)
 static void others_are_asked_only_when_they_are_needed(void **state)
 {
     (void)state;
-    sidecar_look(&sidecar);
+    sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 1);
-    assert_true(asked.includes_own && asked.first_barrier_is_enough && asked.wanted.value == FAKE_CLUSTER);
-    assert_int_equal(asked.others_get_ms, 0);
+    assert_true(asked.includes_own && asked.first_linearizable_read_is_enough && asked.wanted.value == FAKE_CLUSTER);
+    assert_int_equal(asked.others_grace_ms, 0);
     assert_true(asked.addresses[0].is_remembered); /* a wrong one there is told, and founds nothing */
-    for (size_t duty = 0; duty < DUTIES_MAX; duty += DUTIES_MAX - 1) {
-        sidecar.looks_wide[duty] = true;
-        sidecar_look(&sidecar);
+    for (size_t task = 0; task < SIDECAR_TASKS_MAX; task += SIDECAR_TASKS_MAX - 1) {
+        sidecar.polls_all[task] = true;
+        sidecar_poll(&sidecar);
         assert_int_equal(asked.address_count, 2);
-        assert_int_equal(asked.others_get_ms, 0);
-        sidecar.looks_wide[duty] = false;
+        assert_int_equal(asked.others_grace_ms, 0);
+        sidecar.polls_all[task] = false;
     }
-    sidecar.turn.asked = LEAVE_ASKED_HOOK; /* somebody else has to take our leave, be it in another region */
-    sidecar_look(&sidecar);
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK; /* somebody else has to take our leave, be it in another region */
+    sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 2);
-    assert_int_equal(asked.others_get_ms, 1000);
-    sidecar.turn.asked = LEAVE_NOT_ASKED;
+    assert_int_equal(asked.others_grace_ms, 1000);
+    sidecar.iteration.asked = LEAVE_NOT_ASKED;
     sidecar.look.is_patient = true;
-    sidecar_look(&sidecar);
-    assert_true(asked.address_count == 2 && asked.others_get_ms == 1000);
+    sidecar_poll(&sidecar);
+    assert_true(asked.address_count == 2 && asked.others_grace_ms == 1000);
     sidecar.look.is_patient = false;
-    sidecar.turn.own.has_quorum = false;
-    sidecar_look(&sidecar);
+    sidecar.iteration.own.has_quorum = false;
+    sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 2);
-    sidecar_look(&sidecar);
+    sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 1);
-    sidecar.turn.standing.start_is_settled = false;
-    sidecar_look(&sidecar);
+    sidecar.iteration.standing.start_is_settled = false;
+    sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 2);
 }
 
@@ -140,61 +140,62 @@ static void what_the_list_says_of_us(void **state)
     struct member *ours = &fake.view.list.members[0];
 
     (void)state;
-    sidecar.turn.list_read_at_ms = -1;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_VOTER);
-    assert_false(sidecar.turn.is_last_voter);
-    assert_true(sidecar.turn.list_read_at_ms >= 0);
+    sidecar.iteration.list_read_at_ms = -1;
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_VOTER);
+    assert_false(sidecar.iteration.is_last_voter);
+    assert_true(sidecar.iteration.list_read_at_ms >= 0);
     fake.view.list.members[1].is_learner = fake.view.list.members[2].is_learner = true;
-    sidecar_look(&sidecar);
-    assert_true(sidecar.turn.is_last_voter);
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.is_last_voter);
     assert_int_equal(sidecar.usher.other_learner.id.value, 2); /* and how long it has been there is watched */
     fake.view.list.members[1].is_learner = false;
     ours->is_learner = true;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_LEARNER);
-    assert_false(sidecar.turn.is_last_voter); /* somebody else is */
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER);
+    assert_false(sidecar.iteration.is_last_voter); /* somebody else is */
     fake.view.live = LIVE_NO_QUORUM;
     ours->id.value = 9;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_LEARNER); /* as last known */
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER); /* as last known */
     fake.view.live = LIVE_REACHABLE;
     fake.view.cluster.value = 9; /* the list of others */
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_LEARNER);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER);
     fake.view.cluster.value = FAKE_CLUSTER;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_NONE);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
 /* The WAL names us; before there is one, the notes do. */
 static void who_we_are(void **state)
 {
-    struct usher_file notes = {.join_record = {.member = {5}, .cluster = {6}}, .cluster = {7}};
+    struct state_file notes = {.join_record = {.member = {5}, .cluster = {6}}, .cluster = {7}};
     struct usher_error err = {0};
 
     (void)state;
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
-    sidecar.turn.standing.start_is_settled = false;
-    sidecar_look(&sidecar);
-    assert_true(sidecar.turn.id.value == 5 && sidecar.turn.cluster.value == 6);
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    sidecar.iteration.standing.start_is_settled = false;
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.id.value == 5 && sidecar.iteration.cluster.value == 6);
     scratch_lay_member(fake.settings.data_dir);
-    sidecar_remember(&sidecar);
-    assert_true(sidecar.turn.id.value > 9 && sidecar.turn.cluster.value > 9);
+    sidecar_read_identity(&sidecar);
+    assert_true(sidecar.iteration.id.value > 9 && sidecar.iteration.cluster.value > 9);
     scratch_write(scratch_only(scratch_path("%s/member/wal", fake.settings.data_dir), "0"), "torn", 4);
-    sidecar_remember(&sidecar);
-    assert_true(sidecar.turn.id.value > 9 && sidecar.turn.cluster.value > 9); /* what cannot be read changes nothing */
-    sidecar.turn.cluster.value = 0; /* a sidecar that starts beside data that cannot be read */
-    sidecar_remember(&sidecar);
-    assert_int_equal(sidecar.turn.cluster.value, 7);
+    sidecar_read_identity(&sidecar);
+    assert_true(sidecar.iteration.id.value > 9 &&
+                sidecar.iteration.cluster.value > 9); /* what cannot be read changes nothing */
+    sidecar.iteration.cluster.value = 0;              /* a sidecar that starts beside data that cannot be read */
+    sidecar_read_identity(&sidecar);
+    assert_int_equal(sidecar.iteration.cluster.value, 7);
 }
 
 static void nobody_is_no_member(void **state)
 {
     (void)state;
-    sidecar.turn.standing.start_is_settled = false; /* no WAL, no notes */
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_UNKNOWN);
+    sidecar.iteration.standing.start_is_settled = false; /* no WAL, no notes */
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
 }
 
 int main(void)

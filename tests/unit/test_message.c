@@ -98,8 +98,8 @@ static void a_copied_peer_url(void **state)
 
     (void)state;
     bench_listed(bench);
-    bench->facts.our_gauge = GAUGE_DOWN;
-    bench->facts.looked_for_ms = JOIN_LOOK_MS;
+    bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
+    bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
     assert_null(strstr(text, "--peer-url"));
     bench_set(bench->facts.settings.name, NAME_BYTES, "d");
@@ -185,7 +185,7 @@ static void a_volume_of_another_slot(void **state)
     struct bench *bench = bench_new();
 
     (void)state;
-    bench->facts.volume.is_another_slots = TRI_YES;
+    bench->facts.volume.is_of_other_slot = TRI_YES;
     bench_set(bench->facts.volume.owner_slot, NAME_BYTES, "pod-9");
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
     assert_says("on the volume of \"pod-9\"");
@@ -217,7 +217,7 @@ static void a_neighbour_that_takes_a_connection_alone(void **state)
     (void)state;
     bench_unreachable(bench);
     bench->facts.settings.bootstrap = BOOTSTRAP_RECORD;
-    snprintf(bench->facts.founding.silent, URL_BYTES, "http://endpoint-1:2379");
+    snprintf(bench->facts.bootstrap.silent, URL_BYTES, "http://endpoint-1:2379");
     assert_int_equal(say(bench, &details), JOIN_WAIT);
     assert_says("agent port of http://endpoint-1:2379");
     free(bench);
@@ -259,13 +259,13 @@ static void a_wrong_place_and_unreadable_notes(void **state)
     struct message_details wrong = details;
 
     (void)state;
-    bench->facts.data_place = PLACE_WAL_ELSEWHERE;
+    bench->facts.data_dir_state = DATA_DIR_WAL_ELSEWHERE;
     wrong.place_detail = "/var/lib/etcd/etcd/member/wal/0.wal";
     assert_int_equal(say(bench, &wrong), JOIN_REFUSE);
     assert_says("(/var/lib/etcd/etcd/member/wal/0.wal)");
-    bench->facts.data_place = PLACE_GOOD;
+    bench->facts.data_dir_state = DATA_DIR_GOOD;
     bench->facts.volume.is_readable = TRI_NO;
-    wrong.notes_problem = "/var/lib/etcd/usher.json is not JSON";
+    wrong.state_file_problem = "/var/lib/etcd/usher.json is not JSON";
     (void)say(bench, &wrong);
     assert_says(". usher.json: /var/lib/etcd/usher.json is not JSON");
     free(bench);

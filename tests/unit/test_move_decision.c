@@ -13,8 +13,8 @@
 
 enum { CLUSTER = 0xc1, OLD = 0x10, NEW = 0x20 };
 
-static struct order *order;
-static struct move_facts facts;
+static struct admin_command *order;
+static struct migrate_facts facts;
 
 static void add_member(uint64_t id, bool is_learner)
 {
@@ -49,7 +49,7 @@ static void begin(size_t old, size_t new_voters, size_t learners)
         add_member(OLD + i, false);
     for (size_t i = 0; i < new_voters + learners; i++)
         add_member(NEW + i, i >= new_voters);
-    facts = (struct move_facts){
+    facts = (struct migrate_facts){
         .seen = &order->facts, .record = &order->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
 }
 
@@ -67,13 +67,13 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void check(enum move_step step, enum reason reason, int64_t number, uint64_t member)
+static void check(enum migrate_step step, enum reason reason, int64_t number, uint64_t member)
 {
-    struct move_decision decision = move_decide(&facts);
+    struct migrate_decision decision = migrate_decide(&facts);
 
     if (decision.step != step || decision.reason != reason || decision.number != number ||
         decision.member.value != member)
-        fail_msg("%s %lld %llx %s", move_step_name(decision.step), (long long)decision.number,
+        fail_msg("%s %lld %llx %s", migrate_step_name(decision.step), (long long)decision.number,
                  (unsigned long long)decision.member.value, reason_name(decision.reason));
 }
 
@@ -89,38 +89,38 @@ static void each_step(void **state)
     (void)state;
     begin(3, 0, 0);
     facts.target.replicas = 0;
-    check(MOVE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
+    check(MIGRATE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
     facts.is_prepared = true;
-    check(MOVE_SCALE_TARGET, REASON_MOVE_GROW, 3, 0);
+    check(MIGRATE_SCALE_TARGET, REASON_MOVE_GROW, 3, 0);
     begin(3, 1, 1);
-    check(MOVE_WAIT, REASON_MOVE_JOINING, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_JOINING, 0, 0);
     begin(3, 2, 1); /* all are there, and nobody has to bring one back */
     facts.target.has_agent = false;
-    check(MOVE_WAIT, REASON_MOVE_JOINING, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_JOINING, 0, 0);
     begin(3, 3, 1); /* one more than it needs */
-    check(MOVE_WAIT, REASON_MOVE_JOINING, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_JOINING, 0, 0);
     begin(3, 3, 0);
-    check(MOVE_HANDOVER, REASON_MOVE_LEADER, 0, NEW);
+    check(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER, 0, NEW);
     snprintf(order->usher.view.endpoints[0].version, VERSION_BYTES, "3.2.32"); /* it hands nothing over */
-    check(MOVE_REFUSE, REASON_HANDOVER_TOO_OLD, 0, OLD);
+    check(MIGRATE_REFUSE, REASON_HANDOVER_TOO_OLD, 0, OLD);
     order->usher.view.endpoints[0].version[0] = '\0';
-    order_pretend_leader(order, (struct member_id){NEW});
-    check(MOVE_CLIENTS, REASON_MOVE_CLIENTS, 0, 0);
+    admin_simulate_leader(order, (struct member_id){NEW});
+    check(MIGRATE_CLIENTS, REASON_MOVE_CLIENTS, 0, 0);
     facts.clients_have_moved = true;
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
     facts.source.replicas = 2;
-    check(MOVE_WAIT, REASON_MOVE_LEAVING, 0, 0);
-    facts.source = (struct move_side){3, 3, false}; /* nobody takes the member out of a pod without an agent, */
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
+    facts.source = (struct migrate_site){3, 3, false}; /* nobody takes the member out of a pod without an agent, */
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
     facts.source.replicas = 2;
-    check(MOVE_WAIT, REASON_MOVE_LEAVING, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
     is_dead(2); /* but the others, once they have lost it */
-    check(MOVE_RETIRE, REASON_MOVE_LEAVE, 0, OLD + 2);
+    check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, OLD + 2);
     begin(0, 3, 0);
-    facts.source = (struct move_side){3, 3, false};
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_OFF, 0, 0);
+    facts.source = (struct migrate_site){3, 3, false};
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0, 0);
     facts.source.replicas = 0;
-    check(MOVE_DONE, REASON_MOVE_DONE, 0, 0);
+    check(MIGRATE_DONE, REASON_MOVE_DONE, 0, 0);
 }
 
 /* Whoever has applied what the leader wrote, be it the last of the list or, on the way back, the first. */
@@ -131,12 +131,12 @@ static void only_one_is_fit_to_lead(void **state)
     (void)state;
     begin(3, 3, 0);
     endpoints[0].raft_index = endpoints[5].raft_applied_index = 5000;
-    check(MOVE_HANDOVER, REASON_MOVE_LEADER, 0, NEW + 2);
+    check(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER, 0, NEW + 2);
     begin(3, 3, 0);
     facts.we_are_source = true;
-    order_pretend_leader(order, (struct member_id){NEW});
+    admin_simulate_leader(order, (struct member_id){NEW});
     endpoints[3].raft_index = endpoints[0].raft_applied_index = 5000;
-    check(MOVE_HANDOVER, REASON_MOVE_LEADER, 0, OLD);
+    check(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER, 0, OLD);
 }
 
 /* The new side's pods do not reach the old one's new addresses: these live, and nobody is taken out for it. */
@@ -145,17 +145,17 @@ static void silence_is_no_death(void **state)
     (void)state;
     for (int kind = 0; kind < 2; kind++) {
         begin(3, 3, 0);
-        order_pretend_leader(order, (struct member_id){NEW});
+        admin_simulate_leader(order, (struct member_id){NEW});
         facts.clients_have_moved = true;
         facts.source.has_agent = kind == 0;
         for (size_t i = 0; i < 3; i++)
             order->facts.health.is_healthy[i] = false;
         if (kind == 0) /* an agent there sees better, and leaves or stays by what it sees */
-            check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
+            check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0);
         else
-            check(MOVE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
+            check(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
         facts.source.replicas = 2;
-        check(MOVE_WAIT, REASON_MOVE_LEAVING, 0, 0);
+        check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
     }
 }
 
@@ -182,9 +182,9 @@ static void who_has_a_ready_pod_stays(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member *member;
         begin(3, 3, 0);
-        order_pretend_leader(order, (struct member_id){NEW});
+        admin_simulate_leader(order, (struct member_id){NEW});
         facts.clients_have_moved = true;
-        facts.source = (struct move_side){2, 3, false};
+        facts.source = (struct migrate_site){2, 3, false};
         facts.kept_pods = rows[i].pods;
         is_dead(1);
         member = &order->usher.view.list.members[1];
@@ -192,9 +192,9 @@ static void who_has_a_ready_pod_stays(void **state)
         member->peer_urls.count = 1;
         snprintf(member->peer_urls.url[0], URL_BYTES, "%s", rows[i].url);
         if (rows[i].is_ready)
-            check(MOVE_WAIT, REASON_MOVE_LEAVING, 0, 0);
+            check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
         else
-            check(MOVE_RETIRE, REASON_MOVE_LEAVE, 0, OLD + 1);
+            check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, OLD + 1);
     }
 }
 
@@ -203,13 +203,13 @@ static void the_dead_go_first(void **state)
 {
     (void)state;
     begin(3, 3, 0);
-    order_pretend_leader(order, (struct member_id){NEW});
+    admin_simulate_leader(order, (struct member_id){NEW});
     facts.clients_have_moved = true;
     facts.source.has_agent = false;
     is_dead(0);
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0); /* one can be spared */
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 2, 0); /* one can be spared */
     is_dead(1);
-    check(MOVE_RETIRE, REASON_MOVE_LEAVE, 0, OLD + 1);
+    check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, OLD + 1);
 }
 
 /* Of two voters none can stop: the member goes, and its pod after it. */
@@ -217,13 +217,13 @@ static void one_by_one(void **state)
 {
     (void)state;
     begin(1, 1, 0);
-    order_pretend_leader(order, (struct member_id){NEW});
+    admin_simulate_leader(order, (struct member_id){NEW});
     facts.clients_have_moved = true;
-    facts.source = (struct move_side){1, 1, false};
-    facts.target = (struct move_side){1, 1, true};
-    check(MOVE_RETIRE, REASON_MOVE_LEAVE, 0, OLD);
+    facts.source = (struct migrate_site){1, 1, false};
+    facts.target = (struct migrate_site){1, 1, true};
+    check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, OLD);
     facts.source.has_agent = true; /* which takes it out before it ends */
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
 }
 
 static void what_a_person_does_wrong(void **state)
@@ -231,32 +231,32 @@ static void what_a_person_does_wrong(void **state)
     (void)state;
     begin(3, 2, 1); /* the old side is scaled away too early, its members still listed */
     facts.source.replicas = 0;
-    check(MOVE_REFUSE, REASON_MOVE_SOURCE_AWAY, 3, 0);
+    check(MIGRATE_REFUSE, REASON_MOVE_SOURCE_AWAY, 3, 0);
     order->usher.view.live = LIVE_NO_QUORUM;
-    check(MOVE_WAIT, REASON_MOVE_SOURCE_AWAY, 3, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, 3, 0);
     begin(4, 3, 0); /* somebody else's member: it is not known whose */
-    order_pretend_leader(order, (struct member_id){NEW});
+    admin_simulate_leader(order, (struct member_id){NEW});
     facts.clients_have_moved = true;
-    check(MOVE_REFUSE, REASON_MOVE_STRANGERS, 0, 0);
+    check(MIGRATE_REFUSE, REASON_MOVE_STRANGERS, 0, 0);
     begin(3, 3, 0); /* a fourth pod of the new side whose ID is not recorded yet must not pass for one of the old */
     add_member(0x1f, false);
     facts.target.replicas = 4;
-    check(MOVE_WAIT, REASON_MOVE_JOINING, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_JOINING, 0, 0);
     begin(3, 3, 0);
     order->facts.health.is_healthy[5] = false;
-    check(MOVE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
     begin(3, 3, 0);
     order->usher.record.state = RECORD_UNREADABLE;
-    check(MOVE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
     begin(3, 3, 0);
     facts.source.replicas = -1;
-    check(MOVE_REFUSE, REASON_MOVE_NO_NUMBER, 0, 0);
+    check(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER, 0, 0);
     begin(0, 0, 0); /* a mistyped endpoint: the checks name it, and nobody waits */
     order->usher.view.live = LIVE_UNKNOWN;
     facts.target.replicas = 0;
-    check(MOVE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
+    check(MIGRATE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
     facts.is_prepared = true;
-    check(MOVE_WAIT, REASON_ORDER_NO_QUORUM, 0, 0);
+    check(MIGRATE_WAIT, REASON_ORDER_NO_QUORUM, 0, 0);
 }
 
 static void the_way_back(void **state)
@@ -264,25 +264,25 @@ static void the_way_back(void **state)
     (void)state;
     begin(3, 2, 0); /* not far yet: only the new side leaves */
     facts.we_are_source = true;
-    check(MOVE_CLIENTS, REASON_MOVE_CLIENTS, 0, 0);
+    check(MIGRATE_CLIENTS, REASON_MOVE_CLIENTS, 0, 0);
     facts.clients_have_moved = true;
     facts.source.replicas = 2;
-    check(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, 1, 0);
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 1, 0);
     begin(1, 3, 0); /* two have left: their pods bring them back, */
     facts.we_are_source = true;
     facts.target.replicas = 1;
-    check(MOVE_SCALE_TARGET, REASON_MOVE_GROW, 3, 0);
+    check(MIGRATE_SCALE_TARGET, REASON_MOVE_GROW, 3, 0);
     facts.target.has_agent = false; /* or nobody does */
-    check(MOVE_REFUSE, REASON_MOVE_NO_WAY_BACK, 0, 0);
+    check(MIGRATE_REFUSE, REASON_MOVE_NO_WAY_BACK, 0, 0);
     begin(0, 3, 0); /* an emptied record: the new side's own members must not pass for the old side's */
     facts.we_are_source = facts.clients_have_moved = true;
     order->usher.record.state = RECORD_EMPTY;
     order->usher.record.slot_count = 0;
-    check(MOVE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
     begin(3, 3, 0); /* one that is not recorded */
     facts.we_are_source = facts.clients_have_moved = true;
     order->usher.record.slot_count = 2;
-    check(MOVE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+    check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
 }
 
 /* From wherever it was killed it ends, and on the way the old side stays whole until the new one is. */
@@ -294,15 +294,16 @@ static void whole_moves(void **state)
             for (size_t joined = old == 3 ? 0 : 3; joined <= 3; joined++) {
                 int steps = 0;
                 begin(old, joined, 0);
-                facts.source = (struct move_side){(int64_t)old, 3, kind == 0};
+                facts.source = (struct migrate_site){(int64_t)old, 3, kind == 0};
                 facts.target.replicas = joined > 0 ? 3 : 0;
-                for (struct move_decision next = move_decide(&facts); next.step != MOVE_DONE;
-                     next = move_decide(&facts)) {
-                    struct move_counts counts = move_count(&facts);
-                    bool takes_out = next.step == MOVE_RETIRE || (next.step == MOVE_SCALE_SOURCE && counts.source > 0);
+                for (struct migrate_decision next = migrate_decide(&facts); next.step != MIGRATE_DONE;
+                     next = migrate_decide(&facts)) {
+                    struct migrate_counts counts = migrate_count(&facts);
+                    bool takes_out =
+                        next.step == MIGRATE_REMOVE_MEMBER || (next.step == MIGRATE_SCALE_SOURCE && counts.source > 0);
                     if (takes_out)
                         assert_int_equal(counts.target_voters, 3);
-                    assert_true(++steps < 20 && move_pretend(order, &facts, &next));
+                    assert_true(++steps < 20 && migrate_simulate(order, &facts, &next));
                 }
                 assert_int_equal(order->usher.view.list.count, 3);
             }
@@ -312,15 +313,15 @@ static void whole_moves(void **state)
 static const char *plan(void)
 {
     static char names[512];
-    struct move_decision next;
+    struct migrate_decision next;
     size_t length = 0;
 
     do {
-        next = move_decide(&facts);
+        next = migrate_decide(&facts);
         length += (size_t)snprintf(names + length, sizeof names - length, "%s%s", length > 0 ? " " : "",
-                                   move_step_name(next.step));
+                                   migrate_step_name(next.step));
         assert_true(length < sizeof names);
-    } while (move_pretend(order, &facts, &next));
+    } while (migrate_simulate(order, &facts, &next));
     return names;
 }
 
@@ -338,7 +339,7 @@ static void the_plan_continues_after_any_wait(void **state)
     order->facts.health.is_healthy[5] = false;
     assert_string_equal(plan(), "wait handover clients scale-source scale-source scale-source done");
     begin(3, 3, 0);
-    order_pretend_leader(order, (struct member_id){NEW});
+    admin_simulate_leader(order, (struct member_id){NEW});
     facts.clients_have_moved = true;
     facts.source.replicas = 2;
     assert_string_equal(plan(), "wait scale-source scale-source done");
@@ -354,9 +355,9 @@ static void a_failed_login_is_waited_for(void **state)
     begin(3, 3, 0);
     order->usher.view.access = order->usher.view.endpoints[0].access = REASON_ACCESS_LOGIN;
     snprintf(order->usher.view.endpoints[0].problem, PROBLEM_BYTES, "etcdserver: request timed out");
-    check(MOVE_WAIT, REASON_ACCESS_LOGIN, 0, 0);
+    check(MIGRATE_WAIT, REASON_ACCESS_LOGIN, 0, 0);
     facts.target.replicas = 0;
-    check(MOVE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
+    check(MIGRATE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
 }
 
 /* `kubectl usher move` reads them. */
@@ -366,8 +367,8 @@ static void each_step_has_its_name(void **state)
                                         "scale-target", "handover", "clients", "retire", "scale-source"};
 
     (void)state;
-    for (int step = MOVE_UNKNOWN; step <= MOVE_SCALE_SOURCE; step++)
-        assert_string_equal(move_step_name((enum move_step)step), names[step]);
+    for (int step = MIGRATE_UNKNOWN; step <= MIGRATE_SCALE_SOURCE; step++)
+        assert_string_equal(migrate_step_name((enum migrate_step)step), names[step]);
 }
 
 int main(void)

@@ -10,20 +10,21 @@
 
 enum { LEARNER = 3, LEADER = 1 };
 
-static struct hear_watch watch;
+static struct traffic_watch watch;
 
 static enum tri read_at(uint64_t leader, uint64_t received, int64_t now_ms)
 {
-    const struct gauge_reading reading = {
+    const struct peer_metrics reading = {
         .was_read = true, .shows_connected = true, .received_bytes = received, .has_received_bytes = true};
 
-    return hear_judge(&watch, (struct member_id){leader}, (struct member_id){LEARNER}, &reading, now_ms);
+    return peer_metrics_judge_traffic(&watch, (struct member_id){leader}, (struct member_id){LEARNER}, &reading,
+                                      now_ms);
 }
 
 static int set_up(void **state)
 {
     (void)state;
-    hear_begin(&watch, (struct member_id){LEARNER}, 1000);
+    peer_metrics_begin_watch(&watch, (struct member_id){LEARNER}, 1000);
     return 0;
 }
 
@@ -37,7 +38,7 @@ static void what_is_heard_now_it_says_now(void **state)
 static void after_a_gap_it_may_have_been_long_ago(void **state)
 {
     (void)state;
-    assert_int_equal(read_at(LEADER, 7, 1001 + HEARD_GAP_MS), TRI_NO);
+    assert_int_equal(read_at(LEADER, 7, 1001 + TRAFFIC_GAP_MS), TRI_NO);
 }
 
 static void another_leader_may_have_heard_it_before(void **state)
@@ -50,7 +51,7 @@ static void another_leader_may_have_heard_it_before(void **state)
 static void another_learner_is_another_question(void **state)
 {
     (void)state;
-    hear_begin(&watch, (struct member_id){LEARNER + 1}, 1000);
+    peer_metrics_begin_watch(&watch, (struct member_id){LEARNER + 1}, 1000);
     assert_int_equal(read_at(LEADER, 7, 1100), TRI_NO);
 }
 

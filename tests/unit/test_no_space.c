@@ -32,8 +32,8 @@ static bool begin(void *self, struct deadline deadline, struct usher_error *err)
 
 static enum tri ask(void *self, struct usher_error *err) { return (void)self, (void)err, TRI_YES; }
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                      struct started_how *out)
+static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                              struct member_settings *out)
 {
     (void)self, (void)addresses, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -54,7 +54,7 @@ static void disarm(void *self, const char *address, struct alarm alarm, struct d
 }
 
 static void told(void *self, const struct member_list *list, struct deadline deadline,
-                 struct told_snapshot out[MEMBERS_MAX])
+                 struct reported_snapshot out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
     memset(out, 0, MEMBERS_MAX * sizeof *out);
@@ -79,21 +79,21 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, MEMBERS);
-    fake.world.begin_shrink = begin;
-    fake.world.ask_shrink = ask;
-    fake.world.ask_flags = ask_flags;
+    fake.world.begin_defrag = begin;
+    fake.world.poll_defrag = ask;
+    fake.world.read_member_flags = read_member_flags;
     fake.world.disarm = disarm;
-    fake.world.told_snapshots = told;
-    fake.settings.shrink_at = (struct day_span){0, 1};
+    fake.world.read_agent_snapshots = told;
+    fake.settings.defrag_at = (struct day_span){0, 1};
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.turn.own.leader = (struct member_id){1};
+    sidecar.iteration.own.leader = (struct member_id){1};
     for (size_t i = 0; i < MEMBERS; i++)
         size(i, 1000, 300);
     set_alarm(true);
     cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
     facts = (struct no_space_facts){
-        .cluster = &cluster, .led_ms = 60 * MINUTE_MS, .since_shrink_ms = -1, .since_disarm_ms = -1};
+        .cluster = &cluster, .leader_for_ms = 60 * MINUTE_MS, .since_defrag_ms = -1, .since_disarm_ms = -1};
     for (size_t i = 0; i < MEMBERS; i++)
         facts.quota_bytes[i] = (int64_t)1000 * MB;
     quota_mb = 1000;
@@ -113,7 +113,7 @@ static void no_quorum(void) { fake.view.live = LIVE_NO_QUORUM; }
 static void small(void) { all_are(400, 390); }
 static void small_beside_an_own_cure(void) { small(), facts.since_disarm_ms = MINUTE_MS; }
 static void small_a_while_after_it(void) { small(), facts.since_disarm_ms = DISARM_AGAIN_MS; }
-static void small_after_the_shrink(void) { small(), facts.since_shrink_ms = MINUTE_MS; }
+static void small_after_the_shrink(void) { small(), facts.since_defrag_ms = MINUTE_MS; }
 static void one_is_large(void) { small(), size(2, 950, 400); }
 static void larger_quotas(void)
 {
@@ -121,12 +121,12 @@ static void larger_quotas(void)
         facts.quota_bytes[i] = (int64_t)2000 * MB;
 }
 static void in_use(void) { size(1, 1000, 850); }
-static void in_use_and_tried(void) { in_use(), facts.since_shrink_ms = MINUTE_MS; }
+static void in_use_and_tried(void) { in_use(), facts.since_defrag_ms = MINUTE_MS; }
 static void full_again(void) { facts.since_disarm_ms = 59 * MINUTE_MS; }
-static void tried(void) { facts.since_shrink_ms = 59 * MINUTE_MS; }
-static void an_hour_later(void) { facts.since_disarm_ms = facts.since_shrink_ms = 60 * MINUTE_MS; }
-static void leads_since_now(void) { facts.led_ms = 1000; }
-static void snapshot(void) { facts.snapshot_is_read = true; }
+static void tried(void) { facts.since_defrag_ms = 59 * MINUTE_MS; }
+static void an_hour_later(void) { facts.since_disarm_ms = facts.since_defrag_ms = 60 * MINUTE_MS; }
+static void leads_since_now(void) { facts.leader_for_ms = 1000; }
+static void snapshot(void) { facts.snapshot_in_progress = true; }
 static void joins(void) { fake.view.list.members[2].is_learner = true; }
 static void away(void) { cluster.health.is_healthy[2] = false; }
 static void away_and_small(void) { small(), away(); }
@@ -143,7 +143,7 @@ static void the_rows(void **state)
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"much is empty", nothing_special, NO_SPACE_SHRINK, REASON_ROOM_SHRINKS, 1},
+        {"much is empty", nothing_special, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 1},
         {"no alarm", no_alarm, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"no quorum", no_quorum, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"all files are small", small, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
@@ -151,12 +151,12 @@ static void the_rows(void **state)
         {"all quotas were raised", larger_quotas, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
         {"small files, and the alarm is back at once", small_beside_an_own_cure, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 0},
         {"and is tried again", small_a_while_after_it, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
-        {"one is not done yet", one_is_large, NO_SPACE_SHRINK, REASON_ROOM_SHRINKS, 3},
+        {"one is not done yet", one_is_large, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 3},
         {"one is in use", in_use, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
         {"that says more than when it was tried", in_use_and_tried, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
         {"full again", full_again, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 1},
         {"it was tried", tried, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 1},
-        {"an hour later", an_hour_later, NO_SPACE_SHRINK, REASON_ROOM_SHRINKS, 1},
+        {"an hour later", an_hour_later, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 1},
         {"it may be somebody else's shrink that made us lead", leads_since_now, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"a snapshot is read", snapshot, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"somebody joins", joins, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
@@ -184,51 +184,51 @@ static void the_rows(void **state)
 /* --- the duties
  * ----------------------------------------------------------------------------------------------------------------------------
  */
-static void take_turn_after(const struct duty *duty, int64_t ms)
+static void take_turn_after(const struct sidecar_task *task, int64_t ms)
 {
     fake.jumped_ms += ms;
     sidecar.usher.view = fake.view;
-    sidecar.turn.quorum_read_at_ms = sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
-    fake_world_take(&sidecar, duty);
+    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    fake_world_take(&sidecar, task);
 }
 
 static void it_is_cured_at_any_hour(void **state)
 {
     (void)state;
-    take_turn_after(&duty_room, 0);
+    take_turn_after(&task_defrag_schedule, 0);
     assert_int_equal(begun, 0); /* it leads since a moment ago */
-    take_turn_after(&duty_room, ROOM_LED_MS);
+    take_turn_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
     small();
-    take_turn_after(&duty_room, MINUTE_MS);
+    take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "RoomMade");
     assert_non_null(strstr(fake.last_event_text, "400.0 MB"));
     set_alarm(false);
-    take_turn_after(&duty_room, MINUTE_MS);
+    take_turn_after(&task_defrag_schedule, MINUTE_MS);
     set_alarm(true); /* and the files have grown again */
     all_are(1000, 300);
     for (int i = 0; i < 50; i++)
-        take_turn_after(&duty_room, MINUTE_MS);
+        take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "DatabaseFull");
     assert_int_equal(fake.events, 2);
     assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_VAIN)));
     for (int i = 0; i < 10; i++)
-        take_turn_after(&duty_room, MINUTE_MS);
+        take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_int_equal(begun, 2);
 }
 
 static void who_does_not_lead_leaves_it_alone(void **state)
 {
     (void)state;
-    sidecar.turn.own.leader = (struct member_id){2};
+    sidecar.iteration.own.leader = (struct member_id){2};
     small();
-    take_turn_after(&duty_room, 10 * MINUTE_MS);
+    take_turn_after(&task_defrag_schedule, 10 * MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
-    sidecar.turn.own.leader = (struct member_id){1};
-    fake.settings.shrink_at = (struct day_span){0, 0}; /* nobody asked for it */
-    take_turn_after(&duty_room, 10 * MINUTE_MS);
+    sidecar.iteration.own.leader = (struct member_id){1};
+    fake.settings.defrag_at = (struct day_span){0, 0}; /* nobody asked for it */
+    take_turn_after(&task_defrag_schedule, 10 * MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
 }
 
@@ -237,11 +237,11 @@ static void not_beside_a_snapshot(void **state)
     (void)state;
     fake.settings.snapshot_every_ms = MINUTE_MS;
     is_taking = true;
-    take_turn_after(&duty_room, 0);
-    take_turn_after(&duty_room, ROOM_LED_MS);
+    take_turn_after(&task_defrag_schedule, 0);
+    take_turn_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 0);
     is_taking = false; /* one that is due, and fails again and again, is no hindrance */
-    take_turn_after(&duty_room, MINUTE_MS);
+    take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_int_equal(begun, 1);
 }
 
@@ -250,17 +250,17 @@ static void what_keeps_it_is_said_once(void **state)
     (void)state;
     keeps_history = true;
     all_are(1000, 990);
-    take_turn_after(&duty_room, 0);
+    take_turn_after(&task_defrag_schedule, 0);
     assert_int_equal(fake.events, 0); /* a compaction may be at it */
     assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_USE)));
     for (int i = 0; i < 10; i++)
-        take_turn_after(&duty_room, MINUTE_MS);
+        take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0);
     assert_int_equal(fake.events, 1);
     assert_non_null(strstr(fake.last_event_text,
                            "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));
     set_alarm(false);
-    take_turn_after(&duty_room, MINUTE_MS);
+    take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_string_equal(sidecar.report.database_is_full, "");
 }
 
@@ -269,24 +269,24 @@ static void it_is_said_before(void **state)
     (void)state;
     set_alarm(false);
     size(0, 890, 500);
-    take_turn_after(&duty_quota, 0);
+    take_turn_after(&task_quota, 0);
     assert_true(fake.events == 0 && sidecar.report.quota_is_near[0] == '\0');
     size(0, 900, 500);
-    take_turn_after(&duty_quota, MINUTE_MS);
+    take_turn_after(&task_quota, MINUTE_MS);
     assert_string_equal(fake.last_event, "DatabaseNearQuota");
     assert_non_null(
         strstr(sidecar.report.quota_is_near, "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
     size(0, 850, 500);
-    take_turn_after(&duty_quota, MINUTE_MS);
+    take_turn_after(&task_quota, MINUTE_MS);
     size(0, 950, 500);
-    take_turn_after(&duty_quota, MINUTE_MS);
+    take_turn_after(&task_quota, MINUTE_MS);
     assert_int_equal(fake.events, 1);
     size(0, 500, 500);
-    take_turn_after(&duty_quota, MINUTE_MS);
+    take_turn_after(&task_quota, MINUTE_MS);
     assert_string_equal(sidecar.report.quota_is_near, "");
     quota_mb = 2000; /* etcd was started anew */
     size(0, 950, 500);
-    take_turn_after(&duty_quota, MINUTE_MS);
+    take_turn_after(&task_quota, MINUTE_MS);
     assert_int_equal(fake.events, 1);
 }
 

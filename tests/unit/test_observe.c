@@ -41,11 +41,11 @@ static void data_starts_whatever_our_name_resolves_to(void **state)
     (void)state;
     fake.world.port_accepts = nobody_knows;
     observe_disk(&usher);
-    assert_int_equal(usher.facts.etcd_lives_here, TRI_UNKNOWN);
+    assert_int_equal(usher.facts.etcd_runs_here, TRI_UNKNOWN);
     scratch_lay_member(fake.settings.data_dir);
     observe_disk(&usher);
     assert_int_equal(usher.facts.wal.state, WAL_IDS);
-    assert_int_equal(usher.facts.etcd_lives_here, TRI_NO);
+    assert_int_equal(usher.facts.etcd_runs_here, TRI_NO);
 }
 
 /* Each of them decides something, and none is asked for anywhere else. */
@@ -83,16 +83,16 @@ static void an_etcd_that_runs_writes_on(void **state)
 {
     (void)state;
     fake.world.port_accepts = somebody_listens;
-    usher.facts.log = LOG_FOR_ALL;
+    usher.facts.log = WAL_COMPAT_ALL;
     observe_join(&usher);
-    assert_int_equal(usher.facts.etcd_lives_here, TRI_YES);
-    assert_int_equal(usher.facts.log, LOG_UNKNOWN);
+    assert_int_equal(usher.facts.etcd_runs_here, TRI_YES);
+    assert_int_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
 }
 
 static int64_t gone_after(int64_t passed_ms)
 {
     fake.jumped_ms += passed_ms;
-    (void)whom_is_gone(&usher);
+    (void)wait_details_gone_learner(&usher);
     return usher_learner_gone_ms(&usher) / 1000;
 }
 

@@ -49,7 +49,7 @@ static const char *volume(void)
 
 static void what_the_notes_say(void **state)
 {
-    struct usher_file notes = {.slot = "etcd-9",
+    struct state_file notes = {.slot = "etcd-9",
                                .left = {{1}, {2}},
                                .join_record = {{3}, {4}},
                                .cluster = {5},
@@ -59,46 +59,46 @@ static void what_the_notes_say(void **state)
 
     (void)state;
     assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
-    assert_int_equal(usher.facts.volume.is_another_slots, TRI_YES);
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
     scratch_write(notes_path(), "torn", 4);
     assert_string_equal(volume(), "1 '' 0/0 0/0 0 ''");
-    assert_true(usher.notes_problem.text[0] != '\0');
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(usher.state_file_problem.text[0] != '\0');
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
-    assert_string_equal(usher.notes_problem.text, "");
+    assert_string_equal(usher.state_file_problem.text, "");
     assert_int_equal(unlink(notes_path()), 0);
     assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
-    assert_string_equal(usher.notes.slot, "");
+    assert_string_equal(usher.state_file.slot, "");
 }
 
 /* An empty directory beside a WAL is a wrong path, unless we emptied it ourselves: never a voter's, nor one that the
  * others know. */
 static void a_wal_beside_it(void **state)
 {
-    struct usher_file notes = {.was_voter = true};
+    struct state_file notes = {.was_voter = true};
     struct usher_error err = {0};
 
     (void)state;
     scratch_write(scratch_path("%s/../wal/0.wal", fake.settings.data_dir), "x", 1);
     observe_disk(&usher);
-    assert_int_equal(usher.facts.data_place, PLACE_WAL_ELSEWHERE);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
     assert_non_null(strstr(usher.place_detail, "wal"));
     scratch_mkdir(scratch_path("%s/usher-archive-1", fake.settings.data_dir));
     observe_disk(&usher);
-    assert_int_equal(usher.facts.data_place, PLACE_GOOD);
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     observe_disk(&usher);
-    assert_int_equal(usher.facts.data_place, PLACE_WAL_ELSEWHERE);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
     notes.was_voter = false;
     notes.registered = fake.settings.join.peer_urls;
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     observe_disk(&usher);
-    assert_int_equal(usher.facts.data_place, PLACE_WAL_ELSEWHERE);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
     scratch_lay_member(fake.settings.data_dir); /* beside good data it is a backup */
     observe_disk(&usher);
-    assert_int_equal(usher.facts.data_place, PLACE_GOOD);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
 }
 
 static void what_the_database_says(void **state)

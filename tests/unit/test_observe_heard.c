@@ -80,13 +80,13 @@ static void silence_is_not(void **state)
 static unsigned reads, words; /* of the third member: what was read about it, and how often the leader hears from it */
 
 static void hear(void *self, const char *const *addresses, size_t count, struct member_id about,
-                 struct deadline deadline, struct gauge_reading *out)
+                 struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)deadline;
     assert_true(count == 1 && about.value == 3);
     assert_string_equal(addresses[0], "http://0");
     reads++;
-    out[0] = (struct gauge_reading){.was_read = true, .shows_connected = true, .has_received_bytes = true};
+    out[0] = (struct peer_metrics){.was_read = true, .shows_connected = true, .has_received_bytes = true};
     out[0].received_bytes = 100 + (reads <= words ? reads : words);
 }
 
@@ -94,7 +94,7 @@ static void hear(void *self, const char *const *addresses, size_t count, struct 
 static void last_words_are_no_life(void **state)
 {
     (void)state;
-    fake.world.gauges = hear;
+    fake.world.read_peer_metrics = hear;
     for (words = 1; words <= 3; words++) { /* the first read is the measure for the next ones */
         reads = 0;
         assert_int_equal(is_healthy(), words == 3);
@@ -106,7 +106,7 @@ static void last_words_are_no_life(void **state)
 static void the_newest_leader_is_asked(void **state)
 {
     (void)state;
-    fake.world.gauges = hear;
+    fake.world.read_peer_metrics = hear;
     words = 3;
     fake.view.endpoints[0].raft_term = 8;
     fake.view.endpoints[1].raft_term = 7;

@@ -15,9 +15,9 @@
 
 static struct fake_world fake;
 static struct usher usher;
-static struct look_request asked;
+static struct poll_request asked;
 
-static bool look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
+static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
                  struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
@@ -48,7 +48,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.look = look;
+    fake.world.poll_cluster = look;
     fake.world.own_flags = own_flags;
     fake.world.has_v2_keys = has_v2_keys;
     fake.settings.with_init = true;
@@ -74,7 +74,7 @@ static void all_that_speaks_against_an_add(void **state)
     observe_join(&usher);
     observe_join(&usher);
     assert_int_equal(flags_reads, 1); /* a pod's command line never changes */
-    assert_true(asked.first_barrier_is_enough);
+    assert_true(asked.first_linearizable_read_is_enough);
     assert_int_equal(asked.address_count, 1);
     assert_int_equal(asked.wanted.value, FAKE_CLUSTER); /* by the record */
     assert_int_equal(facts->quota_bytes, 4000000000);
@@ -138,19 +138,19 @@ static void the_learner_before_us(void **state)
     observe_join(&usher);
     assert_int_equal(usher.other_learner.id.value, 3);
     assert_int_equal(facts->learner_gone_ms, 0);
-    assert_int_equal(facts->learner_gauge, GAUGE_UNKNOWN);
+    assert_int_equal(facts->learner_connectivity, CONNECTIVITY_UNKNOWN);
     usher.other_learner.asked_at_ms = now_ms;
     usher.other_learner.gone_since_ms = now_ms - JOIN_LEARNER_GONE_MS;
     observe_join(&usher);
     fake.jumped_ms += 2500;
     observe_join(&usher);
     assert_int_equal(facts->learner_gone_ms, JOIN_LEARNER_GONE_MS);
-    assert_int_equal(facts->learner_gauge, GAUGE_DOWN);
+    assert_int_equal(facts->learner_connectivity, CONNECTIVITY_DISCONNECTED);
     assert_int_equal(join_decide(facts).reason, REASON_LEARNER_LEFT_BEHIND);
     usher.other_learner.gone_since_ms = 0; /* somebody listens there again: what the gauges said is over */
     usher.other_learner.asked_at_ms = fake.world.now_ms(&fake);
     observe_join(&usher);
-    assert_int_equal(facts->learner_gauge, GAUGE_UNKNOWN);
+    assert_int_equal(facts->learner_connectivity, CONNECTIVITY_UNKNOWN);
 }
 
 /* Data of etcd 3.7 in the list: can the etcd that will run here read its log? */
@@ -167,12 +167,12 @@ static void the_log_of_who_starts(void **state)
         fake.view.endpoints[i].cluster = usher.facts.wal.cluster;
     observe_join(&usher);
     assert_int_equal(join_decide(&usher.facts).action, JOIN_START);
-    assert_int_not_equal(usher.facts.log, LOG_UNKNOWN);
+    assert_int_not_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
     snprintf(fake.settings.etcd_version, VERSION_BYTES,
              "3.5.26"); /* reads every log: it starts without our reading it */
-    usher.facts.log = LOG_UNKNOWN;
+    usher.facts.log = WAL_COMPAT_UNKNOWN;
     observe_join(&usher);
-    assert_int_equal(usher.facts.log, LOG_UNKNOWN);
+    assert_int_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
 }
 
 int main(void)

@@ -33,7 +33,7 @@ static int set_up(void **state)
 static const char *asked(void)
 {
     static char text[512];
-    struct look_request request = {0};
+    struct poll_request request = {0};
 
     text[0] = '\0';
     observe_add_known_addresses(&usher, &request);
@@ -49,10 +49,10 @@ static void given_addresses_come_first_and_each_once(void **state)
     fake.settings.endpoint_count = fake.settings.remote_endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://given");
     snprintf(fake.settings.remote_endpoints[0], URL_BYTES, "http://remote");
-    usher.notes.endpoint_count = 2;
-    snprintf(usher.notes.endpoints[0], URL_BYTES, "http://given");
-    snprintf(usher.notes.endpoints[1], URL_BYTES, "http://noted");
-    usher.notes.cluster.value = FORGOTTEN;
+    usher.state_file.endpoint_count = 2;
+    snprintf(usher.state_file.endpoints[0], URL_BYTES, "http://given");
+    snprintf(usher.state_file.endpoints[1], URL_BYTES, "http://noted");
+    usher.state_file.cluster.value = FORGOTTEN;
     usher.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {FAKE_CLUSTER}, .endpoint_count = 1};
     snprintf(usher.record.endpoints[0], sizeof usher.record.endpoints[0], "http://recorded");
     assert_string_equal(asked(), ",given,remote?noted?recorded");
@@ -138,7 +138,7 @@ static void who_was_left_out_is_named(void **state)
     log_bench_end();
 }
 
-static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline,
+static bool cannot_look(void *self, const struct poll_request *request, struct deadline deadline,
                         struct cluster_view *out, struct usher_error *err)
 {
     (void)self;
@@ -155,15 +155,15 @@ static void what_was_seen_before_is_no_answer(void **state)
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_REACHABLE && usher.view.endpoint_count > 0 && usher.view.list.count > 0);
     assert_int_equal(log_bench_count("cannot poll"), 0);
-    fake.world.look = cannot_look;
+    fake.world.poll_cluster = cannot_look;
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
     assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
-    assert_true(usher.counters.looks == 2 && usher.counters.look_failures == 1);
+    assert_true(usher.counters.looks == 2 && usher.counters.poll_failures == 1);
     log_bench_end();
 }
 
-static bool catches_up(void *self, const struct look_request *request, struct deadline deadline,
+static bool catches_up(void *self, const struct poll_request *request, struct deadline deadline,
                        struct cluster_view *out, struct usher_error *err)
 {
     (void)request;
@@ -179,7 +179,7 @@ static void who_is_behind_for_a_moment_is_asked_again(void **state)
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
-    fake.world.look = catches_up;
+    fake.world.poll_cluster = catches_up;
     bolt_lay_applied(fake.settings.data_dir, 5);
     observe_join(&usher);
     assert_int_equal(fake.looks, 2);

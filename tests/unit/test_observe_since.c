@@ -76,19 +76,19 @@ static void each_time_counts_from_its_own_beginning(void **state)
 
     (void)state;
     fake.jumped_ms = 1000 * 1000;
-    usher.restore_words[0] = 'x'; /* of the last look, when there was a snapshot to come */
+    usher.restore_status[0] = 'x'; /* of the last look, when there was a snapshot to come */
     observe_join(&usher);
-    assert_true(facts->record_unread_ms == 0 && facts->looked_for_ms == 0 && facts->since_our_removal_ms == -1);
+    assert_true(facts->record_unread_ms == 0 && facts->polled_for_ms == 0 && facts->since_our_removal_ms == -1);
     assert_int_equal(facts->learners_refused, 0);
-    assert_string_equal(usher.restore_words, "");
-    usher.looking_since_ms = usher.our_removal_at_ms = usher.learners_refused_at_ms = fake.world.now_ms(&fake);
+    assert_string_equal(usher.restore_status, "");
+    usher.observing_since_ms = usher.our_removal_at_ms = usher.learners_refused_at_ms = fake.world.now_ms(&fake);
     usher.learners_refused = 1;
     fake.record_is_unreadable = true;
     observe_join(&usher);
     fake.jumped_ms += 50 * 1000;
     observe_join(&usher);
     assert_in_range(facts->record_unread_ms, 50 * 1000, 59 * 1000);
-    assert_in_range(facts->looked_for_ms, 50 * 1000, 59 * 1000);
+    assert_in_range(facts->polled_for_ms, 50 * 1000, 59 * 1000);
     assert_in_range(facts->since_our_removal_ms, 50 * 1000, 59 * 1000);
     assert_int_equal(facts->learners_refused, 1);
     fake.jumped_ms += 10 * 1000; /* etcd may be asked again */
@@ -152,7 +152,7 @@ static unsigned sets_asked(void)
 static void the_set_is_asked_where_nobody_answers_an_empty_volume(void **state)
 {
     const struct stateful_set_facts *set = &usher.facts.set;
-    struct usher_file notes = {0};
+    struct state_file notes = {0};
     struct usher_error err = {0};
 
     (void)state;
@@ -177,7 +177,7 @@ static void the_set_is_asked_where_nobody_answers_an_empty_volume(void **state)
     assert_int_equal(sets_asked(), 3);
     notes.left.cluster = usher.facts.wal.cluster;
     notes.left.member = usher.facts.wal.member;
-    assert_true(usher_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     assert_int_equal(sets_asked(), 4); /* save what is dead */
 }
 
@@ -188,13 +188,13 @@ static void the_gauges_are_read_of_who_does_not_answer(void **state)
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     fake.answers_status[0] = false;
     observe_join(&usher);
-    assert_int_equal(usher.facts.our_gauge, GAUGE_UNKNOWN);
+    assert_int_equal(usher.facts.our_connectivity, CONNECTIVITY_UNKNOWN);
     fake.jumped_ms += 2500;
     observe_join(&usher);
-    assert_int_equal(usher.facts.our_gauge, GAUGE_DOWN);
+    assert_int_equal(usher.facts.our_connectivity, CONNECTIVITY_DISCONNECTED);
     fake.view.endpoints[0].member.value = 1; /* it is back */
     observe_join(&usher);
-    assert_int_equal(usher.facts.our_gauge, GAUGE_UNKNOWN);
+    assert_int_equal(usher.facts.our_connectivity, CONNECTIVITY_UNKNOWN);
     assert_int_equal(fake.gauge_reads, 2);
 }
 
@@ -211,15 +211,15 @@ static void and_tell_that_it_is_heard(void **state)
         fake.view.endpoints[i].raft_term = 7;
     }
     for (int i = 0; i < 3; i++, fake.jumped_ms += 2500) {
-        assert_false(usher.facts.our_id_is_heard);
+        assert_false(usher.facts.our_id_has_traffic);
         observe_join(&usher);
     }
-    assert_int_equal(usher.facts.our_gauge, GAUGE_CONNECTED);
-    assert_true(usher.facts.our_id_is_heard);
+    assert_int_equal(usher.facts.our_connectivity, CONNECTIVITY_CONNECTED);
+    assert_true(usher.facts.our_id_has_traffic);
     fake.view.endpoints[0].member.value = 1;
     fake.view.endpoints[0].cluster.value = FAKE_CLUSTER;
     observe_join(&usher);
-    assert_false(usher.facts.our_id_is_heard); /* it answers itself */
+    assert_false(usher.facts.our_id_has_traffic); /* it answers itself */
 }
 
 int main(void)

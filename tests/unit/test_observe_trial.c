@@ -80,10 +80,10 @@ static void each_word_of_the_launcher(void **state)
     assert_int_equal(decide(), REASON_ADD_LEARNER);
     launcher_says("fails\n{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"open /x\"}");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_string_equal(usher.etcd_words, "open /x");
+    assert_string_equal(usher.etcd_error, "open /x");
     launcher_says("fails\netcd-usher-exec: refused: other name. Seen: \"a\". Next: give it");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_string_equal(usher.etcd_words, "refused: other name: \"a\"");
+    assert_string_equal(usher.etcd_error, "refused: other name: \"a\"");
     launcher_says("fails\n");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     launcher_says("");
@@ -91,7 +91,7 @@ static void each_word_of_the_launcher(void **state)
     fake.settings.with_init = false; /* a person who calls init by hand has to know who tries it again */
     launcher_says("fails\nx");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_non_null(strstr(usher.etcd_words, "x (in the test start by `etcd-usher-exec ask-version`"));
+    assert_non_null(strstr(usher.etcd_error, "x (in the test start by `etcd-usher-exec ask-version`"));
 }
 
 /* The sidecar comes first, and etcd's container a moment later, or never. */
@@ -140,7 +140,7 @@ static void variables_that_the_launcher_refuses(void **state)
     (void)state;
     assert_int_equal(setenv("ETCD_DISCOVERY_TOKEN", "secret", 1), 0);
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_true(strstr(usher.etcd_words, "ETCD_DISCOVERY_TOKEN") != NULL && strstr(usher.etcd_words, "secret") == NULL);
+    assert_true(strstr(usher.etcd_error, "ETCD_DISCOVERY_TOKEN") != NULL && strstr(usher.etcd_error, "secret") == NULL);
     launcher_says("works\n"); /* its own variables are others */
     assert_int_equal(decide(), REASON_ADD_LEARNER);
     launcher_says("unknown\n");
@@ -148,7 +148,7 @@ static void variables_that_the_launcher_refuses(void **state)
     assert_int_equal(unsetenv("ETCD_DISCOVERY_TOKEN"), 0);
     assert_int_equal(setenv("ETCD_CONFIG_FILE", "/etc/etcd.yml", 1), 0);
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_non_null(strstr(usher.etcd_words, "ETCD_CONFIG_FILE=/etc/etcd.yml"));
+    assert_non_null(strstr(usher.etcd_error, "ETCD_CONFIG_FILE=/etc/etcd.yml"));
     assert_int_equal(setenv("ETCD_CONFIG_FILE", scratch_path("%s/" ETCD_CONFIG_NAME, fake.settings.plan_dir), 1), 0);
     assert_int_equal(decide(), REASON_ADD_LEARNER); /* the plan's own */
     assert_int_equal(setenv("ETCD_CONFIG_FILE", "", 1), 0);

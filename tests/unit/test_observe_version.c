@@ -108,14 +108,14 @@ static void who_falls_silent_runs_what_it_ran(void **state)
 {
     (void)state;
     look(3, "3.4.23");
-    fake.jumped_ms += 3 * VERSIONS_KEPT_MS;
+    fake.jumped_ms += 3 * VERSIONS_CACHED_MS;
     look(1, "3.5.36");
     assert_int_equal(fake.status_calls, 1);
     assert_string_equal(known(1), "3.4.23");
     look(1, "3.5.36");
     assert_int_equal(fake.status_calls, 1); /* not in each turn */
     runs[1] = "3.5.36";
-    fake.jumped_ms += VERSIONS_KEPT_MS;
+    fake.jumped_ms += VERSIONS_CACHED_MS;
     look(1, "3.5.36");
     assert_string_equal(known(1), "3.5.36");
 }
@@ -126,10 +126,10 @@ static void who_answers_by_itself_is_in_the_view(void **state)
     (void)state;
     runs[2] = "3.6.17";
     look(1, "3.6.17");
-    assert_non_null(cluster_view_who_answers_as(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
-    assert_null(cluster_view_who_answers_as(&usher.view, usher.view.cluster, fake.view.list.members[1].id));
+    assert_non_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
+    assert_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[1].id));
     look(1, "3.6.17");
-    assert_non_null(cluster_view_who_answers_as(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
+    assert_non_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
     assert_int_equal(fake.status_calls, 1);
 }
 

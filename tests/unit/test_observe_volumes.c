@@ -17,11 +17,11 @@ static struct asked_volumes asked;
 
 /* Every agent has an empty volume and the name of our first pod. The one at `north` has replaced our cluster. */
 static void answer(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                   struct told_volume *out)
+                   struct volume_report *out)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
-        out[i] = (struct told_volume){.has_agent = true, .is_empty = true, .slot = "etcd-0"};
+        out[i] = (struct volume_report){.has_agent = true, .is_empty = true, .slot = "etcd-0"};
         if (strstr(client_urls[i], "north") != NULL)
             out[i].replaced[out[i].replaced_count++].value = OURS;
     }
@@ -29,7 +29,7 @@ static void answer(void *self, const char *const *client_urls, size_t count, str
 
 static int set_up(void **state)
 {
-    static const struct world world = {.told_volumes = answer};
+    static const struct world world = {.read_agent_volumes = answer};
     static const char *const old[] = {"http://west:2379", "http://east:2379", "http://north:2379"};
     struct set_record *record = &usher.record;
 
@@ -51,7 +51,7 @@ static void an_old_endpoint_counts_only_if_it_replaced_our_cluster(void **state)
     assert_string_equal(asked.urls[0], "http://west:2379");
     assert_string_equal(asked.urls[1], "http://north:2379");
     assert_string_equal(asked.volumes[1].url, "http://north:2379");
-    assert_true(told_volume_replaced(&asked.volumes[1], usher.record.cluster));
+    assert_true(volume_report_replaced(&asked.volumes[1], usher.record.cluster));
 }
 
 static void old_endpoints_are_ignored_once_other_sites_are_recorded(void **state)

@@ -19,21 +19,23 @@ static enum reach others;   /* of all others */
 static bool knows;          /* who listens there is one of the members */
 
 /* "short" and "long.name" are two names of 10.0.0.1; any other URL leads to itself. */
-static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline, struct url_place *out)
+static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                    struct resolved_url *out)
 {
     (void)self;
-    assert_in_range(deadline_left_ms(deadline), 0, WAYS_MS);
+    assert_in_range(deadline_left_ms(deadline), 0, REACHABILITY_MS);
     for (size_t i = 0; i < count; i++) {
         bool is_here = strcmp(urls[i], "http://short:2380") == 0 || strcmp(urls[i], "http://long.name:2380") == 0;
         out[i].count = 1;
-        snprintf(out[i].address[0], PLACE_BYTES, "%s", is_here ? "10.0.0.1:2380" : urls[i] + strlen("http://"));
+        snprintf(out[i].address[0], RESOLVED_ADDRESS_BYTES, "%s",
+                 is_here ? "10.0.0.1:2380" : urls[i] + strlen("http://"));
     }
 }
 
 static void reach(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out)
 {
     (void)self;
-    assert_in_range(deadline_left_ms(deadline), 0, WAYS_MS);
+    assert_in_range(deadline_left_ms(deadline), 0, REACHABILITY_MS);
     for (size_t i = 0; i < count; i++)
         out[i] = accepts != NULL && strcmp(urls[i], accepts) == 0 ? REACH_ACCEPTS : others;
 }
@@ -41,7 +43,7 @@ static void reach(void *self, const char *const *urls, size_t count, struct dead
 static bool knows_members(void *self, const char *peer_url, const struct member_list *list, struct deadline deadline)
 {
     (void)self;
-    assert_in_range(deadline_left_ms(deadline), 0, WAYS_MS);
+    assert_in_range(deadline_left_ms(deadline), 0, REACHABILITY_MS);
     return knows && strcmp(peer_url, accepts) == 0 && list->count == 3;
 }
 
@@ -51,7 +53,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.places = look_up;
+    fake.world.resolve_urls = look_up;
     fake.world.reach = reach;
     fake.world.knows_members = knows_members;
     accepts = NULL;
@@ -72,7 +74,7 @@ static bool leads_here(const char *url)
     struct url_list urls = {.count = url != NULL ? 1 : 0};
 
     snprintf(urls.url[0], URL_BYTES, "%s", url != NULL ? url : "");
-    return observe_leads_here(&usher, &urls, deadline_in_ms(WAYS_MS));
+    return observe_resolves_to_us(&usher, &urls, deadline_in_ms(REACHABILITY_MS));
 }
 
 static void another_name_leads_here_too(void **state)
@@ -80,7 +82,7 @@ static void another_name_leads_here_too(void **state)
     (void)state;
     assert_true(leads_here("http://short:2380") && leads_here("http://long.name:2380"));
     assert_false(leads_here("http://etcd-2.peers:2380") || leads_here(NULL));
-    fake.world.places = NULL;
+    fake.world.resolve_urls = NULL;
     assert_true(leads_here("http://short:2380"));
     assert_false(leads_here("http://long.name:2380"));
 }
@@ -136,7 +138,7 @@ static void each_answer_stands_with_its_url(void **state)
     usher.view.list.members[1].peer_urls.count = 2;
     snprintf(usher.view.list.members[1].peer_urls.url[1], URL_BYTES, "http://outer:2380");
     accepts = "http://outer:2380";
-    observe_reach(&usher, deadline_in_ms(WAYS_MS));
+    observe_reach(&usher, deadline_in_ms(REACHABILITY_MS));
     assert_true(usher.facts.ways.is_asked);
     assert_int_equal(usher.facts.ways.ours[0], REACH_REFUSED);
     assert_int_equal(usher.facts.ways.members[0][0], REACH_REFUSED);
@@ -147,14 +149,14 @@ static void each_answer_stands_with_its_url(void **state)
 
 static void who_lives_at_our_url(void **state)
 {
-    struct url_holder holder = observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(WAYS_MS));
+    struct url_holder holder = observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
 
     (void)state;
     assert_true(holder.is_held && holder.member.value == 2);
     assert_string_equal(holder.address, "10.0.0.1:2380");
-    assert_false(observe_url_holder(&usher, (struct member_id){2}, deadline_in_ms(WAYS_MS)).is_held);
-    fake.world.places = NULL;
-    assert_false(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(WAYS_MS)).is_held);
+    assert_false(observe_url_holder(&usher, (struct member_id){2}, deadline_in_ms(REACHABILITY_MS)).is_held);
+    fake.world.resolve_urls = NULL;
+    assert_false(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS)).is_held);
 }
 
 /* The machine of a fourth member, whose own URL is `url`. */
@@ -188,7 +190,7 @@ static void names_get_their_time(void **state)
     (void)state;
     others = REACH_UNKNOWN;
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
-    fake.jumped_ms += JOIN_LOOK_MS - 1000;
+    fake.jumped_ms += JOIN_POLL_WINDOW_MS - 1000;
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
     fake.jumped_ms += 1000;
     assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER);
@@ -210,7 +212,7 @@ static void each_of_our_urls_counts(void **state)
         snprintf(ours->url[1 - at], URL_BYTES, "http://spare:2380");
         assert_true(leads_here("http://long.name:2380"));
         assert_false(leads_here("http://etcd-2.peers:2380"));
-        assert_string_equal(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(WAYS_MS)).url,
+        assert_string_equal(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS)).url,
                             "http://short:2380");
         observe_here(&usher);
         assert_int_equal(usher.facts.here.count, 1);
@@ -240,7 +242,7 @@ static void a_long_list_is_asked_in_part(void **state)
         for (size_t k = 0; k < MEMBER_URLS_MAX; k++)
             snprintf(list->members[i].peer_urls.url[k], URL_BYTES, "http://%zu-%zu:2380", i, k);
     }
-    observe_reach(&usher, deadline_in_ms(WAYS_MS));
+    observe_reach(&usher, deadline_in_ms(REACHABILITY_MS));
     assert_int_equal(usher.facts.ways.members[0][0], REACH_REFUSED);
     assert_int_equal(usher.facts.ways.members[MEMBERS_MAX - 1][MEMBER_URLS_MAX - 1], REACH_UNKNOWN);
 }

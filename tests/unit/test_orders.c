@@ -74,15 +74,15 @@ static void whom_a_word_means(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_id id = {0};
-        size_t count = order_find_member(&view->list, rows[i].word, &id);
+        size_t count = admin_find_member(&view->list, rows[i].word, &id);
         if (count != rows[i].count || id.value != rows[i].id)
             fail_msg("\"%s\": %zu, %llx", rows[i].word, count, (unsigned long long)id.value);
     }
 }
 
-static void check(struct member_id to, enum order_action action, enum reason reason, uint64_t target)
+static void check(struct member_id to, enum admin_action action, enum reason reason, uint64_t target)
 {
-    struct order_decision decision = handover_decide(&facts, to);
+    struct admin_decision decision = transfer_leader_decide(&facts, to);
 
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
         fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason),
@@ -94,15 +94,15 @@ static void the_leadership_goes_to_who_is_fit(void **state)
     const struct member_id second = {FIRST + 1}, learner = {FIRST + 3};
 
     (void)state;
-    check(second, ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
-    check((struct member_id){FIRST}, ORDER_DONE, REASON_HANDOVER_DONE, 0);
-    check(learner, ORDER_REFUSE, REASON_HANDOVER_LEARNER, 0);
-    check((struct member_id){0x99}, ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0);
+    check(second, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
+    check((struct member_id){FIRST}, ADMIN_DONE, REASON_HANDOVER_DONE, 0);
+    check(learner, ADMIN_REFUSE, REASON_HANDOVER_LEARNER, 0);
+    check((struct member_id){0x99}, ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0);
     view->endpoints[1].raft_applied_index = 100;
-    check(second, ORDER_WAIT, REASON_HANDOVER_NOT_FIT, 0);
+    check(second, ADMIN_WAIT, REASON_HANDOVER_NOT_FIT, 0);
     view->endpoints[1].raft_applied_index = 5000;
     facts.health.is_healthy[1] = false;
-    check(second, ORDER_WAIT, REASON_HANDOVER_NOT_FIT, 0);
+    check(second, ADMIN_WAIT, REASON_HANDOVER_NOT_FIT, 0);
 }
 
 static void not_from_who_cannot_hand_over(void **state)
@@ -111,11 +111,11 @@ static void not_from_who_cannot_hand_over(void **state)
 
     (void)state;
     snprintf(view->endpoints[1].version, VERSION_BYTES, "3.2.32");
-    check(second, ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
+    check(second, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
     snprintf(view->endpoints[0].version, VERSION_BYTES, "3.2.32");
-    check(second, ORDER_REFUSE, REASON_HANDOVER_TOO_OLD, FIRST);
+    check(second, ADMIN_REFUSE, REASON_HANDOVER_TOO_OLD, FIRST);
     snprintf(view->endpoints[0].version, VERSION_BYTES, "3.3.27");
-    check(second, ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
+    check(second, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
 }
 
 static void or_away_from_ours(void **state)
@@ -124,11 +124,11 @@ static void or_away_from_ours(void **state)
 
     (void)state;
     facts.ours.value = FIRST;
-    check(anybody, ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, FIRST + 2);
+    check(anybody, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, FIRST + 2);
     facts.health.is_healthy[1] = facts.health.is_healthy[2] = false;
-    check(anybody, ORDER_WAIT, REASON_HANDOVER_NOBODY_FIT, 0);
+    check(anybody, ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, 0);
     facts.ours.value = FIRST + 1;
-    check(anybody, ORDER_DONE, REASON_HANDOVER_DONE, 0);
+    check(anybody, ADMIN_DONE, REASON_HANDOVER_DONE, 0);
 }
 
 static void not_while_the_cluster_is_not_known(void **state)
@@ -137,21 +137,21 @@ static void not_while_the_cluster_is_not_known(void **state)
 
     (void)state;
     view->access = REASON_ACCESS_NOT_ROOT;
-    check(second, ORDER_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
+    check(second, ADMIN_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
     view->access = view->endpoints[0].access = REASON_ACCESS_LOGIN; /* it checks the password still */
-    check(second, ORDER_WAIT, REASON_ACCESS_LOGIN, 0);
+    check(second, ADMIN_WAIT, REASON_ACCESS_LOGIN, 0);
     snprintf(view->endpoints[0].problem, sizeof view->endpoints[0].problem, "authentication failed");
-    check(second, ORDER_REFUSE, REASON_ACCESS_LOGIN, 0);
+    check(second, ADMIN_REFUSE, REASON_ACCESS_LOGIN, 0);
     view->access = view->endpoints[0].access = REASON_UNKNOWN;
     for (size_t i = 0; i < MEMBERS; i++)
         view->endpoints[i].leader.value = 0;
-    check(second, ORDER_WAIT, REASON_ORDER_NO_LEADER, 0);
+    check(second, ADMIN_WAIT, REASON_ORDER_NO_LEADER, 0);
     view->live = LIVE_NO_QUORUM;
-    check(second, ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(second, ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
     view->live = LIVE_UNKNOWN;
-    check(second, ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(second, ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
     view->access = REASON_ACCESS_LOGIN; /* it lives, and does not let us read */
-    check(second, ORDER_WAIT, REASON_ACCESS_LOGIN, 0);
+    check(second, ADMIN_WAIT, REASON_ACCESS_LOGIN, 0);
 }
 
 int main(void)

@@ -131,10 +131,10 @@ static void an_unheard_orphan_waits_without_starting_anew(void **state)
     (void)state;
     for (int64_t at = 0; at <= AFTER_MS; at += 1000)
         (void)poll_at(&watch, at, TRI_UNKNOWN);
-    facts.leader_hears = TRI_NO;
+    facts.leader_has_traffic = TRI_NO;
     assert_int_equal(orphan_decide(&watch, (struct member_id){LEARNER}, &facts, AFTER_MS).action, PROMOTE_WAIT);
     facts = in_sync_at(AFTER_MS + 2000);
-    facts.leader_hears = TRI_YES;
+    facts.leader_has_traffic = TRI_YES;
     assert_int_equal(orphan_decide(&watch, (struct member_id){LEARNER}, &facts, AFTER_MS).action, PROMOTE_NOW);
 }
 

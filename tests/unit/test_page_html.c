@@ -17,13 +17,13 @@
 
 enum { PAGE_BYTES = 256 * 1024 };
 
-static void tell(struct snapshot *snapshot)
+static void tell(struct published_status *snapshot)
 {
     static const uint64_t connections[] = {15, 4, 1, 0, 2, 0};
 
     scene_connect(snapshot);
     for (size_t i = 0; i < snapshot->member_count; i++) {
-        struct snapshot_member *member = &snapshot->members[i];
+        struct published_member *member = &snapshot->members[i];
         member->has_connections = member->is_healthy == TRI_YES;
         member->connections = connections[i];
         member->lag = i == 2 ? 17 : 0;
@@ -32,9 +32,9 @@ static void tell(struct snapshot *snapshot)
     snapshot->clients = (struct tcp_clients){.was_read = true, .connections = 15};
 }
 
-static struct snapshot *founding(void)
+static struct published_status *bootstrap(void)
 {
-    struct snapshot *snapshot = scene_nothing();
+    struct published_status *snapshot = scene_nothing();
 
     snprintf(snapshot->name, NAME_BYTES, "etcd-1");
     snapshot->plan = PLAN_HOLD;
@@ -45,31 +45,31 @@ static struct snapshot *founding(void)
     return snapshot;
 }
 
-static struct snapshot *healthy(void)
+static struct published_status *healthy(void)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     tell(snapshot);
     return snapshot;
 }
 
-static struct snapshot *learner(void)
+static struct published_status *learner(void)
 {
-    struct snapshot *snapshot = scene_well();
-    struct snapshot_member *joiner = scene_add(snapshot, "etcd-0", TRI_YES);
+    struct published_status *snapshot = scene_well();
+    struct published_member *joiner = scene_add(snapshot, "etcd-0", TRI_YES);
 
     joiner->is_learner = true;
     joiner->slot[0] = '\0';
     tell(snapshot);
     joiner->lag = 60000;
-    joiner->learner = (struct snapshot_learner){
+    joiner->learner = (struct published_learner){
         .is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
     return snapshot;
 }
 
-static struct snapshot *two_sides(void)
+static struct published_status *two_sides(void)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     for (int i = 0; i < 3; i++)
         scene_add(snapshot, (const char *const[]){"etcd-0", "etcd-1", "etcd-2"}[i], TRI_YES)->slot[0] = '\0';
@@ -77,9 +77,9 @@ static struct snapshot *two_sides(void)
     return snapshot;
 }
 
-static struct snapshot *one_down(void)
+static struct published_status *one_down(void)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     snapshot->members[2].is_healthy = TRI_NO;
     snapshot->members[2].has_lag = false;
@@ -87,28 +87,28 @@ static struct snapshot *one_down(void)
     return snapshot;
 }
 
-static struct snapshot *cut_off(void)
+static struct published_status *cut_off(void)
 {
-    struct snapshot *snapshot = two_sides();
+    struct published_status *snapshot = two_sides();
 
     for (size_t i = 0; i < 3; i++)
         snapshot->members[i].reaches[5] = TRI_NO;
     return snapshot;
 }
 
-static struct snapshot *no_space(void)
+static struct published_status *no_space(void)
 {
-    struct snapshot *snapshot = healthy();
+    struct published_status *snapshot = healthy();
 
     snapshot->members[1].has_no_space = true;
-    snapshot_add_warning(
+    published_status_add_warning(
         snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)");
     return snapshot;
 }
 
-static struct snapshot *refused(void)
+static struct published_status *refused(void)
 {
-    struct snapshot *snapshot = scene_nothing();
+    struct published_status *snapshot = scene_nothing();
 
     snprintf(snapshot->name, NAME_BYTES, "etcd-2");
     snapshot->plan = PLAN_REFUSED;
@@ -120,11 +120,11 @@ static struct snapshot *refused(void)
 
 static const struct phase {
     const char *name;
-    struct snapshot *(*make)(void);
+    struct published_status *(*make)(void);
     const char *says[4];
 } phases[] = {
     {"founding",
-     founding,
+     bootstrap,
      {"member list has not been read", "etcd-1 is not ready", "<dt class=\"\">since</dt><dd>7 s</dd>"}},
     {"healthy",
      healthy,
@@ -146,7 +146,7 @@ static const struct phase {
 enum { PHASES = sizeof phases / sizeof phases[0] };
 
 /* Both are given back. */
-static void write_page(struct snapshot *snapshot, struct bounded_text *out)
+static void write_page(struct published_status *snapshot, struct bounded_text *out)
 {
     json_t *status = status_json_new(snapshot, "1.2.3", SCENE_NOW_MS);
 
@@ -175,7 +175,7 @@ static void each_phase_is_told(void **state)
 static void names_are_no_markup(void **state)
 {
     static const char odd[] = "<script>&\"</main>";
-    struct snapshot *snapshot = healthy();
+    struct published_status *snapshot = healthy();
     struct bounded_text page;
     const char *at;
     size_t scripts = 0;
@@ -188,7 +188,7 @@ static void names_are_no_markup(void **state)
     snprintf(snapshot->members[1].peer_url, URL_BYTES, "http://%s-1:2380", odd);
     snapshot->members[1].slot[0] = '\0';
     snprintf(snapshot->name, NAME_BYTES, "%s", odd);
-    snapshot_add_warning(snapshot, "%s", odd);
+    published_status_add_warning(snapshot, "%s", odd);
     write_page(snapshot, &page);
     for (at = bounded_text_c(&page); (at = strstr(at, "<script")) != NULL; at++)
         scripts++;
@@ -199,7 +199,7 @@ static void names_are_no_markup(void **state)
 
 static void too_little_room_is_seen(void **state)
 {
-    struct snapshot *snapshot = healthy();
+    struct published_status *snapshot = healthy();
     json_t *status = status_json_new(snapshot, "1.2.3", SCENE_NOW_MS);
     struct bounded_text small;
 

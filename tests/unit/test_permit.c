@@ -91,13 +91,13 @@ static void words_and_kinds_agree(void **state)
     for (int kind = PERMIT_ARCHIVE; kind <= PERMIT_RESCUE; kind++) {
         struct permit_list list = {0};
         char text[32] = "";
-        strcat(text, permit_word((enum permit_kind)kind));
+        strcat(text, permit_kind_name((enum permit_kind)kind));
         strcat(text, "=a0");
         permit_list_parse(&list, text, PERMIT_FROM_FILE);
         assert_int_equal(list.permits[0].kind, kind);
     }
-    assert_string_equal(permit_word(PERMIT_UNKNOWN), "unknown");
-    assert_string_equal(permit_word((enum permit_kind)99), "unknown");
+    assert_string_equal(permit_kind_name(PERMIT_UNKNOWN), "unknown");
+    assert_string_equal(permit_kind_name((enum permit_kind)99), "unknown");
 }
 
 int main(void)

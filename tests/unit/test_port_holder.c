@@ -37,7 +37,7 @@ static pid_t call_at(uint16_t port)
 static void a_call_is_heard(void **state)
 {
     struct listen_address any = {.host = "127.0.0.1"};
-    struct url_place place = {.count = 1};
+    struct resolved_url place = {.count = 1};
     struct usher_error err;
     char url[URL_BYTES];
     uint16_t port;
@@ -46,13 +46,13 @@ static void a_call_is_heard(void **state)
 
     (void)state;
     assert_true(listen_address_open(&any, &fd, &port, &err));
-    snprintf(place.address[0], PLACE_BYTES, "127.0.0.1:%u", (unsigned)port);
+    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%u", (unsigned)port);
     snprintf(url, sizeof url, "http://%s", place.address[0]);
-    assert_int_equal(port_is_called(url, &place, 10), TRI_UNKNOWN); /* something else has it */
+    assert_int_equal(port_holder_await_connection(url, &place, 10), TRI_UNKNOWN); /* something else has it */
     close(fd);
-    assert_int_equal(port_is_called(url, &place, 10), TRI_NO);
+    assert_int_equal(port_holder_await_connection(url, &place, 10), TRI_NO);
     caller = call_at(port);
-    assert_int_equal(port_is_called(url, &place, GENEROUS_MS), TRI_YES);
+    assert_int_equal(port_holder_await_connection(url, &place, GENEROUS_MS), TRI_YES);
     assert_int_equal(waitpid(caller, NULL, 0), caller);
     assert_true(listen_address_open(&(struct listen_address){.host = "127.0.0.1", .port = port}, &fd, &port,
                                     &err)); /* free for etcd */

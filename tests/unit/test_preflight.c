@@ -65,7 +65,7 @@ static void must_be_known(const char *name, const char *text)
 
 static void each_word_is_known(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                            &preflight_limit_rows};
 
     (void)state;
@@ -161,7 +161,7 @@ static void a_report(void **state)
     bounded_text_done(&text);
 }
 
-static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline,
+static bool cannot_look(void *self, const struct poll_request *request, struct deadline deadline,
                         struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)request, (void)deadline, (void)out;
@@ -179,7 +179,7 @@ static void no_look_is_no_verdict(void **state)
     struct usher_error err = {0};
 
     (void)state;
-    fake.world.look = cannot_look;
+    fake.world.poll_cluster = cannot_look;
     assert_int_equal(preflight_run(preflight, &err), USHER_EXIT_FAILED);
     assert_true(preflight->finding_count == 0 && err.text[0] != '\0');
     fake.world.is_stopping = stops;
@@ -212,8 +212,8 @@ static void a_pod_that_stands_in_has_another_volume(void **state)
 static void tell_flags(void *self, struct deadline deadline, struct etcd_flags *out)
 {
     (void)self, (void)deadline;
-    etcd_flags_take_variable(out, "ETCD_HEARTBEAT_INTERVAL=150");
-    etcd_flags_take_variable(out, "ETCD_ELECTION_TIMEOUT=1500");
+    etcd_flags_parse_variable(out, "ETCD_HEARTBEAT_INTERVAL=150");
+    etcd_flags_parse_variable(out, "ETCD_ELECTION_TIMEOUT=1500");
 }
 
 static void the_flags_of_our_etcd(void **state)

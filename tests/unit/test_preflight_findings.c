@@ -140,7 +140,7 @@ static void unstarted_learner(struct pair *p) { silent(p), learner(p), second(p)
 static void our_own_learner(struct pair *p) { unstarted_learner(p), p->facts.ours = second(p)->id; }
 static void no_data_dir(struct pair *p)
 {
-    join(p)->data_place = PLACE_MISSING, p->facts.decision = join_decide(join(p));
+    join(p)->data_dir_state = DATA_DIR_MISSING, p->facts.decision = join_decide(join(p));
 }
 static void foreign_data(struct pair *p)
 {
@@ -156,7 +156,7 @@ static void in_its_place(struct pair *p)
 {
     p->facts.decision = (struct join_decision){.action = JOIN_REMOVE, .target = second(p)->id};
 }
-static void bitnami(struct pair *p) { told(p)->how.is_of_bitnami = true; }
+static void bitnami(struct pair *p) { told(p)->how.is_bitnami = true; }
 static void without_usher(struct pair *p) { told(p)->has_agent = false; }
 static void same_name(struct pair *p) { bench_set(second(p)->name, NAME_BYTES, "pod-0"); }
 /* -- ways -- */
@@ -205,8 +205,8 @@ static void certificate(struct pair *p)
         (struct certificate_facts){CERTIFICATE_READ, 90 * 86400, TRI_YES, TRI_YES, "", {0, 90 * 86400}};
 }
 static void with_certificate(struct pair *p) { tls(p), certificate(p); }
-static void they_distrust_us(struct pair *p) { with_certificate(p), told(p)->peer = PORT_DISTRUSTS_US; }
-static void we_distrust_them(struct pair *p) { with_certificate(p), told(p)->peer = PORT_WE_DISTRUST; }
+static void they_distrust_us(struct pair *p) { with_certificate(p), told(p)->peer = PORT_CLIENT_REJECTED; }
+static void we_distrust_them(struct pair *p) { with_certificate(p), told(p)->peer = PORT_SERVER_UNTRUSTED; }
 static void ended(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].left_s = 0; }
 static void ends_soon(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].left_s = 86400; }
 static void without_our_host(struct pair *p)
@@ -266,9 +266,9 @@ static void slow_next_door(struct pair *p)
 }
 static void not_measured(struct pair *p) { far(p, 0); }
 static void not_measured_behind_a_proxy(struct pair *p) { not_measured(p), mesh(p); }
-static void clock_ahead(struct pair *p) { told(p)->clock_off_ms = 1001; }
-static void clock_behind(struct pair *p) { told(p)->clock_off_ms = -1001; }
-static void clock_a_little_off(struct pair *p) { told(p)->clock_off_ms = 1000; }
+static void clock_ahead(struct pair *p) { told(p)->clock_skew_ms = 1001; }
+static void clock_behind(struct pair *p) { told(p)->clock_skew_ms = -1001; }
+static void clock_a_little_off(struct pair *p) { told(p)->clock_skew_ms = 1000; }
 static void other_tokens(struct pair *p) { flag(&told(p)->how.flags, FLAG_AUTH_TOKEN, "jwt"); }
 static void flags_unsaid(struct pair *p) { p->facts.flags.is_whole = false, other_tokens(p); }
 static void flags_in_a_file(struct pair *p) { told(p)->how.flags.is_whole = false; }
@@ -459,7 +459,7 @@ static void names_that_do_not_exist_are_doubted(void **state)
 /* A row that no case here brings about could be wrong for ever. */
 static void each_row_has_a_case(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                            &preflight_limit_rows};
 
     (void)state;
@@ -633,7 +633,7 @@ static void only_named_checks_are_ignored(void **state)
 
 static void quorum_versions_and_identity_are_mandatory(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                            &preflight_limit_rows};
     static const char mandatory[] =
         "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "

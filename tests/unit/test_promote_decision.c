@@ -46,8 +46,8 @@ static void own_sees_no_leader(struct promote_facts *f) { f->own_leader.value = 
 static void one_behind(struct promote_facts *f) { f->own_applied = 99; }
 static void late_by_one(struct promote_facts *f) { f->own_read_at_ms = 6001; }
 static void just_in_time(struct promote_facts *f) { f->own_read_at_ms = 6000; }
-static void leader_hears(struct promote_facts *f) { f->leader_hears = TRI_YES; }
-static void leader_hears_nothing(struct promote_facts *f) { f->leader_hears = TRI_NO; }
+static void leader_has_traffic(struct promote_facts *f) { f->leader_has_traffic = TRI_YES; }
+static void leader_hears_nothing(struct promote_facts *f) { f->leader_has_traffic = TRI_NO; }
 static void nobody_reaches_it(struct promote_facts *f) { f->is_reached = TRI_NO; }
 static void not_shown_yet(struct promote_facts *f) { f->is_reached = TRI_UNKNOWN; }
 static void two_wanted(struct promote_facts *f) { f->samples_wanted = 2; }
@@ -69,7 +69,7 @@ static const struct row rows[] = {
     ROW(one_behind, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
     ROW(late_by_one, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
     ROW(just_in_time, NOW, PROMOTE, 0),
-    ROW(leader_hears, NOW, PROMOTE, 0),
+    ROW(leader_has_traffic, NOW, PROMOTE, 0),
     ROW(leader_hears_nothing, WAIT, LEARNER_UNHEARD, PROMOTE_NEAR_MS),
     ROW(nobody_reaches_it, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
     ROW(not_shown_yet, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
@@ -283,9 +283,9 @@ static void an_unheard_learner_stalls(void **state)
         assert_int_equal(poll(&progress, at, leader_hears_nothing), PROMOTE_WAIT);
     struct promote_facts facts = good();
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
-    facts.leader_hears = TRI_NO;
+    facts.leader_has_traffic = TRI_NO;
     assert_true(promote_decide(&progress, &facts).is_stalled);
-    facts.leader_hears = TRI_YES;
+    facts.leader_has_traffic = TRI_YES;
     assert_false(promote_decide(&progress, &facts).is_stalled);
 }
 

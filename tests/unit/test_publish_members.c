@@ -16,7 +16,7 @@ enum { LONG_MS = 100 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct snapshot last;
+static struct published_status last;
 
 /* Three voters of which the look asked the first, ours. */
 static int set_up(void **state)
@@ -129,12 +129,12 @@ static void one_sentence_about_room_is_enough(void **state)
 static void an_etcd_that_does_not_run_is_not_a_lost_quorum(void **state)
 {
     (void)state;
-    sidecar.turn.plan = PLAN_START;
-    sidecar.turn.own.port_accepts = TRI_NO;
-    sidecar.usher.facts.etcd_lives_here = TRI_NO;
+    sidecar.iteration.plan = PLAN_START;
+    sidecar.iteration.own.port_accepts = TRI_NO;
+    sidecar.usher.facts.etcd_runs_here = TRI_NO;
     publish_fill(&sidecar, &last);
     assert_int_equal(last.health.no_quorum_for, REASON_UNREADY_DOWN);
-    sidecar.usher.facts.etcd_lives_here = TRI_YES; /* it reads its log */
+    sidecar.usher.facts.etcd_runs_here = TRI_YES; /* it reads its log */
     publish_fill(&sidecar, &last);
     assert_int_equal(last.health.no_quorum_for, REASON_UNKNOWN);
 }

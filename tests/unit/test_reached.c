@@ -95,11 +95,11 @@ static const struct {
     {"it has just come: a stranger's port may have been its own", {.held_ms = 0}, true, 0, TRI_UNKNOWN},
     {"with TLS it may still refuse our certificate", {.held_ms = 50}, false, 0, TRI_UNKNOWN},
     {"no handshake takes so long", {.held_ms = 250}, false, 0, TRI_YES},
-    {"but for one with a member far away", {.held_ms = 250, .way_ms = 200}, false, 0, TRI_UNKNOWN},
-    {"nor that", {.held_ms = 450, .way_ms = 200}, false, 0, TRI_YES},
+    {"but for one with a member far away", {.held_ms = 250, .response_ms = 200}, false, 0, TRI_UNKNOWN},
+    {"nor that", {.held_ms = 450, .response_ms = 200}, false, 0, TRI_YES},
     {"beside us no dial hangs", {.is_here = true}, true, 300, TRI_YES},
-    {"far away an election timeout is longer, and a dial with it", {.way_ms = 200}, true, 3400, TRI_UNKNOWN},
-    {"until it is over", {.way_ms = 200}, true, 3500, TRI_YES},
+    {"far away an election timeout is longer, and a dial with it", {.response_ms = 200}, true, 3400, TRI_UNKNOWN},
+    {"until it is over", {.response_ms = 200}, true, 3500, TRI_YES},
 };
 
 static void a_connection_of_its_own_needs_no_time(void **state)
@@ -129,12 +129,12 @@ static void the_shortest_way_counts(void **state)
     struct reached_watch watch = {0};
 
     (void)state;
-    facts.voters[0] = (struct reached_voter){.id = {1}, .is_up = TRI_YES, .way_ms = 900};
+    facts.voters[0] = (struct reached_voter){.id = {1}, .is_up = TRI_YES, .response_ms = 900};
     assert_int_equal(reached_judge(&watch, &facts), TRI_UNKNOWN);
-    facts.voters[0].way_ms = 20;
+    facts.voters[0].response_ms = 20;
     facts.now_ms += 1000;
     assert_int_equal(reached_judge(&watch, &facts), TRI_UNKNOWN);
-    facts.voters[0].way_ms = 900;
+    facts.voters[0].response_ms = 900;
     facts.now_ms += 1500;
     assert_int_equal(reached_judge(&watch, &facts), TRI_YES);
 }

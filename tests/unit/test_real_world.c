@@ -58,9 +58,9 @@ static void give_sockets_back(rlim_t before)
 
 static void look_at(const char *url)
 {
-    struct look_request request = {.address_count = 1, .addresses = {{.text = url}}};
+    struct poll_request request = {.address_count = 1, .addresses = {{.text = url}}};
 
-    assert_true(real.world.look(real.world.self, &request, deadline_in_ms(LONG_MS), &view, NULL));
+    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(LONG_MS), &view, NULL));
     assert_int_equal(view.endpoint_count, 1);
 }
 
@@ -92,17 +92,17 @@ static void who_refuses_and_who_keeps_silent(void **state)
     struct fake_server silent;
     char refusing[64], hole_url[64];
     int fillers[BLACK_HOLE_FILLERS], hole = fake_black_hole(hole_url, fillers);
-    struct look_request request = {.address_count = 2, .addresses = {{.text = refusing}, {.text = hole_url}}};
+    struct poll_request request = {.address_count = 2, .addresses = {{.text = refusing}, {.text = hole_url}}};
 
     (void)state;
     snprintf(refusing, sizeof refusing, "http://127.0.0.1:%d", fake_refusing_port());
-    assert_true(real.world.look(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(500), &view, NULL));
     assert_int_equal(view.live, LIVE_UNREACHABLE);
     assert_int_equal(view.endpoints[0].reach, REACH_REFUSED);
     assert_int_equal(view.endpoints[1].reach, REACH_SILENT);
     fake_server_start(&silent, say_and_stay, "");
     request.addresses[0].text = silent.url;
-    assert_true(real.world.look(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(500), &view, NULL));
     assert_int_equal(view.endpoints[0].state, ENDPOINT_NO_QUORUM);
     assert_int_equal(view.endpoints[0].reach, REACH_ACCEPTS);
     fake_server_stop(&silent);

@@ -49,7 +49,7 @@ static void full_records_come_back(void **state)
     for (size_t i = 0; i < FORGOTTEN_MAX; i++)
         record.replaced[record.replaced_count++].value = record.forgotten[record.forgotten_count++].value = i + 100;
     permit_list_parse(&record.permits, "replace=abc, start=etcd-0", PERMIT_FROM_RECORD);
-    set_record_settle(&record);
+    set_record_update_state(&record);
     bounded_text_init(&text, RECORD_FILE_BYTES);
     assert_true(record_json_write(&record, NULL, 0, &text, &err));
     assert_true(record_json_read(bounded_text_c(&text), text.length_bytes, &other, &err));

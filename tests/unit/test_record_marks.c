@@ -49,11 +49,11 @@ static void marks_come_back(void **state)
         for (unsigned turn = 0; turn < 3; turn++) {
             bool is_marked = turn == 1;
             record.slots[0].has_left = record.slots[1].is_empty = record.has_others = is_marked;
-            record.slots[1].has_left = record.has_moved_away = turn == 1 && way == 1;
+            record.slots[1].has_left = record.has_migrated_away = turn == 1 && way == 1;
             ways[way]();
             assert_int_equal(back.slots[0].has_left, is_marked);
             assert_int_equal(back.slots[1].is_empty, is_marked);
-            assert_int_equal(back.has_moved_away, record.has_moved_away);
+            assert_int_equal(back.has_migrated_away, record.has_migrated_away);
             assert_int_equal(back.has_others, is_marked);
             assert_false(back.slots[0].is_empty || back.slots[1].has_left != record.slots[1].has_left);
         }
@@ -72,7 +72,7 @@ static void a_mark_ends_with_its_member(void **state)
     static const char *const marks = "\"left\":[\"etcd-0\"],\"empty\":[\"etcd-1\",\"etcd-2\"],\"moved-away\":\"true\"";
     static const struct {
         const char *slots, *marked;
-        bool has_left, is_empty, has_moved_away;
+        bool has_left, is_empty, has_migrated_away;
         size_t slot_count;
     } cases[] = {
         {"{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\"}", "{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\",\"etcd-2\":\"\"}", true, true,
@@ -91,7 +91,7 @@ static void a_mark_ends_with_its_member(void **state)
         assert_int_equal(back.slot_count, cases[i].slot_count);
         assert_int_equal(back.slots[0].has_left, cases[i].has_left);
         assert_int_equal(back.slot_count > 1 && back.slots[1].is_empty, cases[i].is_empty);
-        assert_int_equal(back.has_moved_away, cases[i].has_moved_away);
+        assert_int_equal(back.has_migrated_away, cases[i].has_migrated_away);
     }
     assert_false(reads("{\"marked\":[]}"));
     assert_false(reads("{\"marked\":7}"));
@@ -100,15 +100,15 @@ static void a_mark_ends_with_its_member(void **state)
 static void marks_of_a_wrong_kind_are_refused(void **state)
 {
     (void)state;
-    assert_true(reads("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_moved_away &&
+    assert_true(reads("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_migrated_away &&
                 !back.slots[0].has_left);
     assert_true(
         reads("{\"slots\":{\"etcd-0\":\"a0\"},\"left\":[\"etcd-0\",\"etcd-9\"],\"empty\":\"\",\"moved-away\":true}"));
-    assert_true(back.has_moved_away && back.slots[0].has_left);
+    assert_true(back.has_migrated_away && back.slots[0].has_left);
     assert_int_equal(back.slot_count, 1);
     assert_true(reads("{\"slots\":{\"etcd-0\":\"a0\"},\"empty\":[\"etcd-1\"]}") && back.slot_count == 2);
     assert_true(back.slots[1].is_empty && back.slots[1].id.value == 0 && strcmp(back.slots[1].name, "etcd-1") == 0);
-    assert_true(reads("{\"moved-away\":\"true\",\"empty\":null}") && back.has_moved_away);
+    assert_true(reads("{\"moved-away\":\"true\",\"empty\":null}") && back.has_migrated_away);
     assert_false(reads("{\"moved-away\":\"yes\"}"));
     assert_false(reads("{\"moved-away\":1}"));
     assert_true(reads("{\"others\":\"true\"}") && back.has_others);
@@ -131,7 +131,7 @@ static void the_last_snapshot_comes_back(void **state)
 
     (void)state;
     record = (struct set_record){.cluster = {0xc1}};
-    set_record_settle(&record);
+    set_record_update_state(&record);
     assert_true(set_record_note_snapshot(&record, &taken));
     for (size_t way = 0; way < 2; way++) {
         back.snapshot = (struct taken_snapshot){0};

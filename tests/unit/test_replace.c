@@ -65,9 +65,9 @@ static void make(const char *pods)
         view.endpoints[i].leader = cluster.leader;
 }
 
-static void expect(const char *row, enum order_action action, enum reason reason, uint64_t target)
+static void expect(const char *row, enum admin_action action, enum reason reason, uint64_t target)
 {
-    struct order_decision decision = replace_decide(&facts);
+    struct admin_decision decision = replace_decide(&facts);
 
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
         fail_msg("%s: action %d, %s, target %d", row, (int)decision.action, reason_name(decision.reason),
@@ -78,30 +78,30 @@ static void test_by_the_state_of_the_members(void **state)
 {
     static const struct {
         const char *pods;
-        enum order_action action;
+        enum admin_action action;
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"vLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"vL", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"dLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"bLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"ddLvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"d-Lvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"lLvd", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"Lvv", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
-        {"L", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
-        {"Ll", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
-        {"vLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
-        {"vLvvd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 5},
-        {"vLb", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
-        {"vLl", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
-        {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
-        {"dLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
-        {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
-        {"-Lu", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
-        {"vvv", ORDER_WAIT, REASON_ORDER_NO_LEADER, 0},
-        {"uLv", ORDER_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID},
+        {"vLv", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"vL", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"dLv", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"bLv", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"ddLvv", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"d-Lvv", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"lLvd", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"Lvv", ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
+        {"L", ADMIN_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
+        {"Ll", ADMIN_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
+        {"vLd", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vLvvd", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 5},
+        {"vLb", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vLl", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vL-", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
+        {"dLd", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
+        {"-Lv", ADMIN_DONE, REASON_REPLACEMENT_REMOVED, 0},
+        {"-Lu", ADMIN_DONE, REASON_REPLACEMENT_REMOVED, 0},
+        {"vvv", ADMIN_WAIT, REASON_ORDER_NO_LEADER, 0},
+        {"uLv", ADMIN_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID},
     };
 
     (void)state;
@@ -116,13 +116,13 @@ static void test_a_scale_down_finishes_first(void **state)
     (void)state;
     make("vLv");
     set.replicas = 1;
-    expect("healthy", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 2);
+    expect("healthy", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 2);
     make("dLvv");
     set.replicas = 3;
-    expect("dead", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    expect("dead", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
     make("vLv-");
     set.replicas = 3;
-    expect("the member has left", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    expect("the member has left", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
 /* Neither the removal of a member, nor the answer that lets the pod be deleted, may rest on an unknown. */
@@ -134,33 +134,33 @@ static void test_unknown_is_not_absent(void **state)
     for (size_t i = 0; i < 2; i++) {
         make(clusters[i]);
         view.live = LIVE_NO_QUORUM;
-        expect("no quorum", ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+        expect("no quorum", ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
         make(clusters[i]);
         record.state = RECORD_UNREADABLE;
-        expect("unreadable record", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        expect("unreadable record", ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
         make(clusters[i]);
         record.cluster.value = CLUSTER + 1;
-        expect("record of another cluster", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        expect("record of another cluster", ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
         make(clusters[i]);
         record.slots[1].id = record.slots[0].id;
-        expect("two pods with one member", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        expect("two pods with one member", ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
         make(clusters[i]);
         set.answer = API_UNKNOWN;
-        expect("unreadable StatefulSet", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        expect("unreadable StatefulSet", ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
         make(clusters[i]);
         set.start = 1;
-        expect("scaled away", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        expect("scaled away", ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
         make(clusters[i]);
         facts.pod = "other-0";
-        expect("pod of another StatefulSet", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        expect("pod of another StatefulSet", ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
         make(clusters[i]);
         facts.may_rejoin = false;
-        expect("--rejoin=never", ORDER_REFUSE, REASON_REPLACEMENT_NO_REJOIN, 0);
+        expect("--rejoin=never", ADMIN_REFUSE, REASON_REPLACEMENT_NO_REJOIN, 0);
         make(clusters[i]);
         record.restore.state = REQUEST_PENDING;
         strcpy(record.restore.id, "1");
         record.restore.replaces.value = CLUSTER;
-        expect("restore", ORDER_REFUSE, REASON_RESTORE_IN_PROGRESS, 0);
+        expect("restore", ADMIN_REFUSE, REASON_RESTORE_IN_PROGRESS, 0);
     }
 }
 
@@ -170,7 +170,7 @@ static void test_only_the_confirmed_member_is_removed(void **state)
     for (uint64_t confirmed = 0; confirmed <= 2; confirmed += 2) {
         make("vLv");
         facts.confirmed.value = confirmed;
-        expect("another member", ORDER_REFUSE, REASON_REPLACEMENT_CHANGED, 1);
+        expect("another member", ADMIN_REFUSE, REASON_REPLACEMENT_CHANGED, 1);
     }
 }
 
@@ -178,11 +178,11 @@ static void test_only_changes_need_the_lock(void **state)
 {
     static const struct {
         const char *pods;
-        enum order_action action;
+        enum admin_action action;
         enum reason reason;
-    } rows[] = {{"vLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},    {"dLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},
-                {"lLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},    {"Lvv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},
-                {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED}, {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED}};
+    } rows[] = {{"vLv", ADMIN_LOCK, REASON_REPLACEMENT_LOCK},    {"dLv", ADMIN_LOCK, REASON_REPLACEMENT_LOCK},
+                {"lLv", ADMIN_LOCK, REASON_REPLACEMENT_LOCK},    {"Lvv", ADMIN_LOCK, REASON_REPLACEMENT_LOCK},
+                {"-Lv", ADMIN_DONE, REASON_REPLACEMENT_REMOVED}, {"vL-", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED}};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -198,10 +198,10 @@ static void test_with_voters_of_other_sites(void **state)
     make("v");
     add_member('L', 1, UNRECORDED_ID);
     view.endpoints[0].leader = view.endpoints[1].leader = cluster.leader;
-    expect("one", ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, UNRECORDED_ID);
+    expect("one", ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_SITE, UNRECORDED_ID);
     add_member('v', 2, UNRECORDED_ID + 1);
     view.endpoints[2].leader = cluster.leader;
-    expect("two", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    expect("two", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
 static void test_during_a_corrupt_alarm(void **state)
@@ -209,11 +209,11 @@ static void test_during_a_corrupt_alarm(void **state)
     (void)state;
     make("vLv");
     view.endpoints[1].corrupt = (struct alarm_members){1, {{3}}};
-    expect("names another member", ORDER_REFUSE, REASON_REPLACEMENT_OTHER_CORRUPT, 0);
+    expect("names another member", ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_CORRUPT, 0);
     view.endpoints[1].corrupt = (struct alarm_members){2, {{3}, {1}}};
-    expect("names this one too", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    expect("names this one too", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
     view.endpoints[1].corrupt = (struct alarm_members){1, {{0}}};
-    expect("names none", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    expect("names none", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
 int main(void)

@@ -16,53 +16,53 @@
 static const struct row {
     const char *volumes, *applied;
     enum live_cluster live;
-    enum order_action action;
+    enum admin_action action;
     enum reason reason;
     uint64_t target; /* from 1 */
 } rows[] = {
-    {"EHE", "050", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 2},
-    {"EHE", "050", LIVE_UNREACHABLE, ORDER_READ, REASON_RESCUE_NEWEST, 2},
-    {"EHE", "050", LIVE_REACHABLE, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HHE", "350", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HHS", "350", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HSE", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 2},
-    {"HXE", "300", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
-    {"HHEEE", "35000", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 2},
-    {"HHEES", "53000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 5},
-    {"HFEEE", "39000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN,
+    {"EHE", "050", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
+    {"EHE", "050", LIVE_UNREACHABLE, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
+    {"EHE", "050", LIVE_REACHABLE, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HHE", "350", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HHS", "350", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HSE", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 2},
+    {"HXE", "300", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
+    {"HHEEE", "35000", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
+    {"HHEES", "53000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 5},
+    {"HFEEE", "39000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
      2}, /* another cluster's data says nothing of this one */
-    {"HEh", "305", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST,
+    {"HEh", "305", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST,
      3}, /* a learner may have more than the last voter, and is no part of a quorum */
-    {"Hs", "30", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN,
+    {"Hs", "30", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
      2}, /* the learner may have been promoted since */
-    {"Hh", "33", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HEs", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
-    {"EEE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
-    {"EOE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_UNREAD,
+    {"Hh", "33", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HEs", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
+    {"EEE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
+    {"EOE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_UNREAD,
      2}, /* an older release, or damage: no reason to take an old snapshot */
-    {"HOE", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_UNREAD, 2},
-    {"HZE", "300", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
-    {"SSS", "000", LIVE_UNREACHABLE, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 1}, /* a set that was scaled to 0 */
-    {"HQX", "300", LIVE_UNREACHABLE, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED,
+    {"HOE", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_UNREAD, 2},
+    {"HZE", "300", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
+    {"SSS", "000", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 1}, /* a set that was scaled to 0 */
+    {"HQX", "300", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED,
      0}, /* its etcd cannot be reached from here */
-    {"HYE", "390", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST,
+    {"HYE", "390", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST,
      2}, /* its etcd never starts again: what it has applied counts */
-    {"HYE", "930", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
-    {"XXE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
+    {"HYE", "930", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
+    {"XXE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
 };
 
 static struct rescue_facts facts;
 
 /* Each volume that is there tells the whole list. */
-static void make(const struct row *row, struct told_volume *volumes, struct set_record *record)
+static void make(const struct row *row, struct volume_report *volumes, struct set_record *record)
 {
     size_t count = strlen(row->volumes);
 
     *record = (struct set_record){.state = RECORD_CLUSTER, .cluster.value = 0xC1, .slot_count = count};
     for (size_t i = 0; i < count; i++) {
         char letter = row->volumes[i];
-        struct told_volume *volume = &volumes[i];
-        *volume = (struct told_volume){0};
+        struct volume_report *volume = &volumes[i];
+        *volume = (struct volume_report){0};
         snprintf(volume->slot, sizeof volume->slot, "etcd-%zu", i);
         memcpy(record->slots[i].name, volume->slot, sizeof volume->slot);
         record->slots[i].id.value = i + 1;
@@ -81,13 +81,13 @@ static void make(const struct row *row, struct told_volume *volumes, struct set_
 
 static void each_row_is_decided(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct row *row = &rows[i];
-        struct order_decision decision;
+        struct admin_decision decision;
         make(row, volumes, &record);
         facts.live = row->live;
         rescue_gather(volumes, strlen(row->volumes), &record, &facts);
@@ -103,7 +103,7 @@ static void each_row_is_decided(void **state)
 /* Without a set record nothing says which of two clusters is meant. */
 static void two_clusters_are_no_choice(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
@@ -117,7 +117,7 @@ static void two_clusters_are_no_choice(void **state)
 /* People know members by the names of their slots; two addresses of one etcd-usher are one volume. */
 static void who_is_asked_twice_is_one(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
@@ -146,7 +146,7 @@ static void who_is_asked_twice_is_one(void **state)
 /* One that was away while the cluster grew knows nobody of those who came, and they have what was written since. */
 static void who_joined_later_is_waited_for(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
@@ -164,7 +164,7 @@ static void who_joined_later_is_waited_for(void **state)
 /* The list of the newest volume lacks its own member: that was removed a moment before. */
 static void who_was_removed_may_have_the_newest(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
@@ -180,12 +180,12 @@ static void who_was_removed_may_have_the_newest(void **state)
 /* Both sides of a move may have a pod of that name: an empty volume there says nothing of the member here. */
 static void a_name_that_two_sets_have_proves_no_loss(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
     make(&(struct row){.volumes = "HSE", .applied = "300"}, volumes, &record);
-    volumes[3] = (struct told_volume){.slot = "etcd-1", .is_empty = true};
+    volumes[3] = (struct volume_report){.slot = "etcd-1", .is_empty = true};
     facts.live = LIVE_NO_QUORUM;
     rescue_gather(volumes, 4, &record, &facts);
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_MAY_RETURN);
@@ -194,7 +194,7 @@ static void a_name_that_two_sets_have_proves_no_loss(void **state)
 /* While a restore is under way what is newest was moved aside already. */
 static void a_restore_goes_on(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
 
     (void)state;
@@ -208,9 +208,9 @@ static void a_restore_goes_on(void **state)
 /* Each pod asks itself first, and `kubectl usher rescue` wants them to agree. */
 static void all_who_are_asked_name_the_same(void **state)
 {
-    static struct told_volume volumes[8];
+    static struct volume_report volumes[8];
     static struct set_record record;
-    struct told_volume first;
+    struct volume_report first;
 
     (void)state;
     make(&(struct row){.volumes = "EHHEE", .applied = "03300"}, volumes, &record);

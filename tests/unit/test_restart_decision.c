@@ -76,8 +76,8 @@ static void one_down_api_silent(struct bench *b) { one_down(b), b->leave.pod_is_
 static void one_down_no_api(struct bench *b) { one_down_api_silent(b), b->facts.has_api = false; }
 static void one_down_liveness(struct bench *b) { one_down(b), b->leave.pod_is_deleted = TRI_NO; }
 static void one_down_signal(struct bench *b) { one_down(b), b->leave.asked = LEAVE_ASKED_SIGNAL; }
-static void one_down_order(struct bench *b) { one_down(b), b->leave.asked = LEAVE_ASKED_ORDER; }
-static void one_down_set_ends(struct bench *b) { one_down(b), b->facts.set_ends = true; }
+static void one_down_order(struct bench *b) { one_down(b), b->leave.asked = LEAVE_ASKED_ADMIN; }
+static void one_down_set_ends(struct bench *b) { one_down(b), b->facts.set_wants_no_pods = true; }
 static void one_down_deadline(struct bench *b) { one_down(b), b->leave.is_deadline_over = true; }
 static void one_down_we_learn(struct bench *b) { one_down(b), b->view.list.members[OURS].is_learner = true; }
 static void one_down_not_listed(struct bench *b) { one_down(b), b->leave.ours.value = 0xb0; }

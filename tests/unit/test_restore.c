@@ -27,12 +27,12 @@ static enum restore_state fetched; /* what the world says */
 static unsigned fetches;
 static char launch[64 * 1024];
 
-static enum restore_state fetch(void *self, const char *path, char out_words[RESTORE_WORDS_BYTES])
+static enum restore_state fetch(void *self, const char *path, char out_words[RESTORE_STATUS_BYTES])
 {
     (void)self;
     fetches++;
     assert_string_equal(path, scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir));
-    snprintf(out_words, RESTORE_WORDS_BYTES, "the bucket is closed");
+    snprintf(out_words, RESTORE_STATUS_BYTES, "the bucket is closed");
     return fetched;
 }
 
@@ -55,16 +55,16 @@ static int set_up(void **state)
     snprintf(fake.settings.restore_from, sizeof fake.settings.restore_from, "file:/backup.db");
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
     fetches = 0;
-    fetched = RESTORE_COMES;
+    fetched = RESTORE_FETCHING;
     return 0;
 }
 
 static enum reason turn(void)
 {
     struct usher_error err = {0};
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
 
-    if (!join_turn(&usher, &turn, &err))
+    if (!join_iteration(&usher, &turn, &err))
         fail_msg("%s", err.text);
     scratch_read(scratch_path("%s/launch", fake.settings.plan_dir), launch, sizeof launch);
     return turn.decision.reason;
@@ -78,7 +78,7 @@ static void nothing_is_founded_without_it(void **state)
     static const struct {
         enum restore_state state;
         enum reason reason;
-    } rows[] = {{RESTORE_COMES, REASON_SNAPSHOT_COMES},
+    } rows[] = {{RESTORE_FETCHING, REASON_SNAPSHOT_COMES},
                 {RESTORE_UNKNOWN, REASON_SNAPSHOT_COMES},
                 {RESTORE_FAILED, REASON_NO_SNAPSHOT},
                 {RESTORE_TOO_NEW, REASON_SNAPSHOT_TOO_NEW}};
@@ -95,10 +95,10 @@ static void nothing_is_founded_without_it(void **state)
     assert_int_equal(turn(), REASON_SNAPSHOT_COMES);
 }
 
-static struct neighbour neighbour;
+static struct peer_agent neighbour;
 
 static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                 struct neighbour *out)
+                 struct peer_agent *out)
 {
     (void)self, (void)client_urls, (void)deadline;
     for (size_t i = 0; i < count; i++)
@@ -121,12 +121,12 @@ static void the_others_are_heard_as_well(void **state)
 {
     (void)state;
     lay_machine_beside_us();
-    neighbour = (struct neighbour){.word = NEIGHBOUR_OF_CLUSTER, .cluster.value = 0xc2};
+    neighbour = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster.value = 0xc2};
     assert_int_equal(turn(), REASON_CLUSTER_REMEMBERED);
     lay_snapshot();
     assert_int_equal(turn(), REASON_CLUSTER_REMEMBERED);
     assert_int_equal(fetches, 0);
-    neighbour = (struct neighbour){.word = NEIGHBOUR_EMPTY};
+    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
     assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
 }
 
@@ -145,7 +145,7 @@ static void what_the_launcher_is_told(void **state)
     assert_non_null(strstr(launch, "\ninitial-cluster-state=existing\n"));
     assert_non_null(strstr(launch, scratch_path("\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=7\nend=1\n",
                                                 fake.settings.data_dir)));
-    assert_non_null(strstr(launch, scratch_path("-%s\n", usher.notes.nonce))); /* a token of its own, and so IDs */
+    assert_non_null(strstr(launch, scratch_path("-%s\n", usher.state_file.nonce))); /* a token of its own, and so IDs */
     scratch_read(scratch_path("%s/etcd.env", fake.settings.plan_dir), launch, sizeof launch);
     assert_non_null(strstr(launch, "ETCD_INITIAL_CLUSTER_STATE='existing'"));
     assert_int_equal(plan_read(&fake.settings, &plan, &founds), PLAN_FILE_READ);
@@ -235,13 +235,13 @@ static void whoever_held_it_up_hides_nobody(void **state)
     lay_snapshot();
     lay_machine_beside_us();
     give_up_cluster();
-    neighbour = (struct neighbour){.word = NEIGHBOUR_EMPTY};
+    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
     assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
-    neighbour = (struct neighbour){.word = NEIGHBOUR_UNKNOWN};
+    neighbour = (struct peer_agent){.word = PEER_AGENT_UNKNOWN};
     fake.other_pod = (struct pod_facts){.answer = API_NOT_FOUND};
     assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
-    neighbour = (struct neighbour){.word = NEIGHBOUR_EMPTY};
+    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
     assert_int_equal(turn(), REASON_RESTORE_BEGINS);
 }
 
@@ -280,10 +280,10 @@ static void while_it_is_restored(void **state)
     assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
     lock = open(scratch_path("%s/" RESTORE_SNAPSHOT, data_dir), O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(lock, LOCK_EX), 0);
-    assert_true(wal_is_restored_now(data_dir));
+    assert_true(wal_is_being_restored(data_dir));
     assert_int_equal(turn(), REASON_ETCD_LIVES);
     close(lock);
-    assert_false(wal_is_restored_now(data_dir));
+    assert_false(wal_is_being_restored(data_dir));
     assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
 }
 

@@ -14,7 +14,7 @@ enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site *
 
 static struct bench *bench;
 static struct restore_facts facts;
-static struct told_volume told[AGENTS];
+static struct volume_report told[AGENTS];
 static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379",
                                          "http://east:2379"};
 static enum member_presence by_api[AGENTS];
@@ -24,7 +24,7 @@ static const bool our_pods[AGENTS] = {true, true, true, false};
 
 static void tell(size_t n, uint64_t revision)
 {
-    told[n] = (struct told_volume){
+    told[n] = (struct volume_report){
         .cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
     snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n % 3);
     bench_set(told[n].url, URL_BYTES, urls[n]);
@@ -35,7 +35,7 @@ static void tell(size_t n, uint64_t revision)
 
 static void lose(size_t n)
 {
-    told[n] = (struct told_volume){.has_agent = true, .takes_requests = true, .is_empty = true};
+    told[n] = (struct volume_report){.has_agent = true, .takes_requests = true, .is_empty = true};
     snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n);
     bench->record.slots[n].is_empty = true;
 }
@@ -45,7 +45,7 @@ static void set_scene(void)
 {
     bench = scene_new();
     facts = (struct restore_facts){
-        .mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_patience_over = true};
+        .mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_wait_over = true};
     facts.chosen = (struct restore_source){.name = "s3://backups/west/one.db", .revision = SCENE_REVISION};
     wanted = (struct wanted_pods){.count = 3, .names = {"pod-0", "pod-1", "pod-2"}};
     memset(told, 0, sizeof told);
@@ -110,7 +110,7 @@ static void record_backup(uint64_t cluster, uint64_t revision)
 static void rescue(void) { facts.mode = RESTORE_FROM_VOLUME; }
 static void join(void) { facts.mode = RESTORE_BY_JOINING, facts.is_staged = false, bench->facts.snapshot.bytes = 0; }
 static void unstaged(void) { facts.is_staged = false; }
-static void impatient(void) { facts.is_patience_over = false; }
+static void impatient(void) { facts.is_wait_over = false; }
 static void allow_older(void) { facts.allows_older = true; }
 static void again(void) { facts.is_again = true; }
 static void folder(void) { facts.folder = "s3://backups/west"; }
@@ -118,7 +118,7 @@ static void similar_folder(void) { facts.folder = "s3://backups/we"; }
 static void other_snapshot(void) { bench->facts.snapshot.sha256[0] = '0', facts.chosen.name[18] = 'x'; }
 static void unreadable_record(void) { bench->record.state = RECORD_UNREADABLE; }
 static void empty_record(void) { bench->record = (struct set_record){.state = RECORD_EMPTY}; }
-static void moved_away(void) { bench->record.has_moved_away = true; }
+static void moved_away(void) { bench->record.has_migrated_away = true; }
 static void small_quota(void) { bench->facts.quota_bytes = 1; }
 static void old_etcd(void) { bench->facts.etcd_version[2] = '5'; }
 static void newer_volume(void) { tell(0, SCENE_REVISION + 1); }
@@ -129,14 +129,14 @@ static void chosen_of_earlier_cluster(void)
 {
     earlier_cluster(), facts.chosen.cluster.value = 0xc0, facts.chosen.revision = 999;
 }
-static void third_is_silent(void) { told[2] = (struct told_volume){0}, bench->record.slots[2].is_empty = false; }
+static void third_is_silent(void) { told[2] = (struct volume_report){0}, bench->record.slots[2].is_empty = false; }
 static void third_is_gone(void) { is_gone[2] = true; }
 static void third_is_down(void) { by_api[2] = PRESENCE_DOWN; }
 static void third_is_ready(void) { by_api[2] = PRESENCE_READY; }
-static void third_is_in_init(void) { told[2] = (struct told_volume){0}; }
+static void third_is_in_init(void) { told[2] = (struct volume_report){0}; }
 static void third_is_unread(void) { tell(2, 0), told[2].data = (struct last_data){0}; }
 static void third_is_old(void) { told[2].takes_requests = false; }
-static void second_has_no_agent(void) { told[1] = (struct told_volume){0}; }
+static void second_has_no_agent(void) { told[1] = (struct volume_report){0}; }
 static void second_is_equal(void) { tell(1, SCENE_REVISION); }
 static void third_is_lost(void) { third_is_silent(), third_is_gone(); }
 static void third_is_equal(void) { tell(2, SCENE_REVISION); }
@@ -161,7 +161,7 @@ static void third_has_rejoined(void) { third_is_silent(), tell(2, SCENE_REVISION
 static void namesake_answers(void) { tell(EAST, SCENE_REVISION), bench_set(told[EAST].slot, NAME_BYTES, "pod-2"); }
 static void replaced_elsewhere(void)
 {
-    told[EAST] = (struct told_volume){.replaced_count = 1, .replaced = {bench->record.cluster}};
+    told[EAST] = (struct volume_report){.replaced_count = 1, .replaced = {bench->record.cluster}};
 }
 
 static void restored(void)
@@ -326,7 +326,7 @@ static void the_request_holds_what_was_decided(void **state)
     bench->record.restore.min_revision = 7000;
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 7000 + SCENE_BUMP);
-    told[EAST] = (struct told_volume){.has_agent = true, .is_empty = true, .min_revision = 9000};
+    told[EAST] = (struct volume_report){.has_agent = true, .is_empty = true, .min_revision = 9000};
     (void)decide();
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 9000 + SCENE_BUMP);

@@ -85,41 +85,41 @@ static void the_next_step(void **state)
 {
     static const struct {
         const char *name, *cluster;
-        enum order_action action;
+        enum admin_action action;
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"the leadership goes first, to one who stays", "ooonnn", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 4},
-        {"then one after another", "ooo*nnn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"the dead before the living", "oox*nnn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 3},
-        {"a dead one that stays is no hindrance", "ooo*nnd", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"nobody fit to lead is a wait", "*oonnd", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 3},
-        {"one old, one new", "*on", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
-        {"and the new one alone", "o*n", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"a learner goes at any time", "ln", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"also while the rest is ill", "lodn*n", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"and before the leadership moves", "*olnn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 2},
-        {"who stays has to carry the cluster alone", "ooo*ndd", ORDER_WAIT, REASON_RETIRE_QUORUM, 0},
-        {"a quorum answered, though some are silent from here", "xxx*nnn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"too many are", "xxxx*nnn", ORDER_WAIT, REASON_RETIRE_QUORUM, 0},
-        {"a learner that stays votes first", "ooo*nnj", ORDER_WAIT, REASON_RETIRE_LEARNER_FIRST, 0},
-        {"of one old and one new, too", "oj", ORDER_WAIT, REASON_RETIRE_LEARNER_FIRST, 0},
-        {"where enough vote nobody waits for it", "ooo*nnnj", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"all were named", "ooo", ORDER_REFUSE, REASON_RETIRE_NOBODY_STAYS, 0},
-        {"the only one", "o", ORDER_REFUSE, REASON_RETIRE_NOBODY_STAYS, 0},
-        {"too early: one of the new ones has joined", "ooo*n", ORDER_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
-        {"two have", "ooo*nn", ORDER_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
-        {"nor does a learner go then", "loo*n", ORDER_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
-        {"five shrink to three", "ooooo*nnn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"one of three", "o*nn", ORDER_REMOVE, REASON_RETIRE_REMOVE, 1},
-        {"all are gone", "nnn", ORDER_DONE, REASON_RETIRE_DONE, 0},
+        {"the leadership goes first, to one who stays", "ooonnn", ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, 4},
+        {"then one after another", "ooo*nnn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"the dead before the living", "oox*nnn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 3},
+        {"a dead one that stays is no hindrance", "ooo*nnd", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"nobody fit to lead is a wait", "*oonnd", ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, 3},
+        {"one old, one new", "*on", ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
+        {"and the new one alone", "o*n", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"a learner goes at any time", "ln", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"also while the rest is ill", "lodn*n", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"and before the leadership moves", "*olnn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 2},
+        {"who stays has to carry the cluster alone", "ooo*ndd", ADMIN_WAIT, REASON_RETIRE_QUORUM, 0},
+        {"a quorum answered, though some are silent from here", "xxx*nnn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"too many are", "xxxx*nnn", ADMIN_WAIT, REASON_RETIRE_QUORUM, 0},
+        {"a learner that stays votes first", "ooo*nnj", ADMIN_WAIT, REASON_RETIRE_LEARNER_FIRST, 0},
+        {"of one old and one new, too", "oj", ADMIN_WAIT, REASON_RETIRE_LEARNER_FIRST, 0},
+        {"where enough vote nobody waits for it", "ooo*nnnj", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"all were named", "ooo", ADMIN_REFUSE, REASON_RETIRE_NOBODY_STAYS, 0},
+        {"the only one", "o", ADMIN_REFUSE, REASON_RETIRE_NOBODY_STAYS, 0},
+        {"too early: one of the new ones has joined", "ooo*n", ADMIN_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
+        {"two have", "ooo*nn", ADMIN_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
+        {"nor does a learner go then", "loo*n", ADMIN_REFUSE, REASON_RETIRE_TOO_FEW_STAY, 0},
+        {"five shrink to three", "ooooo*nnn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"one of three", "o*nn", ADMIN_REMOVE, REASON_RETIRE_REMOVE, 1},
+        {"all are gone", "nnn", ADMIN_DONE, REASON_RETIRE_DONE, 0},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct order_decision decision;
+        struct admin_decision decision;
         make(rows[i].cluster);
-        decision = retire_decide(&facts, whom, whom_count);
+        decision = remove_member_decide(&facts, whom, whom_count);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
             decision.target.value != rows[i].target)
             fail_msg("%s: %s: %d, %s, %llu", rows[i].name, rows[i].cluster, (int)decision.action,
@@ -133,11 +133,11 @@ static void who_is_named_twice_or_gone(void **state)
 
     (void)state;
     make("n*nn");
-    assert_int_equal(retire_decide(&facts, twice, 3).target.value, 1);
-    assert_int_equal(retire_decide(&facts, gone, 2).action, ORDER_DONE);
+    assert_int_equal(remove_member_decide(&facts, twice, 3).target.value, 1);
+    assert_int_equal(remove_member_decide(&facts, gone, 2).action, ADMIN_DONE);
     view->live = LIVE_NO_QUORUM;
-    assert_int_equal(retire_decide(&facts, twice, 3).reason, REASON_ORDER_NO_QUORUM);
-    assert_int_equal(retire_decide(&facts, gone, 2).action, ORDER_WAIT);
+    assert_int_equal(remove_member_decide(&facts, twice, 3).reason, REASON_ORDER_NO_QUORUM);
+    assert_int_equal(remove_member_decide(&facts, gone, 2).action, ADMIN_WAIT);
 }
 
 static void who_leads_then(void **state)
@@ -148,32 +148,32 @@ static void who_leads_then(void **state)
     (void)state;
     make("*onnn");
     facts.record = &record; /* the others may be the next to go */
-    assert_int_equal(retire_decide(&facts, whom, whom_count).target.value, 3);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 3);
     facts.record = NULL;
-    assert_int_equal(retire_decide(&facts, whom, whom_count).target.value, 2);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 2);
     view->endpoints[1].raft_applied_index = 100; /* lags behind */
-    assert_int_equal(retire_decide(&facts, whom, whom_count).target.value, 3);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 3);
     facts.preference_count = 1;
     snprintf(facts.preferences[0], NAME_BYTES, "4");
-    assert_int_equal(retire_decide(&facts, whom, whom_count).target.value, 4);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 4);
     for (size_t i = 1; i < 4; i++)
         view->endpoints[i].raft_applied_index = 100;
-    assert_int_equal(retire_decide(&facts, whom, whom_count).reason, REASON_HANDOVER_NOBODY_FIT);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).reason, REASON_HANDOVER_NOBODY_FIT);
     facts.leader.value = 0x99; /* out already, and does not know it yet */
-    assert_int_equal(retire_decide(&facts, whom, whom_count).reason, REASON_ORDER_NO_LEADER);
+    assert_int_equal(remove_member_decide(&facts, whom, whom_count).reason, REASON_ORDER_NO_LEADER);
 }
 
 static void what_is_left_is_told(void **state)
 {
-    struct retire_rest rest;
+    struct remaining_voters rest;
 
     (void)state;
     make("o*nnnnd");
-    rest = retire_rest_without(&facts, whom[0]);
+    rest = remove_member_remaining_voters(&facts, whom[0]);
     assert_int_equal(rest.voters, 5);
     assert_int_equal(rest.may_fail, 1);
     make("on");
-    assert_int_equal(retire_rest_without(&facts, whom[0]).may_fail, 0);
+    assert_int_equal(remove_member_remaining_voters(&facts, whom[0]).may_fail, 0);
 }
 
 /* --- every cluster
@@ -207,18 +207,18 @@ static void walk(const char *start, size_t leader)
 
     snprintf(cluster, sizeof cluster, "%s", start);
     for (;; steps++) {
-        struct order_decision decision;
+        struct admin_decision decision;
         struct counted rest;
         size_t at;
         make(cluster);
         set_leader((struct member_id){leader + 1});
-        decision = retire_decide(&facts, whom, whom_count);
-        if (decision.action == ORDER_DONE || decision.action == ORDER_WAIT || decision.action == ORDER_REFUSE)
+        decision = remove_member_decide(&facts, whom, whom_count);
+        if (decision.action == ADMIN_DONE || decision.action == ADMIN_WAIT || decision.action == ADMIN_REFUSE)
             break;
         at = (size_t)decision.target.value - 1;
         if (decision.target.value == 0 || at >= strlen(cluster) || steps > 2 * strlen(start))
             fail_msg("%s: %s: nobody, or no end", start, cluster);
-        if (decision.action == ORDER_MOVE_LEADER) {
+        if (decision.action == ADMIN_MOVE_LEADER) {
             if (cluster[at] != 'n')
                 fail_msg("%s: %s: %c shall lead", start, cluster, cluster[at]);
             leader = at;
@@ -268,31 +268,31 @@ static void whose_it_is(void **state)
         uint64_t id;
         bool is_unstarted, is_learner, has_agent, is_dead, we_founded;
         enum record_state record;
-        enum reason named, by_side;
+        enum reason named, by_site;
     } rows[] = {
         {"an old machine", "http://vm-1:2380", 9, .record = RECORD_CLUSTER},
         {"a dead one", "http://vm-1:2380", 9, .is_dead = true, .record = RECORD_CLUSTER},
         {"of the other side, with an agent", "http://etcd-0.west:2380", 9, .has_agent = true, .record = RECORD_CLUSTER,
-         .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_NEWER_SIDE},
+         .named = REASON_RETIRE_HAS_AGENT, .by_site = REASON_RETIRE_NEWER_SIDE},
         {"of the other side, where ours founded the cluster", "http://etcd-0.east:2380", 9, .we_founded = true,
-         .record = RECORD_CLUSTER, .by_side = REASON_RETIRE_NEWER_SIDE},
+         .record = RECORD_CLUSTER, .by_site = REASON_RETIRE_NEWER_SIDE},
         {"ours, by the record", "http://elsewhere:2380", 2, .record = RECORD_CLUSTER, .named = REASON_RETIRE_HAS_AGENT,
-         .by_side = REASON_RETIRE_HAS_AGENT},
+         .by_site = REASON_RETIRE_HAS_AGENT},
         {"ours, by its private name", "http://etcd-7.peers:2380", 9, .record = RECORD_CLUSTER,
-         .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_HAS_AGENT},
+         .named = REASON_RETIRE_HAS_AGENT, .by_site = REASON_RETIRE_HAS_AGENT},
         {"ours, and dead", "http://etcd-2.peers:2380", 3, .is_dead = true, .record = RECORD_CLUSTER,
-         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+         .by_site = REASON_RETIRE_SIDE_UNKNOWN},
         {"this pod's own", "http://elsewhere:2380", 5, .record = RECORD_NOT_CONFIGURED,
-         .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_NO_RECORD},
+         .named = REASON_RETIRE_HAS_AGENT, .by_site = REASON_RETIRE_NO_RECORD},
         {"it joins", "http://vm-1:2380", 9, .is_learner = true, .record = RECORD_CLUSTER,
-         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+         .by_site = REASON_RETIRE_SIDE_UNKNOWN},
         {"it never ran", "http://vm-1:2380", 9, .is_unstarted = true, .record = RECORD_CLUSTER,
-         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+         .by_site = REASON_RETIRE_SIDE_UNKNOWN},
         {"without a record", "http://vm-1:2380", 9, .record = RECORD_NOT_CONFIGURED,
-         .by_side = REASON_RETIRE_NO_RECORD},
-        {"with an empty one", "http://vm-1:2380", 9, .record = RECORD_EMPTY, .by_side = REASON_RETIRE_NO_RECORD},
+         .by_site = REASON_RETIRE_NO_RECORD},
+        {"with an empty one", "http://vm-1:2380", 9, .record = RECORD_EMPTY, .by_site = REASON_RETIRE_NO_RECORD},
         {"with one that cannot be read", "http://vm-1:2380", 9, .record = RECORD_UNREADABLE,
-         .named = REASON_RETIRE_NO_RECORD, .by_side = REASON_RETIRE_NO_RECORD},
+         .named = REASON_RETIRE_NO_RECORD, .by_site = REASON_RETIRE_NO_RECORD},
     };
     static struct set_record record;
     static const struct url_list peer_urls = {1, {"http://etcd-0.peers:2380"}};
@@ -301,7 +301,7 @@ static void whose_it_is(void **state)
     (void)state;
     make("n");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct retire_facts asked = {.view = view, .book = {&record, &set, &peer_urls, NULL, {0}}, .ours = {5}};
+        struct remove_member_facts asked = {.view = view, .book = {&record, &set, &peer_urls, NULL, {0}}, .ours = {5}};
         struct member *member = &view->list.members[0];
         record = (struct set_record){.state = rows[i].record, .cluster = {CLUSTER}, .slot_count = 3};
         snprintf(record.claim.nonce, NONCE_BYTES, "%s", rows[i].we_founded ? "n1" : "");
@@ -312,13 +312,13 @@ static void whose_it_is(void **state)
         snprintf(member->peer_urls.url[0], URL_BYTES, "%s", rows[i].url);
         asked.has_agent[0] = rows[i].has_agent;
         asked.is_dead[0] = rows[i].is_dead;
-        if (retire_objection(&asked, 0) != rows[i].named)
-            fail_msg("%s, named: %s", rows[i].name, reason_name(retire_objection(&asked, 0)));
-        asked.by_side = true;
-        if (retire_objection(&asked, 0) != rows[i].by_side)
-            fail_msg("%s, by side: %s", rows[i].name, reason_name(retire_objection(&asked, 0)));
+        if (remove_member_objection(&asked, 0) != rows[i].named)
+            fail_msg("%s, named: %s", rows[i].name, reason_name(remove_member_objection(&asked, 0)));
+        asked.by_site = true;
+        if (remove_member_objection(&asked, 0) != rows[i].by_site)
+            fail_msg("%s, by side: %s", rows[i].name, reason_name(remove_member_objection(&asked, 0)));
         record.cluster.value = 0x99;
-        assert_int_equal(retire_objection(&asked, 0), REASON_RETIRE_NO_RECORD);
+        assert_int_equal(remove_member_objection(&asked, 0), REASON_RETIRE_NO_RECORD);
     }
 }
 

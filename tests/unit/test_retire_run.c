@@ -14,7 +14,7 @@
 #include "usher/operate/admin.h"
 
 static struct fake_world fake;
-static struct order *order;
+static struct admin_command *order;
 static struct usher_error err;
 static char said[16384];
 static unsigned looks_at_write, lost_answers, refusals, new_members, agents_at;
@@ -127,7 +127,7 @@ static int begin(void **state)
     fake.record.slot_count = 3;
     snprintf(fake.settings.pod_name, NAME_BYTES, "etcd-3");
     order = calloc(1, sizeof *order);
-    order_init(order, &fake.settings, &fake.world, &fake.store);
+    admin_init(order, &fake.settings, &fake.world, &fake.store);
     order->say = say;
     said[0] = written_through[0] = '\0';
     looks_at_write = lost_answers = refusals = new_members = agents_at = 0;
@@ -166,7 +166,7 @@ static void the_other_side_goes(void **state)
     fake.settings.other_side = true;
     lost_answers = new_members = 1;
     silence(1);
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("45677");
     assert_string_equal(written_through, "0333"); /* who led hands over, and who leads then takes out the rest */
     assert_said(said,
@@ -179,7 +179,7 @@ static void the_other_side_goes(void **state)
 
 static bool was_asked; /* in the last look */
 
-static bool look_where(void *self, const struct look_request *request, struct deadline deadline,
+static bool look_where(void *self, const struct poll_request *request, struct deadline deadline,
                        struct cluster_view *out, struct usher_error *problem)
 {
     (void)self;
@@ -198,16 +198,16 @@ static void the_given_endpoints_are_asked_each_time(void **state)
     (void)state;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://vm-0:2379");
-    fake.world.look = look_where;
-    order_look(order);
+    fake.world.poll_cluster = look_where;
+    admin_poll(order);
     assert_true(was_asked);
-    order_look(order);
+    admin_poll(order);
     assert_true(was_asked);
 }
 
 static char skipped[16]; /* of each look at all members: does it wait for nobody who was silent in the last one? */
 
-static bool look_for_skipped(void *self, const struct look_request *request, struct deadline deadline,
+static bool look_for_skipped(void *self, const struct poll_request *request, struct deadline deadline,
                              struct cluster_view *out, struct usher_error *problem)
 {
     bool skips = false;
@@ -216,11 +216,11 @@ static bool look_for_skipped(void *self, const struct look_request *request, str
     (void)deadline;
     (void)problem;
     for (size_t i = 0; i < request->address_count; i++) {
-        if (request->addresses[i].was_silent)
+        if (request->addresses[i].was_unresponsive)
             assert_string_equal(request->addresses[i].text, "http://1");
-        skips |= request->addresses[i].was_silent;
+        skips |= request->addresses[i].was_unresponsive;
     }
-    if (!request->first_barrier_is_enough)
+    if (!request->first_linearizable_read_is_enough)
         snprintf(skipped + strlen(skipped), sizeof skipped - strlen(skipped), "%d", skips);
     fake.looks++;
     *out = fake.view;
@@ -231,12 +231,12 @@ static bool look_for_skipped(void *self, const struct look_request *request, str
 static void the_silent_are_waited_for_once(void **state)
 {
     (void)state;
-    fake.world.look = look_for_skipped;
+    fake.world.poll_cluster = look_for_skipped;
     skipped[0] = '\0';
     silence(1);
     refusals = 1;
     name("vm-2");
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_string_equal(skipped, "0101"); /* at first, behind the check, when etcd has refused, when it is done */
 }
 
@@ -255,16 +255,17 @@ static void a_person_is_asked_which_side_goes(void **state)
     fake.settings.other_side = true;
     order->ask = answer;
     says_yes = false;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
     assert_said(said, "keep    etcd-5 (6, http://5)\nremove  vm-0 (1, http://0)\n");
     assert_said(err.text, "nothing was changed");
     says_yes = true;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("456");
     said[0] = '\0';
     order->whom_count = 0, order->was_checked = false;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE); /* nobody is left to be asked about */
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err),
+                     USHER_EXIT_DONE); /* nobody is left to be asked about */
     assert_null(strstr(said, "keep  "));
 }
 
@@ -272,7 +273,7 @@ static void a_dry_run_tells_all_of_it(void **state)
 {
     (void)state;
     fake.settings.other_side = fake.settings.is_dry_run = true;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("123456");
     assert_string_equal(written_through, "");
     assert_said(said, "would transfer leadership from vm-0 (1, http://0) to etcd-3 (4, http://3)\nwould remove vm-0 ");
@@ -289,7 +290,7 @@ static void a_dry_run_ends_where_it_would_wait(void **state)
         fake.view.endpoints[i].state = ENDPOINT_LEARNER;
     }
     name("vm-0"), name("vm-1"), name("vm-2");
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_TIMEOUT);
     assert_string_equal(said, "would remove vm-1 (2, http://1). Remaining voters: 3; failures tolerated: 1\n");
     assert_said(err.text, reason_sentence(REASON_RETIRE_LEARNER_FIRST));
 }
@@ -299,7 +300,7 @@ static void etcd_may_refuse_for_a_while(void **state)
     (void)state;
     name("vm-2");
     refusals = 5;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("12456");
     char expected[1024];
     snprintf(expected, sizeof expected,
@@ -314,7 +315,7 @@ static void but_not_for_ever(void **state)
     (void)state;
     name("vm-2");
     refusals = 1000000;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_TIMEOUT);
     assert_members("123456");
     assert_true(1000000 - refusals < 200);
     assert_said(err.text, "unhealthy cluster");
@@ -324,7 +325,7 @@ static void who_is_gone_is_told(void **state)
 {
     (void)state;
     name("8e9e05c52164694d"), name("vm-2"), name("3");
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("12456");
     assert_said(said, "member 8e9e05c52164694d is not a member of this cluster: it was already removed, or the ID is "
                       "wrong\nremoving vm-2 ");
@@ -335,7 +336,7 @@ static void who_is_waited_for_is_named(void **state)
     (void)state;
     fake.settings.other_side = true;
     silence(4), silence(5);
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_TIMEOUT);
     assert_members("123456");
     assert_said(said, reason_sentence(REASON_RETIRE_QUORUM));
     assert_said(said, "\n"
@@ -350,7 +351,7 @@ static void who_does_not_reach_whom_is_told(void **state)
     (void)state;
     fake.settings.other_side = true;
     silence(4), silence(5);
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_TIMEOUT);
     assert_said(said, "\nvm-0 (1, http://0) has no peer connection to http://etcd-4.peers:2380\n");
     assert_said(said, "\nthis pod gets no response from etcd-4 (5, http://4)\n");
     told = strstr(said, "`kubectl usher hosts`");
@@ -362,7 +363,7 @@ static void who_has_an_agent_stays(void **state)
 {
     (void)state;
     name("vm-1"), name("etcd-4"), name("etcd-5");
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
     assert_said(err.text, "(5, http://4), ");
     assert_said(err.text, "(6, http://5): ");
@@ -375,7 +376,7 @@ static void so_does_one_of_the_other_side(void **state)
     (void)state;
     fake.settings.other_side = true;
     agents_at = 1 << 2;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
     assert_said(err.text, "vm-2 (3, http://2): ");
     assert_said(err.text, reason_sentence(REASON_RETIRE_NEWER_SIDE));
@@ -388,11 +389,11 @@ static void but_our_dead_may_go(void **state)
     name("etcd-5");
     silence(5);
     fake.shows_connected = true;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
     fake.shows_connected = false;
     order->whom_count = 0;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("12345");
 }
 
@@ -401,12 +402,12 @@ static void sides_are_never_guessed(void **state)
     (void)state;
     fake.settings.other_side = true;
     fake.record_is_unreadable = true;
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_said(err.text, "the test's record is not readable");
     fake.record_is_unreadable = false;
     snprintf(fake.view.list.members[1].peer_urls.url[0], URL_BYTES, "http://etcd-9.example.com:2380");
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-3.example.com:2380");
-    assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
+    assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_said(err.text, "vm-1 (2, http://1): ");
     assert_said(err.text, reason_sentence(REASON_RETIRE_SIDE_UNKNOWN));
     assert_members("123456");

@@ -16,7 +16,7 @@ enum { MB = 1000 * 1000, HOUR_MS = 3600 * 1000 };
 static struct fake_world fake;
 static struct sidecar sidecar;
 static struct leave_facts cluster;
-static struct room_facts facts;
+static struct defrag_schedule_facts facts;
 static unsigned begun;
 static enum tri answer;
 static bool is_taking;
@@ -37,8 +37,8 @@ static enum tri ask(void *self, struct usher_error *err)
     return answer;
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX])
+static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                                 struct reported_snapshot out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
     memset(out, 0, MEMBERS_MAX * sizeof out[0]);
@@ -57,17 +57,17 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.begin_shrink = begin;
-    fake.world.ask_shrink = ask;
-    fake.world.told_snapshots = told_snapshots;
-    fake.settings.shrink_at = (struct day_span){0, DAY_MINUTES};
+    fake.world.begin_defrag = begin;
+    fake.world.poll_defrag = ask;
+    fake.world.read_agent_snapshots = read_agent_snapshots;
+    fake.settings.defrag_at = (struct day_span){0, DAY_MINUTES};
     fake_world_sidecar(&fake, &sidecar);
     for (size_t i = 0; i < 3; i++)
         size(i, 400, 100);
     cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
-    facts = (struct room_facts){
-        .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .led_ms = HOUR_MS, .since_last_ms = -1};
+    facts = (struct defrag_schedule_facts){
+        .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .leader_for_ms = HOUR_MS, .since_last_ms = -1};
     begun = 0;
     is_taking = false;
     answer = TRI_UNKNOWN;
@@ -77,77 +77,77 @@ static int set_up(void **state)
 static void at_its_hour_where_it_is_worth_it(void **state)
 {
     (void)state;
-    assert_true(room_wants_shrink(&facts));
+    assert_true(defrag_schedule_should_start(&facts));
     for (size_t i = 0; i < 3; i++)
         size(i, 400, 300);
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     size(2, 400, 200); /* the last one alone, and just half */
-    assert_true(room_wants_shrink(&facts));
+    assert_true(defrag_schedule_should_start(&facts));
     size(2, 150, 60); /* little to win */
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     size(2, 900, 700);
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     facts.quota_bytes = (int64_t)1000 * MB; /* and no writes soon */
-    assert_true(room_wants_shrink(&facts));
+    assert_true(defrag_schedule_should_start(&facts));
     facts.quota_bytes = 0;
     fake.view.endpoints[1].no_space.count = 1; /* nor is anything counted */
-    assert_true(room_wants_shrink(&facts));
+    assert_true(defrag_schedule_should_start(&facts));
 }
 
 static void at_no_other_hour(void **state)
 {
     (void)state;
     facts.minute = 5 * 60;
-    assert_false(room_is_hour(&facts));
+    assert_false(defrag_schedule_is_open(&facts));
     facts.span = (struct day_span){23 * 60, 60}; /* across midnight */
-    assert_false(room_is_hour(&facts));
+    assert_false(defrag_schedule_is_open(&facts));
     facts.minute = 30;
-    assert_true(room_is_hour(&facts));
+    assert_true(defrag_schedule_is_open(&facts));
     facts.minute = 23 * 60;
-    assert_true(room_is_hour(&facts));
+    assert_true(defrag_schedule_is_open(&facts));
     facts.span = (struct day_span){0, 0};
     facts.minute = 0;
-    assert_false(room_is_hour(&facts));
+    assert_false(defrag_schedule_is_open(&facts));
 }
 
 static void nor_beside_anything_else(void **state)
 {
-    struct room_facts good = facts;
+    struct defrag_schedule_facts good = facts;
 
     (void)state;
-    facts.snapshot_is_read = true;
-    assert_false(room_wants_shrink(&facts));
+    facts.snapshot_in_progress = true;
+    assert_false(defrag_schedule_should_start(&facts));
     facts = good;
-    facts.led_ms = -1; /* another one leads */
-    assert_false(room_wants_shrink(&facts));
+    facts.leader_for_ms = -1; /* another one leads */
+    assert_false(defrag_schedule_should_start(&facts));
     facts = good;
     facts.since_last_ms = HOUR_MS;
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     facts = good;
     fake.view.list.members[2].is_learner = true;
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     fake.view.list.members[2].is_learner = false;
     cluster.health.is_healthy[1] = false;
-    assert_false(room_wants_shrink(&facts));
+    assert_false(defrag_schedule_should_start(&facts));
     cluster.health.is_healthy[1] = true;
     fake.view.endpoints[2].db_in_use_bytes = 0; /* who does not tell is not empty; the others are */
-    assert_true(room_wants_shrink(&facts));
+    assert_true(defrag_schedule_should_start(&facts));
 }
 
 static void take_turn_after(int64_t ms)
 {
     fake.jumped_ms += ms;
-    sidecar.turn.quorum_read_at_ms = sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
-    fake_world_take(&sidecar, &duty_room);
+    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    fake_world_take(&sidecar, &task_defrag_schedule);
 }
 
 static void the_leaders_sidecar_begins_one(void **state)
 {
     (void)state;
-    sidecar.turn.own.leader = (struct member_id){1};
+    sidecar.iteration.own.leader = (struct member_id){1};
     take_turn_after(0);
     assert_int_equal(begun, 0); /* it leads since a moment ago */
-    take_turn_after(ROOM_LED_MS);
+    take_turn_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
     answer = TRI_NO;
     take_turn_after(HOUR_MS);
@@ -156,7 +156,7 @@ static void the_leaders_sidecar_begins_one(void **state)
     take_turn_after(HOUR_MS);
     assert_int_equal(begun, 1);
     answer = TRI_YES;
-    take_turn_after(ROOM_AGAIN_MS);
+    take_turn_after(DEFRAG_INTERVAL_MS);
     assert_int_equal(begun, 2);
 }
 
@@ -165,13 +165,13 @@ static void beside_a_schedule(void **state)
 {
     (void)state;
     fake.settings.snapshot_every_ms = HOUR_MS;
-    sidecar.turn.own.leader = (struct member_id){1};
+    sidecar.iteration.own.leader = (struct member_id){1};
     is_taking = true;
     take_turn_after(0);
-    take_turn_after(ROOM_LED_MS);
+    take_turn_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 0);
     is_taking = false;
-    take_turn_after(ROOM_LED_MS);
+    take_turn_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
 }
 

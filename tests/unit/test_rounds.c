@@ -22,9 +22,9 @@ struct bench {
     struct settings settings;
     struct fake_server etcds[ETCDS], sidecar;
     char metrics[ETCDS][METRICS_BYTES_MAX];
-    struct snapshot_board *board;
-    struct rounds *rounds;
-    struct snapshot seen;
+    struct status_board *board;
+    struct cluster_poll *rounds;
+    struct published_status seen;
 };
 
 static const char sidecar_says[] =
@@ -60,7 +60,7 @@ static void write_metrics(struct bench *bench, size_t index, const char *id, con
 static int set_up(void **state)
 {
     struct bench *bench = calloc(1, sizeof *bench);
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
     const char *colon;
 
     assert_non_null(bench);
@@ -69,20 +69,20 @@ static int set_up(void **state)
     write_metrics(bench, 2, "20000000000000a0", LINK("a0", "1"), 400);
     for (size_t i = 0; i < ETCDS; i++) {
         fake_server_start(&bench->etcds[i], answer, bench->metrics[i]);
-        snapshot->members[i] = (struct snapshot_member){.id = snapshot->members[i].id,
-                                                        .is_started = true,
-                                                        .is_learner = i == 2,
-                                                        .db_size_bytes = -1,
-                                                        .heard_at_ms = -1};
+        snapshot->members[i] = (struct published_member){.id = snapshot->members[i].id,
+                                                         .is_started = true,
+                                                         .is_learner = i == 2,
+                                                         .db_size_bytes = -1,
+                                                         .heard_at_ms = -1};
         snprintf(snapshot->members[i].client_url, URL_BYTES, "%s", bench->etcds[i].url);
     }
     fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_says);
     colon = strrchr(bench->sidecar.url, ':');
     snapshot->listen_port = (uint16_t)strtoul(colon + 1, NULL, 10);
     snprintf(bench->settings.local_endpoint, sizeof bench->settings.local_endpoint, "%s", bench->etcds[0].url);
-    assert_true(snapshot_board_new(&bench->board, NULL));
-    snapshot_board_publish(bench->board, snapshot);
-    assert_true(rounds_start(&bench->settings, bench->board, &bench->rounds, NULL));
+    assert_true(status_board_new(&bench->board, NULL));
+    status_board_publish(bench->board, snapshot);
+    assert_true(cluster_poll_start(&bench->settings, bench->board, &bench->rounds, NULL));
     free(snapshot);
     *state = bench;
     return 0;
@@ -92,8 +92,8 @@ static int tear_down(void **state)
 {
     struct bench *bench = *state;
 
-    rounds_stop(bench->rounds);
-    snapshot_board_free(bench->board);
+    cluster_poll_stop(bench->rounds);
+    status_board_free(bench->board);
     for (size_t i = 0; i < ETCDS; i++)
         fake_server_stop(&bench->etcds[i]);
     fake_server_stop(&bench->sidecar);
@@ -106,8 +106,8 @@ static void look(struct bench *bench)
     const struct timespec pause = {.tv_nsec = 1000 * 1000};
     struct deadline limit = deadline_in_ms(GENEROUS_MS);
 
-    snapshot_board_look(bench->board);
-    while (snapshot_board_read(bench->board, &bench->seen) != 0 && bench->seen.asked_at_ms < 0) {
+    status_board_request_round(bench->board);
+    while (status_board_read(bench->board, &bench->seen) != 0 && bench->seen.asked_at_ms < 0) {
         if (deadline_is_over(limit))
             fail_msg("nobody was asked");
         nanosleep(&pause, NULL);
@@ -126,7 +126,7 @@ static void assert_reaches(const struct bench *bench, const char *wanted)
 static void a_look_brings_everybodys_word(void **state)
 {
     struct bench *bench = *state;
-    const struct snapshot_member *third = &bench->seen.members[2];
+    const struct published_member *third = &bench->seen.members[2];
     int asked;
 
     assert_int_equal(bench->etcds[0].requests + bench->etcds[1].requests + bench->sidecar.requests, 0);
@@ -144,7 +144,7 @@ static void a_look_brings_everybodys_word(void **state)
     assert_true(third->learner.is_measured && third->learner.entries_to_go == 600 && third->learner.left_ms == 12000);
     asked = bench->etcds[1].requests;
     for (int i = 0; i < 100; i++)
-        snapshot_board_look(bench->board);
+        status_board_request_round(bench->board);
     look(bench);
     assert_int_equal(bench->etcds[1].requests, asked); /* once in a while, however many look */
 }
@@ -186,15 +186,15 @@ static void who_keeps_silent_keeps_nothing_up(void **state)
 static void a_round_stands_beside_what_came_later(void **state)
 {
     struct bench *bench = *state;
-    struct snapshot *later = scene_well();
+    struct published_status *later = scene_well();
 
     look(bench);
-    later->members[0] = (struct snapshot_member){.id = bench->seen.members[2].id, .heard_at_ms = -1};
-    later->members[1] = (struct snapshot_member){.id = {0xb1}, .heard_at_ms = -1};
-    later->members[2] = (struct snapshot_member){
+    later->members[0] = (struct published_member){.id = bench->seen.members[2].id, .heard_at_ms = -1};
+    later->members[1] = (struct published_member){.id = {0xb1}, .heard_at_ms = -1};
+    later->members[2] = (struct published_member){
         .id = bench->seen.members[0].id, .is_healthy = TRI_NO, .heard_at_ms = bench->seen.members[0].heard_at_ms + 1};
-    snapshot_board_publish(bench->board, later);
-    (void)snapshot_board_read(bench->board, &bench->seen);
+    status_board_publish(bench->board, later);
+    (void)status_board_read(bench->board, &bench->seen);
     assert_reaches(bench, "??y???y??");
     assert_int_equal(bench->seen.members[0].is_healthy, TRI_YES);
     assert_int_equal(bench->seen.members[2].is_healthy, TRI_NO);
@@ -205,12 +205,12 @@ static void a_round_stands_beside_what_came_later(void **state)
 static void a_version_with_a_fault_is_named_once(void **state)
 {
     struct bench *bench = *state;
-    struct snapshot *old = scene_well();
+    struct published_status *old = scene_well();
 
     snprintf(old->members[0].version, VERSION_BYTES, "3.4.23");
     snprintf(old->members[2].version, VERSION_BYTES, "3.4.23");
-    snapshot_board_publish(bench->board, old);
-    (void)snapshot_board_read(bench->board, &bench->seen);
+    status_board_publish(bench->board, old);
+    (void)status_board_read(bench->board, &bench->seen);
     assert_int_equal(bench->seen.warning_count, 1);
     assert_ptr_equal(strstr(bench->seen.warnings[0], "etcd 3.4.23 (etcd-0, etcd-2): "), bench->seen.warnings[0]);
     free(old);

@@ -128,7 +128,7 @@ static void as_a_secret_of_kubernetes_has_them(void **state)
     assert_string_equal(access.key, "AKIA");
     assert_string_equal(access.secret, "wJalr/XU+tnFEMI=");
     assert_string_equal(access.token, "tok/en==");
-    s3_access_forget(&access);
+    s3_access_erase(&access);
     assert_string_equal(access.secret, "");
 }
 

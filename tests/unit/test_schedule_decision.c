@@ -106,7 +106,7 @@ static void what_is_news(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct taken_snapshot told = {.at_s = rows[i].told_s, .cluster = {rows[i].cluster}},
                                     known = {.at_s = rows[i].known_s};
-        if (schedule_is_news(&told, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) != rows[i].is_news)
+        if (schedule_is_newer(&told, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) != rows[i].is_news)
             fail_msg("%s", rows[i].what);
     }
 }
@@ -198,8 +198,8 @@ static void failures_are_tried_again_with_growing_pauses(void **state)
 static void a_member_that_stands_still_is_let_go(void **state)
 {
     (void)state;
-    assert_false(schedule_must_let_go(2000));
-    assert_true(schedule_must_let_go(60 * 1000));
+    assert_false(schedule_must_abort(2000));
+    assert_true(schedule_must_abort(60 * 1000));
 }
 
 /* --- weeks of it
@@ -231,7 +231,7 @@ static uint64_t draw(struct story *story, uint64_t below)
 }
 
 /* What agent/sidecar/snapshot.c does in a turn, without the work. */
-static void take_turn(struct story *story, size_t at)
+static void run_iteration(struct story *story, size_t at)
 {
     struct sidecar *own = &story->sidecars[at];
     int64_t clock_s = story->now_s + own->clock_off_s;
@@ -248,9 +248,9 @@ static void take_turn(struct story *story, size_t at)
     }
     for (size_t i = 0; i < MEMBERS; i++) {
         const struct taken_snapshot *told = story->has_record ? &record->snapshot : &story->sidecars[i].last;
-        facts.another_takes |= i != at && story->sidecars[i].is_up && story->sidecars[i].taking_until_s != 0;
+        facts.another_in_progress |= i != at && story->sidecars[i].is_up && story->sidecars[i].taking_until_s != 0;
         if ((story->has_record || story->sidecars[i].is_up) &&
-            schedule_is_news(told, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
+            schedule_is_newer(told, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
             own->last = *told;
     }
     own->is_due = schedule_is_due(&own->last, EVERY_MS, clock_s);
@@ -274,7 +274,7 @@ static void go_on(struct story *story, int64_t for_s)
     for (int64_t end_s = story->now_s + for_s; story->now_s < end_s; story->now_s += STEP_S)
         for (size_t i = 0; i < MEMBERS; i++)
             if (story->sidecars[i].is_up)
-                take_turn(story, i);
+                run_iteration(story, i);
 }
 
 static struct story begin(uint64_t seed, bool has_record)

@@ -18,7 +18,7 @@ enum { CLUSTER = 0xc1, OURS = 1 };
 static struct set_record record;
 static struct stateful_set_facts set;
 static struct url_list ours;
-static const struct seat_book book = {.record = &record, .set = &set, .peer_urls = &ours};
+static const struct member_owners book = {.record = &record, .set = &set, .peer_urls = &ours};
 
 /* Slots etcd-0 to etcd-2 with the members 1 to 3; we are etcd-0. */
 static void begin(const char *domain)
@@ -70,7 +70,7 @@ static void whose_seat(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member member = member_at(rows[i].id, rows[i].url);
         begin(rows[i].domain);
-        if (seat_is_ours(&book, &member) != rows[i].is_ours)
+        if (member_owner_is_our_set(&book, &member) != rows[i].is_ours)
             fail_msg("%s beside %s", rows[i].url, rows[i].domain);
     }
 }
@@ -84,21 +84,21 @@ static void whose_seat_is_left(void **state)
 
     (void)state;
     begin("example.com");
-    assert_false(seat_is_left(&book, &third, &ordinal));
+    assert_false(member_owner_is_scaled_down(&book, &third, &ordinal));
     set.replicas = 2;
-    assert_true(seat_is_left(&book, &third, &ordinal));
+    assert_true(member_owner_is_scaled_down(&book, &third, &ordinal));
     assert_int_equal(ordinal, 2);
-    assert_false(seat_is_left(&book, &renewed, &ordinal)); /* may be the other side's by now */
-    record.slots[0].id.value = 3;                          /* one ID in two slots, and one of them is wanted */
-    assert_false(seat_is_left(&book, &third, NULL));
+    assert_false(member_owner_is_scaled_down(&book, &renewed, &ordinal)); /* may be the other side's by now */
+    record.slots[0].id.value = 3; /* one ID in two slots, and one of them is wanted */
+    assert_false(member_owner_is_scaled_down(&book, &third, NULL));
     begin("etcd");
-    assert_true(seat_is_left(&book, &unrecorded, &ordinal));
+    assert_true(member_owner_is_scaled_down(&book, &unrecorded, &ordinal));
     assert_int_equal(ordinal, 5);
     set.answer = API_UNKNOWN;
-    assert_false(seat_is_left(&book, &unrecorded, NULL));
+    assert_false(member_owner_is_scaled_down(&book, &unrecorded, NULL));
     set.answer = API_NOT_FOUND;
-    assert_true(seat_is_left(&book, &unrecorded, NULL));
-    assert_false(seat_is_left(&(struct seat_book){0}, &unrecorded, NULL));
+    assert_true(member_owner_is_scaled_down(&book, &unrecorded, NULL));
+    assert_false(member_owner_is_scaled_down(&(struct member_owners){0}, &unrecorded, NULL));
 }
 
 /* A name like ours proves nothing, and a person can look; whom the record knows is no such guess. */
@@ -110,13 +110,13 @@ static void whose_seat_may_be_left(void **state)
 
     (void)state;
     begin("example.com");
-    assert_false(seat_may_be_left(&book, &renewed, &ordinal));
+    assert_false(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
     set.replicas = 2;
-    assert_true(seat_may_be_left(&book, &renewed, &ordinal));
+    assert_true(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
     assert_int_equal(ordinal, 2);
-    assert_false(seat_may_be_left(&book, &third, &ordinal));
+    assert_false(member_owner_may_be_scaled_down(&book, &third, &ordinal));
     renewed = member_at(9, "http://etcd-5.example.com:2380"); /* a slot that the record never had */
-    assert_true(seat_may_be_left(&book, &renewed, &ordinal));
+    assert_true(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
     assert_int_equal(ordinal, 5);
 }
 
@@ -157,18 +157,18 @@ static void which_number_heals(void **state)
     };
 
     static const char urls[3][URL_BYTES];
-    struct missing_seats seats;
+    struct missing_voters seats;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_id voters[3];
-        seats = (struct missing_seats){0};
+        seats = (struct missing_voters){0};
         bool is_found;
         begin("etcd");
         set.start = rows[i].start, set.replicas = rows[i].replicas;
         for (unsigned k = 0; k < 3; k++)
             voters[k].value = rows[i].first + k;
-        is_found = seat_find_missing(&book, voters, urls, rows[i].voters, &seats);
+        is_found = member_owner_find_missing(&book, voters, urls, rows[i].voters, &seats);
         if (is_found != (rows[i].missing > 0) || seats.start != rows[i].heals_start ||
             seats.replicas != rows[i].heals_replicas || seats.count != rows[i].missing)
             fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)seats.replicas, (int)seats.start,
@@ -177,33 +177,34 @@ static void which_number_heals(void **state)
     begin("etcd"); /* etcd-1 was brought back, and its volume is empty */
     set.replicas = 2;
     record.slots[1].is_empty = true;
-    assert_true(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
     assert_int_equal(seats.replicas, 3);
     record.slots[1].is_empty = false;
     record.slots[1].has_left = true; /* it was taken out since: of two voters both are needed */
     set.replicas = 1;
-    assert_true(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
     assert_int_equal(seats.count, 1);
     assert_int_equal(seats.replicas, 3);
     record.slots[1].has_left = false;
     set.replicas = 2;
     record.slots[1].is_empty = true;
     record.slots[2].is_empty = true; /* nobody is left to bring it back */
-    assert_false(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
+    assert_false(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
     record.state = RECORD_UNREADABLE;
-    assert_false(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &(struct missing_seats){0}));
+    assert_false(
+        member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &(struct missing_voters){0}));
 }
 
 /* The list is in no order of theirs. */
 static void missing_seats_are_told_by_ordinal(void **state)
 {
     static const char urls[3][URL_BYTES];
-    struct missing_seats seats = {0};
+    struct missing_voters seats = {0};
 
     (void)state;
     begin("etcd");
     set.replicas = 0;
-    assert_true(seat_find_missing(&book, (struct member_id[]){{2}, {3}, {1}}, urls, 3, &seats));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{2}, {3}, {1}}, urls, 3, &seats));
     for (int64_t i = 0; i < 3; i++)
         assert_int_equal(seats.ordinals[i], i);
 }
@@ -211,7 +212,7 @@ static void missing_seats_are_told_by_ordinal(void **state)
 /* Its pod is wanted and will tell; whose volumes are missing stands in the record. */
 static void a_wanted_seat_is_no_guess(void **state)
 {
-    struct missing_seats seats = {0};
+    struct missing_voters seats = {0};
     char urls[3][URL_BYTES] = {"", "http://etcd-1.example.com:2380"};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -220,7 +221,7 @@ static void a_wanted_seat_is_no_guess(void **state)
     record.slots[1] = record.slots[2];
     record.slot_count = 2;
     set.start = set.replicas = 1;
-    assert_true(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
     assert_int_equal(seats.count, 2);
     assert_false(seats.is_guess);
 }
@@ -229,7 +230,7 @@ static void a_wanted_seat_is_no_guess(void **state)
  */
 static void an_empty_volume_holds_no_voter(void **state)
 {
-    struct missing_seats seats = {0};
+    struct missing_voters seats = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -240,14 +241,14 @@ static void an_empty_volume_holds_no_voter(void **state)
     for (unsigned former = 0; former < 2; former++) {
         record.slots[1].id.value = former * 77;
         record.slots[1].is_empty = false;
-        assert_false(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+        assert_false(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
         record.slots[1].is_empty = true;
-        assert_true(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+        assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
         assert_int_equal(seats.replicas, 3);
     }
     set.replicas = 1; /* its pod is gone, and may have joined after it came up empty, with no word in the record */
     record.slots[1].id.value = 0;
-    assert_true(seat_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
     assert_int_equal(seats.replicas, 2);
 }
 
@@ -255,9 +256,9 @@ static void an_empty_volume_holds_no_voter(void **state)
 static void an_old_backup_holds_no_voter(void **state)
 {
     static struct cluster_view seen;
-    const struct seat_book looked = {
+    const struct member_owners looked = {
         .record = &record, .set = &set, .peer_urls = &ours, .view = &seen, .cluster = {CLUSTER}};
-    struct missing_seats seats = {0};
+    struct missing_voters seats = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -266,11 +267,11 @@ static void an_old_backup_holds_no_voter(void **state)
     set.replicas = 2;
     record.slots[1].id.value = 77;
     snprintf(urls[1], URL_BYTES, "http://etcd-1.etcd.space.svc:2380");
-    assert_false(
-        seat_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats)); /* the record may be late */
+    assert_false(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3,
+                                           &seats)); /* the record may be late */
     seen.endpoints[seen.endpoint_count++] =
         (struct endpoint_view){.state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {77}};
-    assert_true(seat_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+    assert_true(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
     assert_int_equal(seats.replicas, 3);
 }
 
@@ -289,20 +290,21 @@ static void whom_the_record_lacks_its_name_tells(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct missing_seats seats = {0};
-        struct usher_file notes = {.voters = {{1}, {2}, {3}}};
-        const struct usher_file *known = &notes;
+        struct missing_voters seats = {0};
+        struct state_file notes = {.voters = {{1}, {2}, {3}}};
+        const struct state_file *known = &notes;
         begin(rows[i].domain);
         record.slot_count = 1;
         set.replicas = 1;
         for (unsigned k = 1; k < 3 && rows[i].theirs[0] != '\0'; k++)
             snprintf(notes.voter_urls[k], URL_BYTES, "http://etcd-%u.%s:2380", k, rows[i].theirs);
-        if (seat_find_missing(&book, known->voters, known->voter_urls, 3, &seats) != rows[i].is_found ||
+        if (member_owner_find_missing(&book, known->voters, known->voter_urls, 3, &seats) != rows[i].is_found ||
             seats.is_guess != rows[i].is_guess || seats.replicas != (rows[i].is_found ? 2 : 0))
             fail_msg("%s: %d, a guess: %d", rows[i].theirs, (int)seats.replicas, seats.is_guess);
         record.state = RECORD_UNREADABLE; /* then all are */
         snprintf(notes.voter_urls[0], URL_BYTES, "%s", ours.url[0]);
-        assert_int_equal(seat_find_missing(&book, known->voters, known->voter_urls, 3, &seats), rows[i].is_found);
+        assert_int_equal(member_owner_find_missing(&book, known->voters, known->voter_urls, 3, &seats),
+                         rows[i].is_found);
     }
 }
 
@@ -331,7 +333,7 @@ static void a_learner_says_so_itself(void **state)
     list(2, true, ENDPOINT_LEARNER, true);
     list(3, true, ENDPOINT_UNKNOWN, false);
     view.list.members[3].client_urls.count = 0; /* never started */
-    leave_believe_voters(&view, (struct member_id){OURS});
+    leave_correct_learner_flags(&view, (struct member_id){OURS});
     assert_false(view.list.members[0].is_learner || view.list.members[1].is_learner);
     assert_true(view.list.members[2].is_learner && view.list.members[3].is_learner);
 }
@@ -343,7 +345,7 @@ static void a_list_that_is_right_stays(void **state)
     list(0, true, ENDPOINT_UNKNOWN, false); /* ours, whose etcd has ended: it may have been promoted */
     list(1, true, ENDPOINT_UNKNOWN, false);
     list(2, false, ENDPOINT_SERVING, false);
-    leave_believe_voters(&view, (struct member_id){OURS});
+    leave_correct_learner_flags(&view, (struct member_id){OURS});
     assert_false(view.list.members[0].is_learner);
     assert_true(view.list.members[1].is_learner);
 }

@@ -86,7 +86,7 @@ static void an_order_is_followed_to_its_verdict(void **state)
         const char *line;
         enum leave_asked how;
         enum usher_exit exit;
-    } rows[] = {{CONTROL_LEAVE_ORDER, LEAVE_ASKED_ORDER, USHER_EXIT_DONE},
+    } rows[] = {{CONTROL_LEAVE_ADMIN, LEAVE_ASKED_ADMIN, USHER_EXIT_DONE},
                 {CONTROL_LEAVE_HOOK, LEAVE_ASKED_HOOK, USHER_EXIT_REFUSED}};
     struct serve_bench *bench = *state;
 
@@ -94,7 +94,7 @@ static void an_order_is_followed_to_its_verdict(void **state)
         struct asking asking;
         start_asking(&asking, bench->plan_dir, rows[i].line, GENEROUS_MS);
         assert_int_equal(serve_bench_await_asked(bench), rows[i].how);
-        leave_request_say(bench->leave, "moving\nthe leader");
+        leave_request_report(bench->leave, "moving\nthe leader");
         http_get_well(bench, "/version", &(struct http_reply){0});
         leave_request_done(bench->leave, rows[i].exit, REASON_STAY_UNPROVEN, "it stays\r\ndone 0 forged", false);
         end_asking(&asking);
@@ -132,7 +132,7 @@ static void the_end_of_the_sidecar_is_told(void **state)
     struct serve_bench *bench = *state;
     struct asking asking;
 
-    start_asking(&asking, bench->plan_dir, CONTROL_LEAVE_ORDER, GENEROUS_MS);
+    start_asking(&asking, bench->plan_dir, CONTROL_LEAVE_ADMIN, GENEROUS_MS);
     (void)serve_bench_await_asked(bench);
     serve_bench_restart(bench, 200);
     end_asking(&asking);
@@ -140,7 +140,7 @@ static void the_end_of_the_sidecar_is_told(void **state)
     assert_int_equal(asking.verdict.exit, USHER_EXIT_FAILED);
     assert_non_null(strstr(bounded_text_c(&asking.text), "the sidecar is exiting"));
     bounded_text_done(&asking.text);
-    ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_ORDER); /* nobody gives a verdict within 200 ms */
+    ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_ADMIN); /* nobody gives a verdict within 200 ms */
     assert_true(asking.is_answered);
     assert_int_equal(asking.verdict.exit, USHER_EXIT_TIMEOUT);
     assert_non_null(strstr(bounded_text_c(&asking.text), "timed out"));
@@ -221,8 +221,8 @@ static void a_client_that_goes_away_leaves_its_order(void **state)
     struct asking asking;
     int fd = connect_to(bench->plan_dir);
 
-    raw_send(fd, CONTROL_LEAVE_ORDER "\n");
-    assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_ORDER);
+    raw_send(fd, CONTROL_LEAVE_ADMIN "\n");
+    assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_ADMIN);
     close(fd);
     leave_request_done(bench->leave, USHER_EXIT_DONE, REASON_LEFT, "it has left", true);
     ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_HOOK);
@@ -285,7 +285,7 @@ static void silence_ends_at_the_deadline(void **state)
     struct asking asking;
     int listening = listen_in(*state);
 
-    start_asking(&asking, *state, CONTROL_LEAVE_ORDER, 100); /* taken by the kernel, answered by nobody */
+    start_asking(&asking, *state, CONTROL_LEAVE_ADMIN, 100); /* taken by the kernel, answered by nobody */
     end_asking(&asking);
     assert_false(asking.is_answered);
     assert_int_equal(asking.err.exit, USHER_EXIT_TIMEOUT);
@@ -321,7 +321,7 @@ static void who_may_not_ask_is_told_so(void **state)
 static void a_socket_of_an_earlier_life_is_replaced(void **state)
 {
     struct serve_bench *bench = *state;
-    struct snapshot_board *board = bench->board;
+    struct status_board *board = bench->board;
     struct serve_parts parts = {
         .listen = "", .plan_dir = NULL, .version = "v", .board = board, .leave = bench->leave, .leave_limit_ms = 1000};
     struct usher_error err = {.text = ""};

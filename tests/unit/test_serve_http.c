@@ -66,7 +66,7 @@ static void a_well_member_answers_everywhere(void **state)
 
 static bool is_look_wanted(const struct serve_bench *bench)
 {
-    struct pollfd poll_fd = {.fd = snapshot_board_look_fd(bench->board), .events = POLLIN};
+    struct pollfd poll_fd = {.fd = status_board_round_fd(bench->board), .events = POLLIN};
     return poll(&poll_fd, 1, 0) == 1;
 }
 
@@ -221,7 +221,7 @@ static void prestop_hangs_while_probes_answer(void **state)
             http_get_well(bench, "/readyz", &reply);
             assert_reply("/readyz", 200, TEXT, "ok\n");
         }
-        leave_request_say(bench->leave, "moving the leader");
+        leave_request_report(bench->leave, "moving the leader");
         leave_request_done(bench->leave, rows[i].exit, REASON_STAY_UNPROVEN, "it stays", false);
         end_prestop(first, rows[i].status, "it stays\nreason: ");
     }
@@ -386,7 +386,7 @@ static void promtool_has_nothing_to_say(const char *metrics, size_t length, cons
 static void metrics_please_promtool(void **state)
 {
     struct serve_bench *bench = *state;
-    struct snapshot *full = calloc(1, sizeof *full);
+    struct published_status *full = calloc(1, sizeof *full);
 
     assert_non_null(full);
     http_get(bench, "/metrics", &reply); /* nothing is known yet */
@@ -395,8 +395,8 @@ static void metrics_please_promtool(void **state)
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_client_connections NaN\n");
     promtool_has_nothing_to_say(reply.body, reply.body_bytes, bench->plan_dir);
     serve_bench_publish_well(bench);
-    snapshot_board_read(bench->board, full);
-    full->membership = SNAPSHOT_LEARNER;
+    status_board_read(bench->board, full);
+    full->membership = PUBLISHED_LEARNER;
     full->learner.is_known = true;
     full->learner.fraction = 0.5;
     full->waiting_for = REASON_STAY_UNPROVEN;
@@ -404,15 +404,15 @@ static void metrics_please_promtool(void **state)
     full->last_reason = REASON_COPY_LIVES;
     full->ports.client = bench->port; /* as if etcd had this one */
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
-        struct snapshot_member *member = &full->members[full->member_count++];
-        *member = (struct snapshot_member){
+        struct published_member *member = &full->members[full->member_count++];
+        *member = (struct published_member){
             .id = {i + 1}, .is_started = true, .is_healthy = TRI_YES, .db_size_bytes = 1 << 20};
         snprintf(member->name, sizeof member->name, "a\"b\\c\n-\xff%zu", i);
         snprintf(member->version, sizeof member->version, "3.%zu.\"\n", i);
     }
     full->counters.adds = UINT64_MAX;
-    snapshot_add_warning(full, "a warning");
-    snapshot_board_publish(bench->board, full);
+    published_status_add_warning(full, "a warning");
+    status_board_publish(bench->board, full);
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_refused{reason=\"copy-lives\"} 1\n");
     assert_reply("/metrics", 200, METRICS,
@@ -425,19 +425,19 @@ static void metrics_please_promtool(void **state)
 
 static void assert_tolerance(struct serve_bench *bench, enum tri second, enum tri third, const char *expected)
 {
-    struct snapshot *three = calloc(1, sizeof *three);
+    struct published_status *three = calloc(1, sizeof *three);
 
     assert_non_null(three);
     serve_bench_publish_well(bench);
-    snapshot_board_read(bench->board, three);
+    status_board_read(bench->board, three);
     three->member_count = 3;
     for (size_t i = 0; i < 3; i++)
-        three->members[i] = (struct snapshot_member){.id = {i + 1},
-                                                     .is_started = true,
-                                                     .is_healthy = i == 0   ? TRI_YES
-                                                                   : i == 1 ? second
-                                                                            : third};
-    snapshot_board_publish(bench->board, three);
+        three->members[i] = (struct published_member){.id = {i + 1},
+                                                      .is_started = true,
+                                                      .is_healthy = i == 0   ? TRI_YES
+                                                                    : i == 1 ? second
+                                                                             : third};
+    status_board_publish(bench->board, three);
     free(three);
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS, expected);
@@ -454,18 +454,18 @@ static void who_was_not_asked_is_not_down(void **state)
 /* Whose peer URLs are told by their domains; "w" and "e" vote there, "W" and "E" learn. */
 static void assert_side_has_quorum(struct serve_bench *bench, const char *members, bool expected)
 {
-    struct snapshot *cluster = calloc(1, sizeof *cluster);
+    struct published_status *cluster = calloc(1, sizeof *cluster);
 
     assert_non_null(cluster);
     serve_bench_publish_well(bench);
-    snapshot_board_read(bench->board, cluster);
+    status_board_read(bench->board, cluster);
     cluster->member_count = strlen(members);
     for (size_t i = 0; i < cluster->member_count; i++) {
-        struct snapshot_member *member = &cluster->members[i];
-        *member = (struct snapshot_member){.id = {i + 1}, .is_learner = members[i] < 'a'};
+        struct published_member *member = &cluster->members[i];
+        *member = (struct published_member){.id = {i + 1}, .is_learner = members[i] < 'a'};
         snprintf(member->peer_url, URL_BYTES, "http://etcd-%zu.etcd.%c.example:2380", i, members[i] | 0x20);
     }
-    snapshot_board_publish(bench->board, cluster);
+    status_board_publish(bench->board, cluster);
     free(cluster);
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS,

@@ -57,20 +57,20 @@ static void listen_addresses_are_told_apart(void **state)
     }
 }
 
-static void fill_well(struct snapshot *snapshot, int64_t now_ms)
+static void fill_well(struct published_status *snapshot, int64_t now_ms)
 {
-    snapshot_init(snapshot);
-    snapshot->health = (struct health_facts){.loop_turned_at_ms = now_ms,
+    published_status_init(snapshot);
+    snapshot->health = (struct health_facts){.last_iteration_at_ms = now_ms,
                                              .quorum_read_at_ms = now_ms,
                                              .port_accepted_at_ms = now_ms,
                                              .etcd_expected_since_ms = now_ms,
                                              .is_voter = true,
                                              .is_reached = true,
-                                             .founder_is_recorded = true,
+                                             .bootstrap_is_recorded = true,
                                              .plan_was_written = true};
 }
 
-static void assert_text(const struct snapshot *snapshot, enum probe probe, int64_t now_ms, bool is_verbose,
+static void assert_text(const struct published_status *snapshot, enum probe probe, int64_t now_ms, bool is_verbose,
                         const char *expected)
 {
     struct bounded_text text;
@@ -84,7 +84,7 @@ static void assert_text(const struct snapshot *snapshot, enum probe probe, int64
 static void verdicts_age_by_themselves(void **state)
 {
     (void)state;
-    struct snapshot snapshot;
+    struct published_status snapshot;
     fill_well(&snapshot, 1000);
     for (enum probe probe = PROBE_LIVE; probe < PROBES; probe++)
         assert_int_equal(probe_judge(&snapshot, probe, 1000), 0);
@@ -105,7 +105,7 @@ static void verdicts_age_by_themselves(void **state)
 static void each_part_fails_alone(void **state)
 {
     (void)state;
-    struct snapshot snapshot;
+    struct published_status snapshot;
     fill_well(&snapshot, 1000);
     snapshot.health.is_voter = false;
     snapshot.health.is_learner = true;
@@ -115,9 +115,9 @@ static void each_part_fails_alone(void **state)
     assert_text(&snapshot, PROBE_READY, 1000, false, "[-]seat failed: ");
     assert_text(&snapshot, PROBE_READY, 1000, false, "[+]quorum-read ok");
     fill_well(&snapshot, 1000);
-    snapshot.health.founder_is_recorded = false;
+    snapshot.health.bootstrap_is_recorded = false;
     assert_text(&snapshot, PROBE_READY, 1000, false, "[-]founding-recorded failed: ");
-    snapshot_init(&snapshot);
+    published_status_init(&snapshot);
     assert_text(&snapshot, PROBE_STARTUP, 1000, false, "[-]plan failed: ");
     for (enum probe probe = PROBE_LIVE; probe < PROBE_ETCD_LIVE; probe++)
         assert_int_not_equal(probe_judge(&snapshot, probe, 1000), 0);
@@ -159,12 +159,12 @@ static void who_asks_after_the_look_is_not_answered_by_it(void **state)
     enum leave_asked how = LEAVE_NOT_ASKED;
     uint64_t early = leave_request_ask(request, LEAVE_ASKED_HTTP);
     assert_true(leave_request_pending(request, &how));
-    uint64_t late = leave_request_ask(request, LEAVE_ASKED_ORDER);
+    uint64_t late = leave_request_ask(request, LEAVE_ASKED_ADMIN);
     leave_request_done(request, USHER_EXIT_DONE, REASON_STAY_NOT_DELETED, "stays", false);
     assert_true(leave_request_verdict(request, early, &verdict));
     assert_false(leave_request_verdict(request, late, &verdict));
     assert_true(leave_request_pending(request, &how));
-    assert_int_equal(how, LEAVE_ASKED_ORDER);
+    assert_int_equal(how, LEAVE_ASKED_ADMIN);
     leave_request_free(request);
 }
 
@@ -181,7 +181,7 @@ static void only_having_left_answers_who_comes_later(void **state)
     assert_false(leave_request_verdict(request, again, &verdict)); /* a cached STAY would keep a dying member */
     assert_true(leave_request_pending(request, &how));
     leave_request_done(request, USHER_EXIT_DONE, REASON_LEFT, "left", true);
-    assert_true(leave_request_verdict(request, leave_request_ask(request, LEAVE_ASKED_ORDER), &verdict));
+    assert_true(leave_request_verdict(request, leave_request_ask(request, LEAVE_ASKED_ADMIN), &verdict));
     assert_int_equal(verdict.reason, REASON_LEFT);
     assert_false(leave_request_pending(request, &how));
     leave_request_free(request);

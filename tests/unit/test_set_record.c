@@ -39,11 +39,11 @@ static void only_an_empty_record_is_claimed(void **state)
             assert_false(set_record_claim(record, "pod-0", "n1", ""));
     }
     record->claim.slot[0] = 'p'; /* the half of a claim is one */
-    set_record_settle(record);
+    set_record_update_state(record);
     assert_int_equal(record->state, RECORD_CLAIMED);
     memset(&record->claim, 0, sizeof record->claim);
     record->claim.nonce[0] = 'n';
-    set_record_settle(record);
+    set_record_update_state(record);
     assert_int_equal(record->state, RECORD_CLAIMED);
     memset(&record->claim, 0, sizeof record->claim);
     record->state = RECORD_EMPTY;
@@ -385,11 +385,11 @@ static void who_joins_again_has_not_moved_away(void **state)
 {
     struct set_record *record = *state;
 
-    assert_false(set_record_note_moved(record));
+    assert_false(set_record_note_migrated(record));
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL));
-    assert_true(set_record_note_moved(record) && record->has_moved_away);
+    assert_true(set_record_note_migrated(record) && record->has_migrated_away);
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL));
-    assert_false(record->has_moved_away);
+    assert_false(record->has_migrated_away);
 }
 
 int main(void)

@@ -221,8 +221,8 @@ static void quiet_hours(void **state)
         is_taken = read_words(SETTINGS_FOR_SIDECAR, words, "", &err);
         if (is_taken != (hours[i].from >= 0))
             fail_msg("\"%s\": %s", hours[i].text, is_taken ? "taken" : err.text);
-        if (is_taken && (settings.shrink_at.from != hours[i].from || settings.shrink_at.until != hours[i].until))
-            fail_msg("\"%s\": %d to %d", hours[i].text, settings.shrink_at.from, settings.shrink_at.until);
+        if (is_taken && (settings.defrag_at.from != hours[i].from || settings.defrag_at.until != hours[i].until))
+            fail_msg("\"%s\": %d to %d", hours[i].text, settings.defrag_at.from, settings.defrag_at.until);
     }
 }
 
@@ -251,7 +251,7 @@ static void shrink_at_is_an_alias_of_defrag_at(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
         must_read(SETTINGS_FOR_SIDECAR, same[i][0], same[i][1]);
-        assert_int_equal(settings.shrink_at.from, 120);
+        assert_int_equal(settings.defrag_at.from, 120);
     }
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
         if (read_words(SETTINGS_FOR_SIDECAR, refused[i][0], refused[i][1], &err) ||
@@ -640,11 +640,11 @@ static void the_grace_period_counts_unless_a_limit_is_given(void **state)
 {
     (void)state;
     must_read(SETTINGS_FOR_SIDECAR, "", "");
-    assert_true(settings.leaves_by_grace);
+    assert_true(settings.uses_grace_period);
     must_read(SETTINGS_FOR_SIDECAR, "--leave-timeout=25s", "");
-    assert_false(settings.leaves_by_grace);
+    assert_false(settings.uses_grace_period);
     must_read(SETTINGS_FOR_SIDECAR, "", "USHER_LEAVE_TIMEOUT=25s");
-    assert_false(settings.leaves_by_grace);
+    assert_false(settings.uses_grace_period);
 }
 
 int main(void)

@@ -16,7 +16,7 @@
 enum { MB = 1000 * 1000, FAT = 900, NEWEST = 5000, REVISION = 700 };
 
 static struct fake_world *fake;
-static struct order *order;
+static struct admin_command *order;
 static struct {
     char log[1024], said[8192];   /* D2 = member 2 was defragmented; what a person reads */
     size_t fails;                 /* so many defragmentations end without an answer ... */
@@ -63,9 +63,9 @@ static int tear_down(void **state)
 /* --- the decision
  * ------------------------------------------------------------------------------------------------------------------------
  */
-enum member_state { HEALTHY = 0, LEAN, SMALL, SILENT, BEHIND, LEARNER };
+enum member_kind { HEALTHY = 0, LEAN, SMALL, SILENT, BEHIND, LEARNER };
 
-static void put(size_t i, enum member_state state)
+static void put(size_t i, enum member_kind state)
 {
     struct endpoint_view *endpoint = &fake->view.endpoints[i];
 
@@ -83,10 +83,10 @@ static void put(size_t i, enum member_state state)
     }
 }
 
-static struct order_decision decide(const struct shrink_facts *some, const struct shrink_progress *progress)
+static struct admin_decision decide(const struct defrag_facts *some, const struct defrag_progress *progress)
 {
     struct leave_facts seen = {.view = &fake->view, .cluster = {FAKE_CLUSTER}, .record = &fake->record};
-    struct shrink_facts facts = *some;
+    struct defrag_facts facts = *some;
     const struct endpoint_view *leader = cluster_view_leader(&fake->view);
 
     quorum_health_from_view(&fake->view, &seen.health);
@@ -94,7 +94,7 @@ static struct order_decision decide(const struct shrink_facts *some, const struc
     facts.seen = &seen;
     facts.progress = progress;
     facts.holds_lock = true;
-    return shrink_decide(&facts);
+    return defrag_decide(&facts);
 }
 
 #define SETTLED .history_is_settled = true, .is_counted = true
@@ -102,68 +102,68 @@ static void one_after_another(void **state)
 {
     static const struct {
         const char *name;
-        enum member_state members[3];
-        struct shrink_progress progress;
-        enum order_action action;
+        enum member_kind members[3];
+        struct defrag_progress progress;
+        enum admin_action action;
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"followers first", {0}, {SETTLED}, ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, 2},
-        {"then the next one", {0}, {SETTLED, .done_count = 1, .done = {{2}}}, ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
+        {"followers first", {0}, {SETTLED}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2},
+        {"then the next one", {0}, {SETTLED, .done_count = 1, .done = {{2}}}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
         {"the leader hands over",
          {0},
          {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ORDER_MOVE_LEADER,
+         ADMIN_MOVE_LEADER,
          REASON_SHRINK_LEADER_LAST,
          2},
-        {"all are done", {0}, {SETTLED, .done_count = 3, .done = {{3}, {2}, {1}}}, ORDER_DONE, REASON_SHRINK_DONE, 0},
-        {"most is in use", {HEALTHY, LEAN}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEAN, 2},
-        {"little is free", {HEALTHY, SMALL}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEAN, 2},
+        {"all are done", {0}, {SETTLED, .done_count = 3, .done = {{3}, {2}, {1}}}, ADMIN_DONE, REASON_SHRINK_DONE, 0},
+        {"most is in use", {HEALTHY, LEAN}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
+        {"little is free", {HEALTHY, SMALL}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
         {"a leader that needs nothing stays",
          {LEAN},
          {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ORDER_LEAVE_ALONE,
+         ADMIN_SKIP,
          REASON_SHRINK_LEAN,
          1},
         {"most was in use, when it was counted",
          {HEALTHY, LEAN},
          {.history_is_settled = true},
-         ORDER_RECOUNT,
+         ADMIN_RECOUNT,
          REASON_SHRINK_RECOUNT,
          0},
-        {"a learner", {HEALTHY, LEARNER}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEARNER, 2},
+        {"a learner", {HEALTHY, LEARNER}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEARNER, 2},
         {"the only voter",
          {HEALTHY, LEARNER, LEARNER},
          {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ORDER_DEFRAGMENT,
+         ADMIN_DEFRAGMENT,
          REASON_SHRINK_ALONE,
          1},
-        {"a voter is silent", {HEALTHY, HEALTHY, SILENT}, {SETTLED}, ORDER_WAIT, REASON_SHRINK_NOT_FIT, 3},
+        {"a voter is silent", {HEALTHY, HEALTHY, SILENT}, {SETTLED}, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, 3},
         {"who is done is not back yet",
          {HEALTHY, BEHIND},
          {SETTLED, .done_count = 1, .done = {{2}}},
-         ORDER_WAIT,
+         ADMIN_WAIT,
          REASON_SHRINK_NOT_FIT,
          2},
-        {"before the history is dropped, too", {HEALTHY, HEALTHY, SILENT}, {0}, ORDER_WAIT, REASON_SHRINK_NOT_FIT, 3},
+        {"before the history is dropped, too", {HEALTHY, HEALTHY, SILENT}, {0}, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, 3},
         {"who did not say that it is done",
          {HEALTHY, HEALTHY, SILENT},
          {SETTLED, .open = {3}, .tries = 1},
-         ORDER_WAIT,
+         ADMIN_WAIT,
          REASON_SHRINK_OPEN,
          3},
-        {"and answers, not done", {0}, {SETTLED, .open = {3}, .tries = 1}, ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
+        {"and answers, not done", {0}, {SETTLED, .open = {3}, .tries = 1}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
         {"and answers, done after all",
          {HEALTHY, HEALTHY, SMALL},
          {SETTLED, .open = {3}, .tries = 1},
-         ORDER_LEAVE_ALONE,
+         ADMIN_SKIP,
          REASON_SHRINK_AFTER_ALL,
          3},
-        {"in vain, twice", {0}, {SETTLED, .open = {3}, .tries = 2}, ORDER_REFUSE, REASON_SHRINK_FAILED, 3},
+        {"in vain, twice", {0}, {SETTLED, .open = {3}, .tries = 2}, ADMIN_REFUSE, REASON_SHRINK_FAILED, 3},
         {"twice, and it does not answer",
          {HEALTHY, HEALTHY, SILENT},
          {SETTLED, .open = {3}, .tries = 2},
-         ORDER_WAIT,
+         ADMIN_WAIT,
          REASON_SHRINK_OPEN,
          3},
     };
@@ -171,11 +171,11 @@ static void one_after_another(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct order_decision decision;
+        struct admin_decision decision;
         fake->view = before;
         for (size_t k = 0; k < 3; k++)
             put(k, rows[i].members[k]);
-        decision = decide(&(struct shrink_facts){0}, &rows[i].progress);
+        decision = decide(&(struct defrag_facts){0}, &rows[i].progress);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
             decision.target.value != rows[i].target)
             fail_msg("%s: %d, %s, %llu", rows[i].name, (int)decision.action, reason_name(decision.reason),
@@ -187,37 +187,37 @@ static void who_is_alone_and_silent_is_waited_for(void **state)
 {
     (void)state;
     fake->view.live = LIVE_NO_QUORUM;
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED}).reason,
+    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).reason,
                      REASON_ORDER_NO_QUORUM);
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED, .open = {1}}).reason,
+    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED, .open = {1}}).reason,
                      REASON_SHRINK_OPEN);
 }
 
 static void the_history(void **state)
 {
-    const struct shrink_progress fresh = {0};
-    struct shrink_facts facts = {0};
+    const struct defrag_progress fresh = {0};
+    struct defrag_facts facts = {0};
 
     (void)state;
     assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_STAYS);
     facts.drops_history = true;
     facts.keep = 100;
-    assert_int_equal(decide(&facts, &fresh).action, ORDER_COMPACT);
+    assert_int_equal(decide(&facts, &fresh).action, ADMIN_COMPACT);
     facts.keep = REVISION;
     assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_SHORT);
 }
 
 static void alarms(void **state)
 {
-    const struct shrink_progress done = {SETTLED, .done_count = 3, .done = {{1}, {2}, {3}}};
+    const struct defrag_progress done = {SETTLED, .done_count = 3, .done = {{1}, {2}, {3}}};
 
     (void)state;
     fake->view.endpoints[1].no_space.count = 1;
-    assert_int_equal(decide(&(struct shrink_facts){0}, &done).reason, REASON_SHRINK_DONE_ALARM);
+    assert_int_equal(decide(&(struct defrag_facts){0}, &done).reason, REASON_SHRINK_DONE_ALARM);
     put(1, LEAN); /* nothing was written, or counted, since the alarm */
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED}).action, ORDER_DEFRAGMENT);
+    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).action, ADMIN_DEFRAGMENT);
     fake->view.endpoints[1].is_corrupt = true;
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){0}).reason, REASON_SHRINK_CORRUPT);
+    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){0}).reason, REASON_SHRINK_CORRUPT);
 }
 
 /* --- the order: what it does to a cluster
@@ -230,7 +230,7 @@ static void note(const char *what, uint64_t id)
 
 static size_t index_of(const char *address) { return (size_t)(address[strlen("http://")] - '0'); }
 
-static bool look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
+static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
                  struct usher_error *err)
 {
     (void)self;
@@ -259,7 +259,7 @@ static void compact(void *self, const char *address, uint64_t revision, struct d
 }
 
 /* Until then a member tells of a file that is full. */
-static void recount(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+static void refresh_free_pages(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     (void)self;
     (void)address;
@@ -335,7 +335,7 @@ static const char *change_lock(const char *path, const char *body)
 }
 
 static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
-                struct plain_answer *out)
+                struct plain_response *out)
 {
     const char *error = change_lock(path, body);
 
@@ -378,19 +378,19 @@ static void say(void *self, const char *line)
 
 static enum usher_exit run(struct usher_error *err)
 {
-    fake->world.look = look;
+    fake->world.poll_cluster = look;
     fake->world.statuses = statuses;
     fake->world.compact = compact;
-    fake->world.recount = recount;
+    fake->world.refresh_free_pages = refresh_free_pages;
     fake->world.defragment = defragment;
     fake->world.move_leader = move_leader;
     fake->world.ask = ask;
     fake->world.free_space = free_space;
     fake->world.wait = let_pass;
     memset(order, 0, sizeof *order);
-    order_init(order, &fake->settings, &fake->world, NULL);
+    admin_init(order, &fake->settings, &fake->world, NULL);
     order->say = say;
-    return order_run(order, &order_shrink, err);
+    return admin_run(order, &admin_defrag_ops, err);
 }
 
 static void expect(enum usher_exit exit, const char *log, const char *words)

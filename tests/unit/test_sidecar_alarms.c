@@ -37,8 +37,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                      struct started_how *out)
+static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                              struct member_settings *out)
 {
     (void)self, (void)addresses, (void)deadline;
     for (size_t i = 0; i < count; i++)
@@ -51,8 +51,8 @@ static void start_sidecar(bool is_bootstrapping)
 {
     fake_world_sidecar(&fake, &sidecar);
     snprintf(own()->version, VERSION_BYTES, "3.6.0");
-    snprintf(sidecar.usher.notes.nonce, NONCE_BYTES, "nonce");
-    sidecar.usher.notes.was_voter = !is_bootstrapping;
+    snprintf(sidecar.usher.state_file.nonce, NONCE_BYTES, "nonce");
+    sidecar.usher.state_file.was_voter = !is_bootstrapping;
     own()->no_space = (struct alarm_members){2, {{US}, {GONE}}};
     own()->corrupt = (struct alarm_members){1, {{0}}};
 }
@@ -65,7 +65,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 1);
     fake.world.disarm = disarm;
     fake.world.statuses = statuses;
-    fake.world.ask_flags = ask_flags;
+    fake.world.read_member_flags = read_member_flags;
     fake.has_own_list = true;
     fake.answer.outcome = CALL_OK;
     disarmed.count = 0;
@@ -74,7 +74,7 @@ static int set_up(void **state)
 
 static bool holds_readiness(void)
 {
-    fake_world_take(&sidecar, &duty_inherited_alarms);
+    fake_world_take(&sidecar, &task_inherited_alarms);
     return sidecar.report.may_have_inherited_alarms;
 }
 
@@ -104,7 +104,7 @@ static void clearing_resumes_after_a_restart(void **state)
     assert_true(holds_readiness());
     fake.answer.outcome = CALL_OK;
     start_sidecar(false);
-    sidecar.turn.cluster.value++; /* the marker does not apply to another cluster */
+    sidecar.iteration.cluster.value++; /* the marker does not apply to another cluster */
     assert_false(holds_readiness());
     start_sidecar(false);
     assert_true(holds_readiness());
@@ -144,7 +144,7 @@ static void the_remedy_depends_on_the_quota(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         db_size_bytes = rows[i].db_size_bytes;
         fake.jumped_ms += 60 * 1000;
-        fake_world_take(&sidecar, &duty_alarms);
+        fake_world_take(&sidecar, &task_alarms);
         assert_non_null(strstr(sidecar.report.no_space_alarm, reason_remedy(rows[i].reason)));
         assert_non_null(strstr(sidecar.report.no_space_alarm, "member 1, dead (no longer in the cluster)"));
     }
@@ -155,13 +155,13 @@ static void alarms_are_reported_until_a_status_no_longer_lists_them(void **state
     (void)state;
     start_sidecar(false);
     own()->corrupt.members[0].value = GONE;
-    fake_world_take(&sidecar, &duty_alarms);
+    fake_world_take(&sidecar, &task_alarms);
     assert_non_null(strstr(sidecar.report.corrupt_alarm, "If the remaining members agree"));
     *own() = (struct endpoint_view){0};
-    fake_world_take(&sidecar, &duty_alarms);
+    fake_world_take(&sidecar, &task_alarms);
     assert_int_equal(sidecar.report.alarms.count, 3);
     snprintf(own()->version, VERSION_BYTES, "3.6.0");
-    fake_world_take(&sidecar, &duty_alarms);
+    fake_world_take(&sidecar, &task_alarms);
     assert_int_equal(sidecar.report.alarms.count, 0);
     assert_string_equal(sidecar.report.corrupt_alarm, "");
     assert_string_equal(sidecar.report.no_space_alarm, "");

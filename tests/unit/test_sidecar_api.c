@@ -41,10 +41,10 @@ static void a_look_that_takes_its_time_stops_no_leave(void **state)
 {
     (void)state;
     fake.etcd_hangs = true;
-    sidecar.turn.asked = LEAVE_ASKED_ORDER;
+    sidecar.iteration.asked = LEAVE_ASKED_ADMIN;
     for (int i = 0; i < 2; i++) {
-        sidecar_look(&sidecar);
-        fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
+        sidecar_poll(&sidecar);
+        fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     }
     assert_int_not_equal(fake.removals + fake.moves, 0);
 }
@@ -56,7 +56,7 @@ static void an_api_that_hangs_gives_no_verdict(void **state)
 
     (void)state;
     fake.api_hangs = true;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(sidecar.report.leave, REASON_LEAVE_UNPROVEN);
     assert_in_range(monotonic_ms() - began_ms, 2900, 4900);
@@ -69,10 +69,10 @@ static void an_api_that_hangs_gives_no_verdict(void **state)
 /* Turns of a tenth of a second, until there is a verdict. */
 static int64_t turns_until_verdict(int64_t most_ms)
 {
-    int64_t began_ms = sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    int64_t began_ms = sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
 
     while (fake.verdicts == 0 && fake.world.now_ms(&fake) - began_ms < most_ms) {
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 100;
     }
@@ -165,7 +165,7 @@ static void a_write_that_hangs_gives_way(void **state)
     sidecar.door.is_asked = asked_from_the_second_turn_on;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
-    sidecar.turn.leave_limit_ms = 0; /* it ends with the turn that follows the verdict */
+    sidecar.iteration.leave_limit_ms = 0; /* it ends with the turn that follows the verdict */
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
     assert_int_equal(fake.record_swaps, 1);
     assert_int_not_equal(fake.verdicts, 0);
@@ -193,14 +193,14 @@ static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
 
     (void)state;
     sidecar.usher.record.state = RECORD_UNREADABLE;
-    sidecar.turn.record_again_at_ms = sidecar.look.seeds_again_at_ms = INT64_MAX;
+    sidecar.iteration.record_again_at_ms = sidecar.look.seeds_again_at_ms = INT64_MAX;
     fake.world.is_stopping = stops_when_answered;
     sidecar.door.is_asked = always_asked;
     sidecar.door.done = done_after_a_read;
     reads_before_verdict = 0;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
-    sidecar.turn.leave_limit_ms = 0;
+    sidecar.iteration.leave_limit_ms = 0;
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
     assert_int_equal(reads_before_verdict, 1);
     assert_int_equal(sidecar.usher.record.state, RECORD_CLUSTER);
@@ -212,10 +212,10 @@ static void a_look_that_was_cut_short_gives_no_verdict(void **state)
     (void)state;
     our_pod_ends(60000);
     sidecar.usher.view.live = LIVE_UNKNOWN;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdicts + fake.own_pod_reads, 0);
-    sidecar.turn.leaving_since_ms -= sidecar.turn.leave_limit_ms; /* but not for ever */
+    sidecar.iteration.leaving_since_ms -= sidecar.iteration.leave_limit_ms; /* but not for ever */
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
 }
 
@@ -234,7 +234,7 @@ static void events_come_after_the_verdict(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.events == 1 && fake.events_before_verdict == 0);
     assert_string_equal(fake.last_event, "Stayed");
-    sidecar.turn.standing.has_left = true;
+    sidecar.iteration.standing.has_left = true;
     fake.verdicts = 0;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.events == 2 && fake.events_before_verdict == 0);
@@ -245,8 +245,8 @@ static void events_come_after_the_verdict(void **state)
 static void a_stop_signal_does_not_flood_the_api(void **state)
 {
     (void)state;
-    sidecar.turn.is_stopping = true;
-    sidecar.turn.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.is_stopping = true;
+    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
     for (int i = 0; i < 100; i++)
         assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.own_pod_reads, 1);
@@ -263,8 +263,8 @@ static void nor_while_the_api_is_away(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
-    sidecar.turn.is_stopping = true;
-    sidecar.turn.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.is_stopping = true;
+    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
     for (int i = 0; i < 100; i++)
         assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_in_range(fake.own_pod_reads, 1, 2);
@@ -277,8 +277,8 @@ static void a_signal_asks_anew(void **state)
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     fake.jumped_ms += 100;
-    sidecar.turn.is_stopping = true;
-    sidecar.turn.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.is_stopping = true;
+    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.own_pod_reads, 2);
 }
@@ -332,11 +332,11 @@ static void the_grace_period_bounds_the_leaving(void **state)
 {
     (void)state;
     our_pod_ends(40000);
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake) - 20000;
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - 20000;
     fake.set.start = 1;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    assert_in_range(sidecar.turn.leave_limit_ms, 57000, 57500);
+    assert_in_range(sidecar.iteration.leave_limit_ms, 57000, 57500);
 }
 
 static void another_pods_grace_is_not_ours(void **state)
@@ -346,7 +346,7 @@ static void another_pods_grace_is_not_ours(void **state)
     snprintf(fake.own_pod.uid, UID_BYTES, "another");
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdict, REASON_STAY_UNPROVEN);
-    assert_int_equal(sidecar.turn.leave_limit_ms, 25000);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
 }
 
 /* -- the set record -- */
@@ -407,12 +407,12 @@ static void a_refused_pod_does_not_flood_the_api(void **state)
     (void)state;
     snprintf(fake.settings.data_dir, PATH_BYTES, "%s/missing/data", (const char *)*state);
     for (int i = 0; i < 5; i++) {
-        struct join_turn turn = {0};
-        assert_true(join_turn(usher, &turn, &err) && turn.is_refused);
+        struct join_iteration turn = {0};
+        assert_true(join_iteration(usher, &turn, &err) && turn.is_refused);
     }
     assert_int_equal(fake.record_reads, 1);
     fake.jumped_ms += 5100;
-    assert_true(join_turn(usher, &(struct join_turn){0}, &err));
+    assert_true(join_iteration(usher, &(struct join_iteration){0}, &err));
     assert_int_equal(fake.record_reads, 2);
 }
 
@@ -420,7 +420,7 @@ static void a_refused_pod_does_not_flood_the_api(void **state)
 static void data_starts_within_three_seconds(void **state)
 {
     struct usher *usher = &sidecar.usher;
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
     struct usher_error err = {0};
     static char header[64 * 1024];
     size_t length = scratch_read(USHER_TESTS_DIR "/unit/wal-headers/" WAL, header, sizeof header);
@@ -434,7 +434,7 @@ static void data_starts_within_three_seconds(void **state)
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.view = (struct cluster_view){.live = LIVE_UNREACHABLE};
     began_ms = monotonic_ms();
-    if (!join_turn(usher, &turn, &err))
+    if (!join_iteration(usher, &turn, &err))
         fail_msg("%s", err.text);
     assert_int_equal(turn.decision.action, JOIN_START);
     assert_true(turn.is_finished);

@@ -39,14 +39,14 @@ static int set_up(void **state)
     fake.settings.join.peer_urls.count = 1;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380");
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.turn.own.answered = true;
+    sidecar.iteration.own.answered = true;
     return 0;
 }
 
 static void turns(unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        fake_world_take(&sidecar, &duty_certificates);
+        fake_world_take(&sidecar, &task_certificates);
         fake.jumped_ms += HOUR_MS;
     }
 }
@@ -57,7 +57,7 @@ static void one_that_ends_soon_is_told_once(void **state)
     peer_left_s = 100 * DAY_S;
     turns(20);
     assert_int_equal(fake.events, 0);
-    assert_string_equal(sidecar.report.certificate_ends, "");
+    assert_string_equal(sidecar.report.certificate_warning, "");
     assert_in_range(sidecar.report.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
     peer_left_s = 3 * DAY_S;
     turns(30);
@@ -66,7 +66,7 @@ static void one_that_ends_soon_is_told_once(void **state)
     assert_non_null(strstr(fake.last_event_text, "peer certificate (https://etcd-0.peers:2380) expires on 2"));
     peer_left_s = 365 * DAY_S; /* renewed */
     turns(20);
-    assert_string_equal(sidecar.report.certificate_ends, "");
+    assert_string_equal(sidecar.report.certificate_warning, "");
 }
 
 static void one_that_has_ended_is_told_as_well(void **state)

@@ -28,7 +28,7 @@ static int set_up(void **state)
 static void who_may_still_found_is_told(void **state)
 {
     static const struct {
-        const char *what, *founder;
+        const char *what, *bootstrapper;
         enum bootstrap_mode bootstrap;
         size_t voters;
         bool has_record, is_told;
@@ -43,13 +43,13 @@ static void who_may_still_found_is_told(void **state)
     (void)state;
     snprintf(fake.settings.join.slot_name, NAME_BYTES, "etcd-0");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        sidecar.report.may_found_again = false;
+        sidecar.report.may_bootstrap_again = false;
         sidecar.usher.record_store.read = rows[i].has_record ? fake.store.read : NULL;
         fake.settings.join.bootstrap = rows[i].bootstrap;
-        snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "%s", rows[i].founder);
+        snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "%s", rows[i].bootstrapper);
         sidecar.usher.view.list.count = rows[i].voters;
-        fake_world_take(&sidecar, &duty_clusters);
-        if (sidecar.report.may_found_again != rows[i].is_told)
+        fake_world_take(&sidecar, &task_clusters);
+        if (sidecar.report.may_bootstrap_again != rows[i].is_told)
             fail_msg("%s", rows[i].what);
     }
 }

@@ -41,8 +41,8 @@ static int set_up(void **state)
     scratch_lay_member(fake.settings.data_dir);
     fake.world.read_data = read_data;
     sidecar.usher.facts.wal.state = WAL_IDS;
-    sidecar.turn.plan = PLAN_START;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_NO};
+    sidecar.iteration.plan = PLAN_START;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     health = DATA_DAMAGED;
     reads = 0;
     return 0;
@@ -51,7 +51,7 @@ static int set_up(void **state)
 static void turns(int seconds)
 {
     for (int i = 0; i < seconds; i++, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_data);
+        fake_world_take(&sidecar, &task_data);
 }
 
 static void damage_is_told_once(void **state)
@@ -71,9 +71,9 @@ static void the_next_silence_is_another_one(void **state)
 {
     (void)state;
     turns(30);
-    sidecar.turn.own.answered = true;
+    sidecar.iteration.own.answered = true;
     turns(1);
-    sidecar.turn.own.answered = false;
+    sidecar.iteration.own.answered = false;
     turns(20);
     assert_int_equal(reads, 1);
     turns(10);
@@ -83,10 +83,10 @@ static void the_next_silence_is_another_one(void **state)
 static void sound_data_and_a_pod_that_ends_are_no_news(void **state)
 {
     (void)state;
-    health = DATA_SOUND;
+    health = DATA_INTACT;
     turns(60);
     assert_int_equal(reads, 1);
-    sidecar.turn.is_stopping = true;
+    sidecar.iteration.is_stopping = true;
     turns(60);
     assert_true(reads == 1 && fake.events == 0);
 }
@@ -103,7 +103,7 @@ static void leave(const char *name, const char *text)
 static void its_last_words_are_told(void **state)
 {
     (void)state;
-    health = DATA_SOUND;
+    health = DATA_INTACT;
     leave(ETCD_END_FILE,
           "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
     turns(60);
@@ -113,9 +113,9 @@ static void its_last_words_are_told(void **state)
     turns(20);
     assert_true(fake.events == 2 && strstr(fake.last_event_text, ": etcdmain: open /x. Next: ") != NULL);
     leave(ETCD_STARTS_FILE, "");
-    sidecar.turn.own.answered = true;
+    sidecar.iteration.own.answered = true;
     turns(1);
-    sidecar.turn.own.answered = false;
+    sidecar.iteration.own.answered = false;
     turns(60);
     assert_int_equal(fake.events, 2); /* it served since */
 }

@@ -26,7 +26,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    leaving = fake_world_memory(&duty_leave);
+    leaving = fake_world_memory(&task_leave);
     return 0;
 }
 
@@ -44,7 +44,7 @@ static void scaled_beside_a_dead_node(void)
 static void turns(int seconds)
 {
     for (int i = 0; i < seconds && fake.verdicts == 0; i++) {
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 1000;
     }
@@ -73,7 +73,7 @@ static void the_api_tells_of_the_dead_one_s_pod_once_a_second(void **state)
     (void)state;
     scaled_beside_a_dead_node();
     for (int i = 0; i < 30; i++) {
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 50;
     }
@@ -198,18 +198,18 @@ static void the_last_one_writes_that_the_set_moved(void **state)
     (void)state;
     leaving->pod = fake.own_pod;
     leaving->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd"};
-    sidecar.turn.standing.has_left = true;
+    sidecar.iteration.standing.has_left = true;
     fake.record.slot_count = sidecar.usher.record.slot_count = 1;
     view->list.members[0] = view->list.members[2];
     view->list.count = 2;
     for (size_t i = 0; i < 2; i++)
         snprintf(view->list.members[i].peer_urls.url[0], URL_BYTES, "http://etcd-%zu.east.example.com:2380", i);
     fake.swap_fails = true;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* once more */
     fake.swap_fails = false;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    assert_true(fake.record.has_moved_away);
+    assert_true(fake.record.has_migrated_away);
     assert_int_equal(fake.verdict, REASON_LEFT);
 }
 
@@ -217,23 +217,23 @@ static void who_leaves_others_of_its_set_behind_does_not(void **state)
 {
     (void)state;
     leaving->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd"};
-    sidecar.turn.standing.has_left = true;
+    sidecar.iteration.standing.has_left = true;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    assert_false(fake.record.has_moved_away);
+    assert_false(fake.record.has_migrated_away);
     assert_int_equal(fake.record_swaps, 0);
 }
 
 /* The pod may end with its etcd, which ends with its membership. */
 static void data_is_marked_as_soon_as_the_removal_is_taken(void **state)
 {
-    struct usher_file notes = {0};
+    struct state_file notes = {0};
     struct usher_error err = {0};
 
     (void)state;
     leaving->leader_moves_tried = LEADER_MOVES_MAX;
-    fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
+    fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     assert_int_equal(fake.removals, 1);
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &notes, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &notes, &err), STATE_FILE_READ);
     assert_int_equal(notes.left.member.value, 1);
     assert_int_equal(notes.left.cluster.value, FAKE_CLUSTER);
 }
@@ -259,7 +259,7 @@ static const char *advice(void)
 {
     fake.jumped_ms += 5000;
     sidecar.last.text[0] = '\0';
-    fake_world_take(&sidecar, &duty_peers);
+    fake_world_take(&sidecar, &task_peers);
     return sidecar.last.text;
 }
 
@@ -267,13 +267,13 @@ static const char *advice(void)
 static void who_waits_for_a_quorum_says_which_number_brings_it(void **state)
 {
     (void)state;
-    sidecar.usher.notes_state = USHER_FILE_READ;
+    sidecar.usher.state_file_status = STATE_FILE_READ;
     sidecar.usher.view.endpoint_count = 0; /* nobody answers */
-    sidecar.usher.notes.voter_count = 3;
+    sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
-        sidecar.usher.notes.voters[i].value = i + 1;
+        sidecar.usher.state_file.voters[i].value = i + 1;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.own.has_quorum = false;
     fake.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 1};
     assert_non_null(strstr(advice(), " to at least 2: the volumes of etcd-1 and etcd-2 hold"));
     fake.set.start = 3;

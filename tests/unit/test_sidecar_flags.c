@@ -16,16 +16,16 @@ static struct sidecar sidecar;
 static const char *ours, *theirs; /* command lines; NULL = it tells nothing */
 static unsigned calls;
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                      struct started_how *out)
+static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                              struct member_settings *out)
 {
     (void)self, (void)addresses, (void)deadline;
     assert_int_equal(count, 3); /* our own etcd is asked at home */
     calls++;
     for (size_t i = 0; i < count; i++) {
         const char *text = i == 0 ? ours : theirs;
-        out[i] = (struct started_how){.flags.is_whole = text != NULL};
-        etcd_flags_take_text(&out[i].flags, text != NULL ? text : "");
+        out[i] = (struct member_settings){.flags.is_whole = text != NULL};
+        etcd_flags_parse_command_line(&out[i].flags, text != NULL ? text : "");
         out[i].quota_bytes = etcd_flags_quota(&out[i].flags);
     }
 }
@@ -37,7 +37,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.ask_flags = ask_flags;
+    fake.world.read_member_flags = read_member_flags;
     ours = theirs = "--heartbeat-interval=100";
     calls = 0;
     return 0;
@@ -45,9 +45,9 @@ static int set_up(void **state)
 
 static void turns_as(enum membership membership, unsigned count)
 {
-    sidecar.turn.membership = membership;
+    sidecar.iteration.membership = membership;
     for (unsigned i = 0; i < count; i++) {
-        fake_world_take(&sidecar, &duty_flags);
+        fake_world_take(&sidecar, &task_flags);
         fake.jumped_ms += 60 * 1000;
     }
 }

@@ -30,7 +30,7 @@ static int set_up(void **state)
 static void turn(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
-        fake_world_take(&sidecar, &duty_ghost);
+        fake_world_take(&sidecar, &task_ghost);
         fake.jumped_ms += SECOND_MS;
     }
 }
@@ -84,7 +84,7 @@ static void a_ghost_may_stand_first(void **state)
         fake.view.endpoints[i].leader.value = 2;
     memmove(&fake.view.endpoints[0], &fake.view.endpoints[1],
             --fake.view.endpoint_count * sizeof fake.view.endpoints[0]);
-    sidecar.turn.id.value = sidecar.turn.own.leader.value = 2;
+    sidecar.iteration.id.value = sidecar.iteration.own.leader.value = 2;
     sidecar.usher.view = fake.view;
     turn(340);
     assert_int_equal(fake.removals, 1);
@@ -251,13 +251,13 @@ static void who_may_not_care_asks_nobody(void **state)
         fake_world_sidecar(&fake, &sidecar);
         a_ghost();
         if (ways[i] == LEARNER)
-            sidecar.turn.membership = MEMBERSHIP_LEARNER;
-        sidecar.turn.own.has_quorum = ways[i] != NO_QUORUM;
-        sidecar.turn.is_stopping = ways[i] == STOPPING;
-        sidecar.turn.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
+            sidecar.iteration.membership = MEMBERSHIP_LEARNER;
+        sidecar.iteration.own.has_quorum = ways[i] != NO_QUORUM;
+        sidecar.iteration.is_stopping = ways[i] == STOPPING;
+        sidecar.iteration.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
         if (ways[i] == NO_API)
             fake.world.read_set = NULL;
-        sidecar.turn.own.answered = ways[i] != NO_ANSWER;
+        sidecar.iteration.own.answered = ways[i] != NO_ANSWER;
         if (ways[i] == NO_RECORD)
             sidecar.usher.record.state = RECORD_CLAIMED;
         sidecar.usher.record.cluster.value = ways[i] == RECORD_OF_ANOTHER ? 9 : FAKE_CLUSTER;
@@ -317,7 +317,7 @@ static void the_first_of_the_list_is_a_ghost_like_others(void **state)
     fake.set.start = 1;
     fake.set.replicas = fake.own_pod.ordinal = 2;
     fake.answers_status[0] = false;
-    sidecar.turn.id.value = 3;
+    sidecar.iteration.id.value = 3;
     view->endpoints[0] = view->endpoints[--view->endpoint_count];
     view->endpoints[0].leader.value = view->endpoints[1].leader.value = 3;
     sidecar.usher.view = *view;

@@ -15,7 +15,7 @@ enum { TURN_MS = 100 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct turn *const turn = &sidecar.turn;
+static struct iteration *const turn = &sidecar.iteration;
 
 static int set_up(void **state)
 {
@@ -23,7 +23,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.settings.leaves_by_grace = true;
+    fake.settings.uses_grace_period = true;
     fake.own_pod.grace_ms = 45000;
     return 0;
 }
@@ -57,7 +57,7 @@ static void stop(void)
 static void hook_and_signal_are_one_end(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_grace);
+    fake_world_take(&sidecar, &task_grace);
     fake.own_pod.answer = API_UNKNOWN;
     assert_in_range(answered_after_ms(LEAVE_ASKED_HTTP), 41500, 42500);
     assert_int_equal(fake.verdict, REASON_STAY_UNPROVEN);
@@ -74,7 +74,7 @@ static void who_always_leaves_does_so_without_a_word_of_the_api(void **state)
 {
     (void)state;
     fake.settings.leave = LEAVE_ALWAYS;
-    fake_world_take(&sidecar, &duty_grace);
+    fake_world_take(&sidecar, &task_grace);
     fake.own_pod.answer = API_UNKNOWN;
     answered_after_ms(LEAVE_ASKED_HTTP);
     assert_int_equal(fake.removals, 0);
@@ -124,12 +124,12 @@ static void the_grace_period_is_read_once(void **state)
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
     for (int i = 0; i < 200; i++, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_grace);
+        fake_world_take(&sidecar, &task_grace);
     assert_in_range(fake.own_pod_reads, 3, 4);
     assert_int_equal(turn->leave_limit_ms, 25000);
     fake.own_pod.answer = API_FOUND;
     for (int i = 0; i < 200; i++, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_grace);
+        fake_world_take(&sidecar, &task_grace);
     assert_in_range(fake.own_pod_reads, 4, 5);
     assert_int_equal(turn->leave_limit_ms, 42000);
 }
@@ -137,8 +137,8 @@ static void the_grace_period_is_read_once(void **state)
 static void a_limit_that_a_person_gave_counts(void **state)
 {
     (void)state;
-    fake.settings.leaves_by_grace = false;
-    fake_world_take(&sidecar, &duty_grace);
+    fake.settings.uses_grace_period = false;
+    fake_world_take(&sidecar, &task_grace);
     assert_int_equal(fake.own_pod_reads, 0);
     assert_int_equal(turn->leave_limit_ms, 25000);
 }
@@ -148,9 +148,9 @@ static void an_order_has_its_own_time(void **state)
 {
     (void)state;
     fake.own_pod.grace_ms = 300 * 1000;
-    fake_world_take(&sidecar, &duty_grace);
+    fake_world_take(&sidecar, &task_grace);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    assert_in_range(answered_after_ms(LEAVE_ASKED_ORDER), 24500, 25500);
+    assert_in_range(answered_after_ms(LEAVE_ASKED_ADMIN), 24500, 25500);
 }
 
 int main(void)

@@ -39,7 +39,7 @@ static int set_up(void **state)
 static void turn(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
-        fake_world_take(&sidecar, &duty_janitor);
+        fake_world_take(&sidecar, &task_janitor);
         fake.jumped_ms += SECOND_MS;
     }
 }
@@ -112,7 +112,7 @@ static void another_one_leads_meanwhile(void **state)
     (void)state;
     while (fake.gauge_reads == 0)
         turn(1);
-    sidecar.turn.own.leader.value = 2;
+    sidecar.iteration.own.leader.value = 2;
     for (size_t i = 0; i < fake.view.endpoint_count; i++)
         fake.view.endpoints[i].leader.value = 2;
     turn(2000);
@@ -135,12 +135,12 @@ static void who_may_not_care_asks_nobody(void **state)
         if (ways[i] == OFF)
             fake.settings.janitor_after_ms = 0;
         if (ways[i] == LEARNER)
-            sidecar.turn.membership = MEMBERSHIP_LEARNER;
+            sidecar.iteration.membership = MEMBERSHIP_LEARNER;
         if (ways[i] == NO_LEADER)
-            sidecar.turn.own.leader.value = 0;
-        sidecar.turn.own.has_quorum = ways[i] != NO_QUORUM;
-        sidecar.turn.is_stopping = ways[i] == STOPPING;
-        sidecar.turn.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
+            sidecar.iteration.own.leader.value = 0;
+        sidecar.iteration.own.has_quorum = ways[i] != NO_QUORUM;
+        sidecar.iteration.is_stopping = ways[i] == STOPPING;
+        sidecar.iteration.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
         turn(2000);
         assert_int_equal(fake.status_calls + fake.gauge_reads + fake.removals, 0);
     }

@@ -26,19 +26,19 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.turn.standing.start_is_settled = sidecar.turn.standing.is_recorded = false;
-    sidecar.turn.plan = PLAN_START;
+    sidecar.iteration.standing.start_is_settled = sidecar.iteration.standing.is_recorded = false;
+    sidecar.iteration.plan = PLAN_START;
     sidecar.usher.facts.wal.state = WAL_IDS;
     sidecar.usher.facts.wal.cluster.value = FAKE_CLUSTER;
     sidecar.usher.facts.wal.member.value = 1;
     return 0;
 }
 
-static struct usher_file notes(void)
+static struct state_file notes(void)
 {
-    struct usher_file file = {0};
+    struct state_file file = {0};
     struct usher_error err = {0};
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &file, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_READ);
     return file;
 }
 
@@ -50,14 +50,14 @@ static enum plan_state plan(bool *out_is_new)
 
 static void found(bool was_voter)
 {
-    snprintf(sidecar.usher.notes.nonce, NONCE_BYTES, NONCE);
-    sidecar.usher.notes.was_voter = was_voter;
+    snprintf(sidecar.usher.state_file.nonce, NONCE_BYTES, NONCE);
+    sidecar.usher.state_file.was_voter = was_voter;
 }
 
 static void record_another_cluster(void)
 {
     fake.record.cluster.value = 0xbad;
-    set_record_settle(&fake.record);
+    set_record_update_state(&fake.record);
 }
 
 /* -- what is kept -- */
@@ -65,25 +65,25 @@ static void record_another_cluster(void)
 static void a_voter_is_noted_with_the_others(void **state)
 {
     bool is_new = true;
-    struct usher_file file;
+    struct state_file file;
 
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     file = notes();
     assert_true(file.was_voter && file.cluster.value == FAKE_CLUSTER && file.voter_count == 3);
     assert_string_equal(file.voter_urls[2], "http://etcd-2.peers:2380");
     assert_int_equal(file.endpoint_count, 2); /* of the others: our own leads nowhere after a lost cluster */
     assert_string_equal(file.endpoints[0], "http://1");
     assert_true(plan(&is_new) == PLAN_START && !is_new);
-    assert_true(sidecar.turn.standing.start_is_settled && sidecar.turn.standing.is_recorded);
+    assert_true(sidecar.iteration.standing.start_is_settled && sidecar.iteration.standing.is_recorded);
 }
 
 static void a_learner_is_no_voter(void **state)
 {
     (void)state;
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     sidecar.usher.view.list.members[0].is_learner = true;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_false(notes().was_voter);
     assert_int_equal(notes().voter_count, 2);
 }
@@ -95,9 +95,9 @@ static void a_founding_is_settled(void **state)
 
     (void)state;
     found(false);
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_true(notes().nonce_was_used && plan(&is_new) == PLAN_START && !is_new);
-    fake_world_take(&sidecar, &duty_keep); /* the record is known to hold us now */
+    fake_world_take(&sidecar, &task_reconcile); /* the record is known to hold us now */
     assert_true(notes().was_voter);
 }
 
@@ -108,18 +108,18 @@ static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
     bool is_new = false;
 
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(sidecar.turn.standing.is_recorded);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(sidecar.iteration.standing.is_recorded);
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     assert_int_equal(remove(scratch_path("%s/usher.json", fake.settings.data_dir)), 0);
     fake.record = (struct set_record){.state = RECORD_EMPTY, .version = "9"};
     fake.view = (struct cluster_view){.live = LIVE_UNREACHABLE};
     sidecar.usher.facts.wal = (struct wal_facts){.state = WAL_NONE};
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_NO};
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     for (int i = 0; i < 20; i++, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_join);
+        fake_world_take(&sidecar, &task_join);
     assert_true(plan(&is_new) == PLAN_START && is_new);
-    assert_false(sidecar.turn.standing.is_recorded);
+    assert_false(sidecar.iteration.standing.is_recorded);
 }
 
 /* A volume that is damaged again and again fills up in the life of one pod. */
@@ -131,14 +131,14 @@ static void archives_are_thinned_after_each_join(void **state)
     first = scratch_path("%s/usher-archive-20260101T000000Z-damaged-1", fake.settings.data_dir);
     second = scratch_path("%s/usher-archive-20260102T000000Z-damaged-2", fake.settings.data_dir);
     scratch_mkdir(first);
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_false(scratch_exists(first));
     scratch_mkdir(second);
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
-    fake_world_take(&sidecar, &duty_keep);
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
+    fake_world_take(&sidecar, &task_reconcile);
     assert_true(scratch_exists(second));
-    sidecar.turn.membership = MEMBERSHIP_VOTER;
-    fake_world_take(&sidecar, &duty_keep);
+    sidecar.iteration.membership = MEMBERSHIP_VOTER;
+    fake_world_take(&sidecar, &task_reconcile);
     assert_false(scratch_exists(second));
 }
 
@@ -147,25 +147,25 @@ static void without_a_wal_nothing_is_settled(void **state)
     (void)state;
     found(false);
     sidecar.usher.facts.wal.state = WAL_NONE;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_false(sidecar.turn.standing.start_is_settled);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_false(sidecar.iteration.standing.start_is_settled);
     assert_false(notes().nonce_was_used);
 }
 
 static void nothing_is_kept_of_what_was_not_seen(void **state)
 {
-    struct usher_file file = {0};
+    struct state_file file = {0};
 
     (void)state;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     sidecar.usher.view.live = LIVE_REACHABLE;
-    sidecar.turn.own.answered = false;
-    fake_world_take(&sidecar, &duty_keep);
-    sidecar.turn.own.answered = true;
+    sidecar.iteration.own.answered = false;
+    fake_world_take(&sidecar, &task_reconcile);
+    sidecar.iteration.own.answered = true;
     sidecar.usher.view.cluster.value = 0xbad;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &file, NULL), USHER_FILE_ABSENT);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &file, NULL), STATE_FILE_ABSENT);
     assert_true(fake.record_reads == 0 && fake.record_swaps == 0);
 }
 
@@ -174,11 +174,11 @@ static void nothing_is_kept_of_what_was_not_seen(void **state)
 static void what_stands_there_is_not_written_again(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(fake.record_reads, 1);
     fake.record_swaps = 0;
     for (int i = 0; i < 10; i++)
-        fake_world_take(&sidecar, &duty_keep);
+        fake_world_take(&sidecar, &task_reconcile);
     assert_true(fake.record_reads == 1 && fake.record_swaps == 0);
 }
 
@@ -187,10 +187,10 @@ static void a_list_that_changes_is_recorded_at_once(void **state)
     unsigned reads;
 
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     reads = fake.record_reads;
     sidecar.usher.view.list.count = 2;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(fake.record_reads, reads + 1);
     assert_int_equal(notes().voter_count, 2);
 }
@@ -199,9 +199,9 @@ static void a_list_that_changes_is_recorded_at_once(void **state)
 static void a_peer_url_that_changes_is_noted(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     snprintf(sidecar.usher.view.list.members[2].peer_urls.url[0], URL_BYTES, "http://etcd-7.peers:2380");
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_string_equal(notes().voter_urls[2], "http://etcd-7.peers:2380");
 }
 
@@ -209,10 +209,10 @@ static void a_peer_url_that_changes_is_noted(void **state)
 static void it_is_looked_at_again_within_minutes(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     fake.record = (struct set_record){.state = RECORD_EMPTY, .version = "9"};
     fake.jumped_ms += 5 * 60 * 1000 + 1;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_true(fake.record.cluster.value == FAKE_CLUSTER && fake.record.slots[0].id.value == 1);
 }
 
@@ -221,20 +221,20 @@ static void a_record_that_cannot_be_written_is_tried_again(void **state)
     (void)state;
     fake.record = (struct set_record){.state = RECORD_EMPTY, .version = "9"};
     fake.swap_fails = true;
-    fake_world_take(&sidecar, &duty_keep);
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(fake.record_swaps == 1 && !sidecar.turn.standing.is_recorded);
+    fake_world_take(&sidecar, &task_reconcile);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(fake.record_swaps == 1 && !sidecar.iteration.standing.is_recorded);
     fake.swap_fails = false;
     fake.jumped_ms += 5001;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(sidecar.turn.standing.is_recorded && fake.record.cluster.value == FAKE_CLUSTER);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(sidecar.iteration.standing.is_recorded && fake.record.cluster.value == FAKE_CLUSTER);
 }
 
 static void nobody_who_leaves_waits_for_it(void **state)
 {
     (void)state;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
-    fake_world_take(&sidecar, &duty_keep);
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(fake.record_reads, 0);
 }
 
@@ -247,11 +247,11 @@ static void a_second_founding_holds_its_etcd_back(void **state)
     (void)state;
     found(false);
     record_another_cluster();
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
-    assert_true(sidecar.turn.standing.other_cluster_is_recorded && !sidecar.turn.standing.is_recorded &&
+    assert_true(sidecar.iteration.standing.other_cluster_is_recorded && !sidecar.iteration.standing.is_recorded &&
                 sidecar.last.reason == REASON_OTHER_CLUSTER_RECORDED);
-    fake_world_take(&sidecar, &duty_keep); /* and stays held back */
+    fake_world_take(&sidecar, &task_reconcile); /* and stays held back */
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
     assert_int_equal(fake.record.cluster.value, 0xbad);
 }
@@ -264,12 +264,12 @@ static void and_stays_held_back_while_nobody_can_read_it(void **state)
     (void)state;
     found(false);
     record_another_cluster();
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     fake.record_is_unreadable = true;
     fake.jumped_ms += 5001;
-    fake_world_take(&sidecar, &duty_keep);
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(fake.record_reads == 2 && sidecar.turn.standing.other_cluster_is_recorded);
+    fake_world_take(&sidecar, &task_reconcile);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(fake.record_reads == 2 && sidecar.iteration.standing.other_cluster_is_recorded);
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
 }
 
@@ -279,18 +279,18 @@ static void a_member_of_old_serves_on(void **state)
 
     (void)state;
     found(true);
-    sidecar.usher.notes.nonce_was_used = true;
+    sidecar.usher.state_file.nonce_was_used = true;
     record_another_cluster();
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_START);
-    assert_true(sidecar.turn.standing.other_cluster_is_recorded && fake.record.cluster.value == 0xbad);
+    assert_true(sidecar.iteration.standing.other_cluster_is_recorded && fake.record.cluster.value == 0xbad);
 }
 
 /* -- removed -- */
 
 static void leave_the_list(void)
 {
-    sidecar.turn.membership = MEMBERSHIP_NONE;
+    sidecar.iteration.membership = MEMBERSHIP_NONE;
     for (size_t i = 1; i < sidecar.usher.view.list.count; i++)
         sidecar.usher.view.list.members[i - 1] = sidecar.usher.view.list.members[i];
     sidecar.usher.view.list.count--;
@@ -302,10 +302,10 @@ static void who_is_not_listed_any_more_is_held_back(void **state)
 
     (void)state;
     leave_the_list();
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     assert_true(notes().left.cluster.value == FAKE_CLUSTER && notes().left.member.value == 1);
     assert_int_equal(plan(&is_new), PLAN_REMOVED);
-    assert_true(sidecar.turn.standing.was_removed && !sidecar.turn.standing.has_left);
+    assert_true(sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left);
     assert_true(plan_was_removed(&fake.settings)); /* also after a restart of this container */
 }
 
@@ -313,9 +313,10 @@ static void our_own_removal_is_a_leaving(void **state)
 {
     (void)state;
     leave_the_list();
-    sidecar.turn.standing.removal_was_asked = true;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(sidecar.turn.standing.has_left && !sidecar.turn.standing.was_removed && notes().left.member.value == 1);
+    sidecar.iteration.standing.removal_was_asked = true;
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(sidecar.iteration.standing.has_left && !sidecar.iteration.standing.was_removed &&
+                notes().left.member.value == 1);
 }
 
 /* Stale or foreign lists prove nothing. */
@@ -324,11 +325,11 @@ static void a_list_that_is_not_ours_removes_nobody(void **state)
     (void)state;
     leave_the_list();
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake_world_take(&sidecar, &duty_keep);
+    fake_world_take(&sidecar, &task_reconcile);
     sidecar.usher.view.live = LIVE_REACHABLE;
     sidecar.usher.view.cluster.value = 0xbad;
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(!sidecar.turn.standing.was_removed && !sidecar.turn.standing.has_left &&
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(!sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left &&
                 !scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
@@ -338,8 +339,8 @@ static void without_the_mark_nothing_turns(void **state)
     (void)state;
     scratch_mkdir(scratch_path("%s/usher.json", fake.settings.data_dir));
     leave_the_list();
-    fake_world_take(&sidecar, &duty_keep);
-    assert_true(!sidecar.turn.standing.was_removed && !plan_was_removed(&fake.settings));
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_true(!sidecar.iteration.standing.was_removed && !plan_was_removed(&fake.settings));
 }
 
 /* Members of a cluster that was given up for a snapshot came back together, while nobody could read the record to them.
@@ -352,17 +353,17 @@ static void a_quorum_that_was_given_up_ends(void **state)
     (void)state;
     assert_true(set_record_replace(&fake.record));
     fake.record.cluster.value = 0xc2;
-    set_record_settle(&fake.record);
+    set_record_update_state(&fake.record);
     sidecar.usher.record = fake.record;
     for (int i = 0; i < 3; i++) {
-        fake_world_take(&sidecar, &duty_keep);
-        sidecar.turn.plan = plan(&is_new);
-        assert_int_equal(sidecar.turn.plan, PLAN_REFUSED); /* and /etcd/livez fails */
+        fake_world_take(&sidecar, &task_reconcile);
+        sidecar.iteration.plan = plan(&is_new);
+        assert_int_equal(sidecar.iteration.plan, PLAN_REFUSED); /* and /etcd/livez fails */
         fake.record_is_unreadable = i > 0;
         fake.jumped_ms += 5001;
     }
-    sidecar.usher.view.cluster.value = sidecar.turn.cluster.value = sidecar.usher.facts.wal.cluster.value = 0xc2;
-    fake_world_take(&sidecar, &duty_keep);
+    sidecar.usher.view.cluster.value = sidecar.iteration.cluster.value = sidecar.usher.facts.wal.cluster.value = 0xc2;
+    fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_START);
 }
 

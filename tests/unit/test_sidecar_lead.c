@@ -18,13 +18,14 @@ static bool they_want_it, they_are_silent;
 static char moved_at[URL_BYTES];
 static uint64_t moved_to;
 
-static void told_ends(void *self, const struct member_list *list, struct deadline deadline,
-                      struct told_end out[MEMBERS_MAX])
+static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     asked++;
     for (size_t i = 0; i < list->count; i++)
-        out[i] = (struct told_end){.was_heard = i == 0 || !they_are_silent, .wants_to_lead = i == 0 || they_want_it};
+        out[i] = (struct termination_report){.was_heard = i == 0 || !they_are_silent,
+                                             .wants_to_lead = i == 0 || they_want_it};
 }
 
 static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
@@ -41,7 +42,7 @@ static void leads(uint64_t member)
 {
     for (size_t i = 0; i < 3; i++)
         fake.view.endpoints[i].leader.value = sidecar.usher.view.endpoints[i].leader.value = member;
-    sidecar.turn.own.leader.value = member;
+    sidecar.iteration.own.leader.value = member;
 }
 
 static int set_up(void **state)
@@ -51,7 +52,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.told_ends = told_ends;
+    fake.world.read_terminations = read_terminations;
     fake.world.move_leader = move_leader;
     fake.settings.wants_to_lead = true;
     asked = 0;
@@ -64,7 +65,7 @@ static void seconds_pass(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         fake.jumped_ms += 1000;
-        fake_world_take(&sidecar, &duty_lead);
+        fake_world_take(&sidecar, &task_leader_site);
     }
 }
 

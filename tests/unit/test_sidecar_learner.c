@@ -44,16 +44,16 @@ static int set_up(void **state)
 static void a_learner(void)
 {
     snprintf(fake.settings.local_endpoint, URL_BYTES, "http://2");
-    sidecar.turn.id.value = OURS + 1;
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
-    sidecar.turn.own.is_learner = true;
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.id.value = OURS + 1;
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
+    sidecar.iteration.own.is_learner = true;
+    sidecar.iteration.own.has_quorum = false;
 }
 
 static void poll_own(int times)
 {
     for (int i = 0; i < times; i++) {
-        fake_world_take(&sidecar, &duty_promote);
+        fake_world_take(&sidecar, &task_promote);
         fake.jumped_ms += POLL_MS;
     }
 }
@@ -161,9 +161,9 @@ static void what_was_heard_long_ago_does_not_count(void **state)
 {
     (void)state;
     a_learner();
-    fake_world_take(&sidecar, &duty_promote); /* the first read */
+    fake_world_take(&sidecar, &task_promote); /* the first read */
     fake.jumped_ms += 6 * SECOND_MS;
-    fake_world_take(&sidecar, &duty_promote); /* more bytes than six seconds ago: when? */
+    fake_world_take(&sidecar, &task_promote); /* more bytes than six seconds ago: when? */
     assert_int_equal(fake.promotions, 0);
     fake.jumped_ms += POLL_MS;
     poll_own(POLLS_TO_VOTER);
@@ -206,7 +206,7 @@ static void a_learner_whose_etcd_is_down_stalls(void **state)
 {
     (void)state;
     a_learner();
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_NO};
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     poll_own(1);
     fake.jumped_ms += PROMOTE_STALLED_AFTER_MS;
     poll_own(1);
@@ -219,9 +219,9 @@ static void watch_for(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         sidecar.usher.view = fake.view;
-        usher_watch_learner(&sidecar.usher, sidecar.turn.id);
-        fake_world_take(&sidecar, &duty_orphan);
-        fake_world_take(&sidecar, &duty_blocker);
+        usher_watch_learner(&sidecar.usher, sidecar.iteration.id);
+        fake_world_take(&sidecar, &task_orphan);
+        fake_world_take(&sidecar, &task_blocker);
         fake.jumped_ms += SECOND_MS;
     }
 }
@@ -249,10 +249,10 @@ static void only_the_leaders_sidecar_makes_the_event(void **state)
 {
     (void)state;
     fake.view.list.members[OURS].client_urls.count = 0;
-    sidecar.turn.own.leader.value = 2;
+    sidecar.iteration.own.leader.value = 2;
     watch_for(40);
     assert_int_equal(fake.events, 0);
-    sidecar.turn.own.leader.value = 1; /* it was said, if in the log alone: no news for who leads later */
+    sidecar.iteration.own.leader.value = 1; /* it was said, if in the log alone: no news for who leads later */
     watch_for(10);
     assert_int_equal(fake.events, 0);
 }
@@ -308,11 +308,11 @@ static void a_learner_that_the_record_lacks_has_it_read_again(void **state)
     (void)state;
     sidecar.usher.record.slots[OURS].id.value = 77;
     sidecar.usher.record_read_at_ms = fake.world.now_ms(&fake);
-    sidecar.turn.record_again_at_ms = INT64_MAX;
+    sidecar.iteration.record_again_at_ms = INT64_MAX;
     watch_for(4);
-    assert_true(sidecar.turn.record_again_at_ms == INT64_MAX);
+    assert_true(sidecar.iteration.record_again_at_ms == INT64_MAX);
     watch_for(4);
-    assert_true(sidecar.turn.record_again_at_ms <= fake.world.now_ms(&fake));
+    assert_true(sidecar.iteration.record_again_at_ms <= fake.world.now_ms(&fake));
 }
 
 int main(void)

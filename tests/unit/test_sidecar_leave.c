@@ -34,16 +34,16 @@ static void our_pod_ends(void)
 /* etcd refuses the removal for good: a request that has ended must not take the member out later. */
 static void an_order_ends_at_its_deadline(void **state)
 {
-    const struct leaving *leaving = fake_world_memory(&duty_leave);
+    const struct leaving *leaving = fake_world_memory(&task_leave);
     bool is_told = false;
 
     (void)state;
     fake.answer.outcome = CALL_REFUSED;
     fake.answer.refusal = REFUSAL_UNHEALTHY_CLUSTER;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
     for (int i = 0; i < 100 && fake.verdicts == 0; i++) {
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
-        fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
         is_told |= strstr(leaving->last_progress, "connected for 5 s") != NULL;
         fake.jumped_ms += 1000;
     }
@@ -63,9 +63,9 @@ static void a_moment_without_leader_is_no_pause(void **state)
     fake.record.slot_count = sidecar.usher.record.slot_count = 1;
     for (int i = 1; i < 3; i++)
         snprintf(sidecar.usher.view.list.members[i].peer_urls.url[0], URL_BYTES, "http://east-%d.peers:2380", i);
-    sidecar.usher.notes.voter_count = 3;
+    sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
-        sidecar.usher.notes.voters[i].value = i + 1;
+        sidecar.usher.state_file.voters[i].value = i + 1;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.moves, 1);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
@@ -96,12 +96,12 @@ static void who_never_joined_leaves_at_once(void **state)
     fake.set.start = 1;
     fake.set.replicas = 2;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-9.peers:2380");
-    sidecar.turn.id.value = 0;
-    sidecar.turn.cluster.value = 0;
-    sidecar.turn.membership = MEMBERSHIP_UNKNOWN;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_NO};
-    sidecar.turn.is_stopping = true;
-    sidecar.turn.stopping_since_ms = sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.id.value = 0;
+    sidecar.iteration.cluster.value = 0;
+    sidecar.iteration.membership = MEMBERSHIP_UNKNOWN;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
+    sidecar.iteration.is_stopping = true;
+    sidecar.iteration.stopping_since_ms = sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.verdict, REASON_STAY_NEVER_JOINED);
 }
@@ -119,15 +119,15 @@ static void who_ends_is_not_promoted(void **state)
     fake.view.endpoints[2].is_learner = true;
     fake_world_sidecar(&fake, &sidecar);
     snprintf(fake.settings.local_endpoint, URL_BYTES, "http://2");
-    sidecar.turn.id.value = 3;
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
-    sidecar.turn.own.is_learner = true;
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.id.value = 3;
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
+    sidecar.iteration.own.is_learner = true;
+    sidecar.iteration.own.has_quorum = false;
     our_pod_ends();
     fake.own_pod.ordinal = 2;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     for (int i = 0; i < 20; i++, fake.jumped_ms += 50) /* a second is enough for one that may vote */
-        fake_world_take(&sidecar, &duty_promote);
+        fake_world_take(&sidecar, &task_promote);
     assert_int_equal(fake.promotions, 0);
 }
 
@@ -136,19 +136,19 @@ static void a_refused_request_claims_no_removal(void **state)
 {
     (void)state;
     fake.answer.outcome = CALL_REFUSED;
-    ((struct leaving *)fake_world_memory(&duty_leave))->leader_moves_tried = LEADER_MOVES_MAX;
-    fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
+    ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
+    fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     assert_int_equal(fake.removals, 1);
-    assert_false(sidecar.turn.standing.removal_was_asked);
+    assert_false(sidecar.iteration.standing.removal_was_asked);
     fake.answer.outcome = CALL_UNKNOWN; /* it may be applied later */
-    fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
-    assert_true(sidecar.turn.standing.removal_was_asked);
+    fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
+    assert_true(sidecar.iteration.standing.removal_was_asked);
 }
 
 static void turns_after(int seconds)
 {
     for (int i = 0; i < seconds; i++, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_keep);
+        fake_world_take(&sidecar, &task_reconcile);
 }
 
 /* Nobody knew whether etcd took it, and the list goes on holding us: who removes us later is somebody else, and
@@ -159,20 +159,20 @@ static void nor_does_one_that_was_lost(void **state)
 
     (void)state;
     fake.answer.outcome = CALL_UNKNOWN;
-    ((struct leaving *)fake_world_memory(&duty_leave))->leader_moves_tried = LEADER_MOVES_MAX;
-    fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
+    ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
+    fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     turns_after(60); /* who asked still waits */
-    assert_true(sidecar.turn.standing.removal_was_asked);
-    sidecar.turn.asked = LEAVE_NOT_ASKED;
-    sidecar.turn.leaving_since_ms = -1;
+    assert_true(sidecar.iteration.standing.removal_was_asked);
+    sidecar.iteration.asked = LEAVE_NOT_ASKED;
+    sidecar.iteration.leaving_since_ms = -1;
     turns_after(10); /* it may be late */
-    assert_true(sidecar.turn.standing.removal_was_asked);
+    assert_true(sidecar.iteration.standing.removal_was_asked);
     turns_after(10);
-    assert_false(sidecar.turn.standing.removal_was_asked);
+    assert_false(sidecar.iteration.standing.removal_was_asked);
     list->members[0] = list->members[--list->count];
-    sidecar.turn.membership = MEMBERSHIP_NONE;
+    sidecar.iteration.membership = MEMBERSHIP_NONE;
     turns_after(1);
-    assert_true(sidecar.turn.standing.was_removed && !sidecar.turn.standing.has_left);
+    assert_true(sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left);
 }
 
 static void we_are_scaled_away(void)
@@ -201,7 +201,7 @@ static int leave_for(int seconds)
     int passed = 0;
 
     for (; passed < seconds; passed++, fake.jumped_ms += 1000) {
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
         if (fake_world_leave(&sidecar, LEAVE_ASKED_HOOK) || fake.removals > 0)
             break;
     }
@@ -279,15 +279,15 @@ static void the_last_voter_names_the_pods_that_may_join(void **state)
 static void the_quorum_is_lost(void)
 {
     sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM};
-    sidecar.turn.own.has_quorum = false;
-    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.own.has_quorum = false;
+    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
 }
 
 static void an_acknowledged_removal_needs_no_confirmation(void **state)
 {
     (void)state;
     we_are_scaled_away();
-    ((struct leaving *)fake_world_memory(&duty_leave))->leader_moves_tried = LEADER_MOVES_MAX;
+    ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
     assert_int_equal(fake.removed.value, 1);
     fake.removals = 0;
@@ -299,7 +299,7 @@ static void an_acknowledged_removal_needs_no_confirmation(void **state)
 static void uninstall_without_volumes(void)
 {
     our_pod_ends();
-    fake.own_pod.data_volume = fake.own_pod.wal_volume = VOLUME_GOES_WITH_POD;
+    fake.own_pod.data_volume = fake.own_pod.wal_volume = VOLUME_EPHEMERAL;
     fake.set.answer = API_NOT_FOUND;
     the_quorum_is_lost();
 }

@@ -25,8 +25,8 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.usher.notes.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
-    sidecar.usher.notes.join_record.member.value = 1;
+    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.member.value = 1;
     log_bench_begin();
     return 0;
 }
@@ -41,7 +41,7 @@ static int tear_down(void **state)
 static unsigned said_after(unsigned looks, const char *words)
 {
     for (; looks > 0; looks--, fake.jumped_ms += 1000)
-        sidecar_look(&sidecar);
+        sidecar_poll(&sidecar);
     return log_bench_count(words);
 }
 
@@ -56,16 +56,16 @@ static void who_knows_less_than_our_data_has_not_removed_us(void **state)
     for (int i = 0; i < 2; i++) { /* for one turn each time */
         fake.view.endpoints[1].raft_index = 4;
         assert_int_equal(said_after(1, "cluster-is-older"), 0);
-        assert_int_equal(sidecar.turn.membership, MEMBERSHIP_UNKNOWN);
+        assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
         fake.view.endpoints[1].raft_index = 5;
-        sidecar_look(&sidecar);
+        sidecar_poll(&sidecar);
     }
     fake.view.endpoints[1].raft_index = 4;
     assert_int_equal(said_after(2, "cluster-is-older"), 1);
     assert_int_equal(said_after(3, "cluster-is-older"), 1);
     fake.view.endpoints[1].raft_index = 5;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_NONE);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
 /* Our etcd is down: its database tells how far it was. */
@@ -77,13 +77,13 @@ static void so_does_the_data_of_an_etcd_that_is_down(void **state)
     fake.view.endpoints[1].raft_index = 4;
     scratch_lay_member(fake.settings.data_dir);
     bolt_lay_applied(fake.settings.data_dir, 5);
-    sidecar_look(&sidecar); /* who we are stands in the WAL */
-    fake.view.cluster = fake.view.endpoints[1].cluster = sidecar.turn.cluster;
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_UNKNOWN);
+    sidecar_poll(&sidecar); /* who we are stands in the WAL */
+    fake.view.cluster = fake.view.endpoints[1].cluster = sidecar.iteration.cluster;
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
     bolt_lay_applied(fake.settings.data_dir, 4);
-    sidecar_look(&sidecar);
-    assert_int_equal(sidecar.turn.membership, MEMBERSHIP_NONE);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
 /* An API that hangs costs its deadline at each read: one in five seconds, whoever wants to know. */
@@ -96,13 +96,13 @@ static void a_record_that_cannot_be_read_is_let_be_for_a_while(void **state)
     sidecar.usher.record.state = RECORD_UNKNOWN;
     (void)said_after(4, "record");
     assert_int_equal(fake.record_reads, 1);
-    assert_in_range(sidecar.turn.record_again_at_ms, now_ms + 5000, now_ms + 9000);
+    assert_in_range(sidecar.iteration.record_again_at_ms, now_ms + 5000, now_ms + 9000);
     fake.jumped_ms += 1000;
     fake.record_is_unreadable = false;
-    sidecar.turn.record_again_at_ms = 0;
+    sidecar.iteration.record_again_at_ms = 0;
     (void)said_after(9, "record");
     assert_int_equal(fake.record_reads, 2);
-    assert_int_equal(sidecar.turn.record_again_at_ms, 0); /* who keeps it may write at once */
+    assert_int_equal(sidecar.iteration.record_again_at_ms, 0); /* who keeps it may write at once */
 }
 
 static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
@@ -113,14 +113,14 @@ static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
     own->is_corrupt = true;
     own->corrupt_member.value = 0xbad;
     assert_int_equal(said_after(3, "for member bad"), 1);
-    assert_int_equal(sidecar.turn.corrupt_member.value, 0xbad);
+    assert_int_equal(sidecar.iteration.corrupt_member.value, 0xbad);
     own->member.value = 0;
     own->is_corrupt = false;
-    sidecar_look(&sidecar);
-    assert_true(sidecar.turn.is_corrupt);
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.is_corrupt);
     own->member.value = 1;
-    sidecar_look(&sidecar);
-    assert_false(sidecar.turn.is_corrupt);
+    sidecar_poll(&sidecar);
+    assert_false(sidecar.iteration.is_corrupt);
 }
 
 static void a_bad_version_is_told_once(void **state)
@@ -155,14 +155,14 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
-    sidecar.turn.standing.start_is_settled = false;
+    sidecar.iteration.standing.start_is_settled = false;
     assert_int_equal(said_after(3, "is a different member"), 1);
-    assert_false(sidecar.turn.own.answered || sidecar.turn.own.has_quorum);
-    assert_true(sidecar.turn.id.value != 1);
-    fake.view.endpoints[0].member = sidecar.turn.id;
-    fake.view.endpoints[0].cluster = sidecar.turn.cluster;
-    sidecar_look(&sidecar);
-    assert_true(sidecar.turn.own.answered);
+    assert_false(sidecar.iteration.own.answered || sidecar.iteration.own.has_quorum);
+    assert_true(sidecar.iteration.id.value != 1);
+    fake.view.endpoints[0].member = sidecar.iteration.id;
+    fake.view.endpoints[0].cluster = sidecar.iteration.cluster;
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.own.answered);
     fake.view.endpoints[0].member.value = 1;
     assert_int_equal(said_after(3, "is a different member"), 2);
 }
@@ -172,12 +172,12 @@ static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
     assert_int_equal(unlink(scratch_path("%s/member/snap/db", fake.settings.data_dir)), 0);
-    sidecar.turn.standing.start_is_settled = false;
-    sidecar.turn.id.value = 0;
+    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.id.value = 0;
     assert_int_equal(said_after(3, "the data directory cannot be read"), 1);
     assert_int_equal(log_bench_count("member/snap/db is missing"), 1);
     assert_int_equal(log_bench_count("is a different member"), 0);
-    assert_false(sidecar.turn.own.answered);
+    assert_false(sidecar.iteration.own.answered);
 }
 
 static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **state)
@@ -189,9 +189,9 @@ static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **stat
     lock = open(scratch_path("%s/member/snap/db", fake.settings.data_dir), O_RDWR);
     assert_int_equal(flock(lock, LOCK_EX), 0);
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
-    sidecar.turn.etcd_expected_since_ms = -1;
+    sidecar.iteration.etcd_expected_since_ms = -1;
     assert_int_equal(said_after(40, "nothing listens at --local-endpoint"), 0);
-    sidecar.turn.etcd_expected_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.etcd_expected_since_ms = fake.world.now_ms(&fake);
     assert_int_equal(said_after(29, "nothing listens at --local-endpoint"), 0); /* it may replay a long log */
     assert_int_equal(said_after(3, "nothing listens at --local-endpoint"), 1);
     assert_int_equal(close(lock), 0);

@@ -45,10 +45,10 @@ static int set_up(void **state)
     fake_world_sidecar(&fake, &sidecar);
     bolt_give_bucket(pages, "members", "a0", 0);
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), pages, sizeof pages);
-    sidecar.turn.id.value = 0xa0;
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
-    sidecar.turn.plan = PLAN_START;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
+    sidecar.iteration.id.value = 0xa0;
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
+    sidecar.iteration.plan = PLAN_START;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
     etcd = SILENT;
     snprintf(address.sun_path, sizeof address.sun_path, "%.80s/" ETCD_RESTART_SOCKET, fake.settings.plan_dir);
     launcher = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
@@ -65,7 +65,7 @@ static bool is_restarted(void)
 {
     char byte;
 
-    fake_world_take(&sidecar, &duty_missed_publish);
+    fake_world_take(&sidecar, &task_missed_publish);
     return recv(launcher, &byte, 1, 0) == 1;
 }
 
@@ -90,7 +90,7 @@ static void a_voter_or_a_possible_voter_is_left_alone(void **state)
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_false(is_restarted());
     sidecar.usher.view.live = LIVE_REACHABLE;
-    sidecar.turn.membership = MEMBERSHIP_VOTER;
+    sidecar.iteration.membership = MEMBERSHIP_VOTER;
     assert_false(is_restarted());
 }
 
@@ -107,7 +107,7 @@ static void a_large_database_is_left_alone(void **state)
 static void a_learner_that_still_receives_its_data_is_left_alone(void **state)
 {
     (void)state;
-    sidecar.turn.id.value++;
+    sidecar.iteration.id.value++;
     assert_false(is_restarted());
 }
 

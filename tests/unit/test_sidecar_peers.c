@@ -25,12 +25,12 @@ static int set_up(void **state)
     fake.set.replicas = fake.set.created = 1;
     fake.has_own_list = true;
     fake.view.live = sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake.view.list_from = sidecar.turn.id;
+    fake.view.list_from = sidecar.iteration.id;
     sidecar.usher.view.endpoint_count = 1;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
-    sidecar.turn.quorum_read_at_ms = -1;
-    sidecar.usher.notes_state = USHER_FILE_READ;
-    sidecar.usher.notes.was_voter = true;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
+    sidecar.iteration.quorum_read_at_ms = -1;
+    sidecar.usher.state_file_status = STATE_FILE_READ;
+    sidecar.usher.state_file.was_voter = true;
     log_bench_begin();
     return 0;
 }
@@ -44,7 +44,7 @@ static int tear_down(void **state)
 static void turns(unsigned count)
 {
     for (; count > 0; count--, fake.jumped_ms += 1000)
-        fake_world_take(&sidecar, &duty_peers);
+        fake_world_take(&sidecar, &task_peers);
 }
 
 static enum api_answer answers[3]; /* by ordinal */
@@ -75,31 +75,31 @@ static void the_api_is_asked_every_five_seconds(void **state)
 static void and_only_while_a_quorum_is_missing(void **state)
 {
     (void)state;
-    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
     turns(5);
     assert_int_equal(fake.set_reads, 0);
     assert_int_equal(sidecar.report.peers_asked_at_ms, -1);
     turns(1);
     assert_int_equal(fake.set_reads, 1);
-    sidecar.turn.own.has_quorum = true;
+    sidecar.iteration.own.has_quorum = true;
     turns(10);
-    sidecar.turn.own.has_quorum = false;
-    sidecar.turn.is_stopping = true;
+    sidecar.iteration.own.has_quorum = false;
+    sidecar.iteration.is_stopping = true;
     turns(10);
-    sidecar.turn.is_stopping = false;
-    sidecar.turn.standing.was_removed = true;
+    sidecar.iteration.is_stopping = false;
+    sidecar.iteration.standing.was_removed = true;
     turns(10);
-    sidecar.turn.standing.was_removed = false;
-    sidecar.turn.standing.has_left = true;
+    sidecar.iteration.standing.was_removed = false;
+    sidecar.iteration.standing.has_left = true;
     turns(10);
-    sidecar.turn.standing.has_left = false;
-    sidecar.turn.own.port_accepts = TRI_NO; /* our etcd does not run */
+    sidecar.iteration.standing.has_left = false;
+    sidecar.iteration.own.port_accepts = TRI_NO; /* our etcd does not run */
     turns(10);
-    sidecar.turn.own.port_accepts = TRI_YES;
-    sidecar.usher.notes_state = USHER_FILE_UNREADABLE; /* nobody knows who we were */
+    sidecar.iteration.own.port_accepts = TRI_YES;
+    sidecar.usher.state_file_status = STATE_FILE_UNREADABLE; /* nobody knows who we were */
     turns(10);
-    sidecar.usher.notes_state = USHER_FILE_READ;
-    sidecar.usher.notes.was_voter = false; /* a learner, and the others have their quorum */
+    sidecar.usher.state_file_status = STATE_FILE_READ;
+    sidecar.usher.state_file.was_voter = false; /* a learner, and the others have their quorum */
     sidecar.usher.view.live = LIVE_REACHABLE;
     turns(10);
     assert_int_equal(fake.set_reads, 1);
@@ -121,9 +121,9 @@ static void the_number_that_heals_is_told_once_an_outage(void **state)
     turns(20);
     assert_int_equal(log_bench_count("to at least 2 with ordinals.start 2: the volumes of"), 1);
     fake.set.start = 0;
-    sidecar.turn.own.has_quorum = true;
+    sidecar.iteration.own.has_quorum = true;
     turns(1);
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.own.has_quorum = false;
     turns(20);
     assert_int_equal(log_bench_count(words), 2);
 }
@@ -163,7 +163,7 @@ static void pods_that_wait_for_us_are_told(void **state)
     assert_int_equal(log_bench_count("peers-not-created"), 1);
     turns(10);
     assert_int_equal(log_bench_count("peers-not-created"), 1);
-    sidecar.turn.own.has_quorum = true;
+    sidecar.iteration.own.has_quorum = true;
     turns(1);
     assert_false(sidecar.report.peers_are_not_created);
 }
@@ -190,7 +190,7 @@ static void a_pod_that_is_no_voter_is_no_peer(void **state)
     fake.set.created = 2;
     fake.world.read_pod = read_pod;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        sidecar.turn.id.value = fake.view.list_from.value = rows[i].ours;
+        sidecar.iteration.id.value = fake.view.list_from.value = rows[i].ours;
         memcpy(answers, rows[i].pods, sizeof answers);
         fake.jumped_ms += 5000;
         turns(1);

@@ -24,7 +24,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    leaving = fake_world_memory(&duty_leave);
+    leaving = fake_world_memory(&task_leave);
     return 0;
 }
 
@@ -49,7 +49,7 @@ static void a_question_takes_three_seconds_at_most_and_less_near_the_end(void **
     fake.world.read_pod = silent_pod;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         let_pass(60000);
-        sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake) - rows[i].asked_for_ms;
+        sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - rows[i].asked_for_ms;
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         assert_in_range(given_ms, rows[i].least_ms, rows[i].most_ms);
     }
@@ -74,7 +74,7 @@ static void who_says_nothing_is_asked_soon_and_then_less_often(void **state)
     log_bench_end();
     fake.own_pod.again_in_ms = 600000; /* as it wants; but once more two seconds before the end */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-    assert_int_equal(leaving->api_again_at_ms, sidecar.turn.leaving_since_ms + 23000);
+    assert_int_equal(leaving->api_again_at_ms, sidecar.iteration.leaving_since_ms + 23000);
 }
 
 /* Forbidden for 10 s without a break: a Role is missing. */
@@ -85,7 +85,7 @@ static void an_api_that_starts_forbids_for_a_moment(void **state)
     for (int i = 0; i < 5; i++, let_pass(4000)) {
         fake.own_pod.is_forbidden = i != 2;
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-        assert_true(leaving->api_may_say && !leaving_is_forbidden(leaving));
+        assert_true(leaving->api_may_respond && !leaving_is_forbidden(leaving));
     }
     let_pass(2000);
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
@@ -172,7 +172,7 @@ static void that_our_pod_stays_holds_for_one_stop_signal(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake_world_init(&fake, *state, 3);
         fake_world_sidecar(&fake, &sidecar);
-        sidecar.turn.stopping_since_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
         for (int k = 0; k < 4; k++, let_pass(400))
             fake_world_leave(&sidecar, rows[i].how);
         assert_int_equal(fake.own_pod_reads, rows[i].reads);
@@ -186,19 +186,19 @@ static void a_limit_comes_from_the_grace_period(void **state)
     our_seat_is_given_up();
     fake.own_pod.grace_left_ms = -1;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-    assert_int_equal(sidecar.turn.leave_limit_ms, 25000);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
     fake_world_sidecar(&fake, &sidecar);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     fake.own_pod.grace_left_ms = 60000;
-    fake.settings.leaves_by_grace = false;
+    fake.settings.uses_grace_period = false;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-    assert_int_equal(sidecar.turn.leave_limit_ms, 25000);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
     fake_world_sidecar(&fake, &sidecar);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake.settings.leaves_by_grace = true;
-    sidecar.turn.leaving_since_ms = fake.world.now_ms(&fake) - 5000; /* which is where the limit is counted from */
+    fake.settings.uses_grace_period = true;
+    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - 5000; /* which is where the limit is counted from */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-    assert_int_equal(sidecar.turn.leave_limit_ms, 62000);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 62000);
 }
 
 int main(void)

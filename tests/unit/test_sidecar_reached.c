@@ -21,13 +21,13 @@ static char asked[128];       /* whose gauges were read last, by the last letter
 static const char *who_is_up; /* whose gauges are, by the same letters; NULL = as fake.shows_connected says */
 
 static void gauges(void *self, const char *const *addresses, size_t count, struct member_id about,
-                   struct deadline deadline, struct gauge_reading *out)
+                   struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)about, (void)deadline;
     asked[count] = '\0';
     for (size_t i = 0; i < count; i++) {
         asked[i] = addresses[i][strlen(addresses[i]) - 1];
-        out[i] = (struct gauge_reading){.was_read = true, .shows_connected = fake.shows_connected};
+        out[i] = (struct peer_metrics){.was_read = true, .shows_connected = fake.shows_connected};
         if (who_is_up != NULL)
             out[i].shows_connected = strchr(who_is_up, asked[i]) != NULL;
         out[i].address[15] = (uint8_t)asked[i];
@@ -61,7 +61,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 5);
     fake_world_sidecar(&fake, &sidecar);
     memset(&reached, 0, sizeof reached);
-    target = sidecar.turn.id;
+    target = sidecar.iteration.id;
     who_is_up = NULL;
     return 0;
 }
@@ -72,7 +72,7 @@ static enum tri after(int64_t ms)
     enum tri verdict = TRI_UNKNOWN;
 
     for (; ms >= 0; ms -= 250, fake.jumped_ms += 250)
-        verdict = reached_ask(&reached, &sidecar.turn, target);
+        verdict = reached_ask(&reached, &sidecar.iteration, target);
     return verdict;
 }
 
@@ -82,14 +82,14 @@ static void who_is_not_reached_says_by_how_many_it_is(void **state)
 
     (void)state;
     assert_int_not_equal(after(1000), TRI_YES);
-    reached_describe(&reached, &sidecar.turn, REASON_UNREADY_UNREACHED, text, sizeof text);
+    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
     assert_non_null(strstr(text,
                            "0 of the 2 required voters can connect to http://etcd-0.peers:2380; from this pod, the "
                            "connection succeeds; it is unreachable from etcd-1 (http://1), "));
     fake.reach = REACH_REFUSED;
     snprintf(sidecar.usher.view.list.members[0].peer_urls.url[0], URL_BYTES, "http://moved:2380");
     assert_int_not_equal(after(1000), TRI_YES);
-    reached_describe(&reached, &sidecar.turn, REASON_UNREADY_UNREACHED, text, sizeof text);
+    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
     assert_non_null(strstr(text, "http://moved:2380; from this pod, the connection is refused"));
 }
 
@@ -142,7 +142,7 @@ static void a_new_url_is_a_new_question(void **state)
 static void whose_gauges_count(void **state)
 {
     (void)state;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     fake.answers_status[2] = false;
     who_is_up = "12";
     assert_int_not_equal(after(1000), TRI_YES);
@@ -169,7 +169,7 @@ static void peer_callers(void *self, struct tcp_callers *out)
 static void who_is_on_the_line_is_not_waited_for(void **state)
 {
     (void)state;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     fake.world.peer_callers = peer_callers;
     fake.shows_connected = true;
     sidecar.usher.record = fake.record;
@@ -192,7 +192,7 @@ static void who_is_on_the_line_is_not_waited_for(void **state)
 }
 
 static void all_at_one_address(void *self, const char *const *addresses, size_t count, struct member_id about,
-                               struct deadline deadline, struct gauge_reading *out)
+                               struct deadline deadline, struct peer_metrics *out)
 {
     gauges(self, addresses, count, about, deadline, out);
     for (size_t i = 0; i < count; i++)
@@ -203,7 +203,7 @@ static void all_at_one_address(void *self, const char *const *addresses, size_t 
 static void one_address_is_one_voter(void **state)
 {
     (void)state;
-    fake.world.gauges = all_at_one_address;
+    fake.world.read_peer_metrics = all_at_one_address;
     fake.world.peer_callers = peer_callers;
     fake.shows_connected = true;
     fake.reach = REACH_SILENT;
@@ -227,7 +227,7 @@ static void a_learner_beside_one_voter(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     sidecar.usher.view.list.count = 2;
     sidecar.usher.view.list.members[1].is_learner = true;
     sidecar.usher.view.list.members[0].client_urls.count = sidecar.usher.view.endpoint_count = 0;
@@ -244,7 +244,7 @@ static void a_list_without_voters_is_wrong(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.gauges = gauges;
+    fake.world.read_peer_metrics = gauges;
     for (size_t i = 0; i < sidecar.usher.view.list.count; i++)
         sidecar.usher.view.list.members[i].is_learner = true;
     for (size_t i = 0; i < sidecar.usher.view.endpoint_count; i++)

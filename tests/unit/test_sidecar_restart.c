@@ -55,7 +55,7 @@ static int seconds_until_it_goes(void)
 
     for (int turns = 0; turns < 200 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); turns++) {
         fake.jumped_ms += 1000;
-        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
     }
     return (int)((fake.world.now_ms(&fake) - began_ms) / 1000);
 }
@@ -220,10 +220,10 @@ static void under_ordered_ready_the_lowest_goes_first(void **state)
 }
 
 /* etcd-2 is of another set, in another Kubernetes cluster: its etcd-usher tells. */
-static struct told_end far_pod;
+static struct termination_report far_pod;
 
-static void told_ends(void *self, const struct member_list *list, struct deadline deadline,
-                      struct told_end out[MEMBERS_MAX])
+static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     assert_true(sidecar.report.end.is_ending); /* whoever asks can be seen, too */
@@ -236,8 +236,8 @@ static void told_ends(void *self, const struct member_list *list, struct deadlin
 static void beside_another_set(const char *set_uid, bool is_ending)
 {
     fake.record.slot_count = sidecar.usher.record.slot_count = 2;
-    fake.world.told_ends = told_ends;
-    far_pod = (struct told_end){.was_heard = true, .end = {.is_ending = is_ending}};
+    fake.world.read_terminations = read_terminations;
+    far_pod = (struct termination_report){.was_heard = true, .end = {.is_ending = is_ending}};
     snprintf(far_pod.end.set_uid, sizeof far_pod.end.set_uid, "%s", set_uid);
 }
 
@@ -328,7 +328,7 @@ static void an_old_health_check_releases_nothing(void **state)
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     fake.jumped_ms += 3000;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
@@ -354,7 +354,7 @@ static void the_wait_for_a_replacement_is_limited(void **state)
     (void)state;
     fake.own_pod.grace_left_ms = 300000;
     sidecar.usher.view.list.count = 2;
-    sidecar.turn.three_voters_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.three_voters_at_ms = fake.world.now_ms(&fake);
     assert_held_because("the third voter was removed");
     assert_in_range(seconds_until_it_goes(), 115, 120);
 }
@@ -363,10 +363,10 @@ static void without_credentials_the_peer_metrics_decide(void **state)
 {
     (void)state;
     sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM, .access = REASON_ACCESS_LOGIN};
-    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
-    sidecar.usher.notes.voter_count = 3;
+    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
-        sidecar.usher.notes.voters[i].value = i + 1;
+        sidecar.usher.state_file.voters[i].value = i + 1;
     assert_held_because("1 of 3 voters are healthy");
     fake.shows_connected = true;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));

@@ -38,8 +38,8 @@ static int set_up(void **state)
     fake.settings.restore_bump = 1000;
     scratch_lay_member(fake.settings.data_dir);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.turn.cluster.value = OLD;
-    sidecar.turn.plan = PLAN_START;
+    sidecar.iteration.cluster.value = OLD;
+    sidecar.iteration.plan = PLAN_START;
     snapshot_file_staged_path(fake.settings.data_dir, ID, staged);
     return 0;
 }
@@ -78,12 +78,12 @@ static enum plan_state plan_state(void)
 static enum join_action join(void)
 {
     struct usher_error err = {0};
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
 
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = fake.view.list.count = 0;
     sidecar.usher.record_read_at_ms = -1;
-    if (!join_turn(&sidecar.usher, &turn, &err))
+    if (!join_iteration(&sidecar.usher, &turn, &err))
         fail_msg("%s", err.text);
     return turn.decision.action;
 }
@@ -97,15 +97,15 @@ static void etcd_is_stopped_only_once_it_is_held_back(void **state)
     request_restore();
     fake.jumped_ms += 60 * 1000;
     fake.record_reads = 0;
-    fake_world_take(&sidecar, &duty_restore);
+    fake_world_take(&sidecar, &task_restore);
     assert_int_equal(fake.record_reads, 0); /* a healthy member costs the API nothing */
-    sidecar.turn.is_prompted = true;
-    fake_world_take(&sidecar, &duty_restore);
+    sidecar.iteration.is_prompted = true;
+    fake_world_take(&sidecar, &task_restore);
     assert_true(fake.record_reads == 1 && plan_state() == PLAN_HOLD && recv(etcd, &datagram, 1, 0) < 0);
-    sidecar.turn.plan = PLAN_HOLD;
-    fake_world_take(&sidecar, &duty_restore);
+    sidecar.iteration.plan = PLAN_HOLD;
+    fake_world_take(&sidecar, &task_restore);
     assert_true(fake.record_reads == 1 && recv(etcd, &datagram, 1, 0) == 1);
-    fake_world_take(&sidecar, &duty_restore);
+    fake_world_take(&sidecar, &task_restore);
     assert_true(recv(etcd, &datagram, 1, 0) < 0 && scratch_exists(staged));
     close(etcd);
 }
@@ -129,9 +129,9 @@ static void a_stop_is_confirmed_only_when_no_etcd_can_start(void **state)
     fake.record_is_unreadable = true;
     assert_int_equal(join(), JOIN_START);
     fake.record_is_unreadable = false;
-    sidecar.turn.is_prompted = true;
+    sidecar.iteration.is_prompted = true;
     fake.jumped_ms += 60 * 1000;
-    fake_world_take(&sidecar, &duty_restore);
+    fake_world_take(&sidecar, &task_restore);
     assert_false(scratch_exists(staged));
 }
 
@@ -147,7 +147,7 @@ static void the_staged_snapshot_is_handed_to_the_launcher(void **state)
     assert_true(plan_restores(&fake.settings) &&
                 scratch_exists(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)));
     assert_false(scratch_exists(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir)));
-    assert_string_equal(sidecar.usher.notes.nonce, ID);
+    assert_string_equal(sidecar.usher.state_file.nonce, ID);
     assert_int_equal(join(), JOIN_FOUND); /* until the launcher takes it up */
 }
 
@@ -169,18 +169,18 @@ static void a_long_outage_names_the_command(void **state)
     snprintf(fake.settings.set_record, sizeof fake.settings.set_record, "configmap:etcd-usher");
     snprintf(fake.settings.pod_namespace, sizeof fake.settings.pod_namespace, "shop");
     fake.record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = 7, .place = "file:/it's here/one.db"};
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(fake.world.self);
+    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(fake.world.self);
     fake.jumped_ms += 20 * 1000;
-    fake_world_take(&sidecar, &duty_restore);
+    fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");
     fake.jumped_ms += 20 * 1000;
-    fake_world_take(&sidecar, &duty_restore);
+    fake_world_take(&sidecar, &task_restore);
     assert_non_null(strstr(sidecar.report.restore_advice,
                            "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));
-    sidecar.turn.own.has_quorum = true;
-    fake_world_take(&sidecar, &duty_restore);
+    sidecar.iteration.own.has_quorum = true;
+    fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");
 }
 

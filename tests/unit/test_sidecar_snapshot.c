@@ -20,7 +20,7 @@ static unsigned begun, ended, asked;
 static int64_t left_ms; /* for the last one that began */
 static enum snapshot_progress progress;
 static int64_t others_know_s; /* of one that was taken then */
-static bool another_takes;
+static bool another_in_progress;
 static const char *folder;     /* of the snapshots that others report */
 static uint64_t others_member; /* whom they were read from */
 
@@ -59,8 +59,8 @@ static void end(void *self)
     ended++;
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX])
+static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                                 struct reported_snapshot out[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;
@@ -69,7 +69,7 @@ static void told_snapshots(void *self, const struct member_list *list, struct de
     assert_true(list->count > 0);
     out[0].last = taken_at(others_know_s);
     out[0].last.member.value = others_member;
-    out[0].is_taking = another_takes;
+    out[0].is_taking = another_in_progress;
 }
 
 /* A cluster of one, whose record has no snapshot yet. */
@@ -79,26 +79,26 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 1);
     fake.world.begin_snapshot = begin;
-    fake.world.ask_snapshot = ask;
+    fake.world.poll_snapshot = ask;
     fake.world.end_snapshot = end;
-    fake.world.told_snapshots = told_snapshots;
+    fake.world.read_agent_snapshots = read_agent_snapshots;
     fake.settings.snapshot_every_ms = EVERY_MS;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
     begun = ended = asked = 0;
     others_know_s = 0;
-    another_takes = false;
+    another_in_progress = false;
     folder = "file:/snapshots";
     others_member = 1;
-    progress = SNAPSHOT_GOES_ON;
+    progress = SNAPSHOT_RUNNING;
     return 0;
 }
 
 static void take_turn_after(int64_t ms)
 {
     fake.jumped_ms += ms;
-    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
-    fake_world_take(&sidecar, &duty_snapshot);
+    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    fake_world_take(&sidecar, &task_snapshot);
 }
 
 static void the_record_hears_of_it(void **state)
@@ -130,11 +130,11 @@ static void another_member_took_it(void **state)
 static void another_member_is_at_it(void **state)
 {
     (void)state;
-    another_takes = true;
+    another_in_progress = true;
     for (int i = 0; i < 30; i++)
         take_turn_after(60 * 1000);
     assert_int_equal(begun, 0);
-    another_takes = false;
+    another_in_progress = false;
     take_turn_after(60 * 1000);
     assert_int_equal(begun, 1);
 }
@@ -154,7 +154,7 @@ static void each_destination_has_its_own_schedule(void **state)
         snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "%s", rows[i].to);
         folder = rows[i].folder;
         others_know_s = (int64_t)time(NULL) - 60;
-        another_takes = true;
+        another_in_progress = true;
         fake.record.snapshot = taken_at(others_know_s);
         fake_world_sidecar(&fake, &sidecar);
         begun = 0;
@@ -237,7 +237,7 @@ static void a_member_that_stands_still_is_let_go(void **state)
     take_turn_after(1000);
     assert_int_equal(ended, 0);
     fake.jumped_ms += 30 * 1000;
-    fake_world_take(&sidecar, &duty_snapshot);
+    fake_world_take(&sidecar, &task_snapshot);
     assert_int_equal(ended, 1);
 }
 
@@ -245,7 +245,7 @@ static void who_is_asked_to_leave_lets_go(void **state)
 {
     (void)state;
     take_turn_after(0);
-    sidecar.turn.asked = LEAVE_ASKED_HOOK;
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK;
     take_turn_after(1000);
     assert_int_equal(ended, 1);
     progress = SNAPSHOT_FAILED;
@@ -271,9 +271,9 @@ static void who_takes_none(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake.settings.snapshot_every_ms = rows[i].is_off ? 0 : EVERY_MS;
-        sidecar.turn.membership = rows[i].membership;
-        sidecar.turn.own.has_quorum = rows[i].has_quorum;
-        sidecar.turn.is_stopping = rows[i].is_stopping;
+        sidecar.iteration.membership = rows[i].membership;
+        sidecar.iteration.own.has_quorum = rows[i].has_quorum;
+        sidecar.iteration.is_stopping = rows[i].is_stopping;
         take_turn_after(EVERY_MS);
         if (begun > 0)
             fail_msg("%s", rows[i].what);

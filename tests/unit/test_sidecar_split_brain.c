@@ -32,7 +32,7 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static bool look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
+static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
                  struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
@@ -69,7 +69,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake.world.statuses = statuses;
-    fake.world.look = look;
+    fake.world.poll_cluster = look;
     fake.world.own_list = own_list;
     fake.world.identify_agent = identify_agent;
     fake.settings.in_kubernetes = true;
@@ -87,7 +87,7 @@ static bool check_after(int64_t ms)
 {
     fake.jumped_ms += ms;
     for (int i = 0; i < 6; i++)
-        fake_world_take(&sidecar, &duty_split_brain);
+        fake_world_take(&sidecar, &task_split_brain);
     return sidecar.report.other_cluster.has_quorum;
 }
 

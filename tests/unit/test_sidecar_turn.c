@@ -16,7 +16,7 @@ enum { TURNS = 12 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct snapshot last;
+static struct published_status last;
 static unsigned published, unready, looks_to_vote;
 
 /* Right before the next value comes, the last one is at its oldest. */
@@ -61,7 +61,7 @@ static int set_up(void **state)
     fake.world.is_stopping = stops_after_some_turns;
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
-    sidecar.turn.leave_limit_ms = 0;
+    sidecar.iteration.leave_limit_ms = 0;
     published = unready = looks_to_vote = 0;
     return 0;
 }
@@ -80,7 +80,7 @@ static void get_ready(void)
     turn_some_times();
     assert_true(sidecar.report.is_reached);
     fake.shows_connected = false;
-    sidecar.turn.is_stopping = false;
+    sidecar.iteration.is_stopping = false;
     published = unready = fake.status_calls = 0;
 }
 
@@ -93,13 +93,13 @@ static void peers_that_are_not_created_hold_from_turn_to_turn(void **state)
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoints[1].state = fake.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
-    sidecar.turn.own = (struct own_etcd){0};
-    sidecar.turn.membership = MEMBERSHIP_UNKNOWN;
-    sidecar.usher.notes_state = USHER_FILE_READ;
-    sidecar.usher.notes.was_voter = true;
-    sidecar.usher.notes.join_record.member.value = 1; /* who we are: there is no WAL here */
-    sidecar.usher.notes.join_record.cluster.value = FAKE_CLUSTER;
-    sidecar.usher.notes.voter_count = 3;
+    sidecar.iteration.own = (struct own_etcd){0};
+    sidecar.iteration.membership = MEMBERSHIP_UNKNOWN;
+    sidecar.usher.state_file_status = STATE_FILE_READ;
+    sidecar.usher.state_file.was_voter = true;
+    sidecar.usher.state_file.join_record.member.value = 1; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER;
+    sidecar.usher.state_file.voter_count = 3;
     turn_some_times();
     assert_int_equal(health_judge(&last.health).ready_reason,
                      REASON_LOOP_STUCK); /* without the time of the request: nothing */
@@ -114,18 +114,18 @@ static void pods_that_are_no_voters_carry_nothing(void **state)
     fake.set.created = 2;
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
-    sidecar.usher.notes_state = USHER_FILE_READ;
-    sidecar.usher.notes.was_voter = true;
-    sidecar.usher.notes.voter_count = 2;
-    sidecar.usher.notes.voters[0].value = 1;
-    sidecar.usher.notes.voters[1].value = 2;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
+    sidecar.usher.state_file_status = STATE_FILE_READ;
+    sidecar.usher.state_file.was_voter = true;
+    sidecar.usher.state_file.voter_count = 2;
+    sidecar.usher.state_file.voters[0].value = 1;
+    sidecar.usher.state_file.voters[1].value = 2;
     fake.other_pod.answer = API_FOUND;
-    fake_world_take(&sidecar, &duty_peers);
+    fake_world_take(&sidecar, &task_peers);
     assert_false(sidecar.report.peers_are_not_created);
     fake.other_pod.answer = API_NOT_FOUND;
     fake.jumped_ms += 5000;
-    fake_world_take(&sidecar, &duty_peers);
+    fake_world_take(&sidecar, &task_peers);
     assert_true(sidecar.report.peers_are_not_created);
     assert_string_equal(fake.other_pod_name, "etcd-1");
 }
@@ -138,17 +138,17 @@ static void our_etcd_knows_who_is_missing(void **state)
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoint_count = sidecar.usher.view.endpoint_count = 1;
-    fake.view.list_from = sidecar.turn.id;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
-    sidecar.usher.notes_state = USHER_FILE_READ;
-    sidecar.usher.notes.was_voter = true;
-    sidecar.usher.notes.voter_count = 1;
-    sidecar.usher.notes.voters[0].value = 1;
-    fake_world_take(&sidecar, &duty_peers);
+    fake.view.list_from = sidecar.iteration.id;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
+    sidecar.usher.state_file_status = STATE_FILE_READ;
+    sidecar.usher.state_file.was_voter = true;
+    sidecar.usher.state_file.voter_count = 1;
+    sidecar.usher.state_file.voters[0].value = 1;
+    fake_world_take(&sidecar, &task_peers);
     assert_int_not_equal(sidecar.last.reason, REASON_SEATS_MISSING);
     fake.has_own_list = true;
     fake.jumped_ms += 5000;
-    fake_world_take(&sidecar, &duty_peers);
+    fake_world_take(&sidecar, &task_peers);
     assert_int_equal(sidecar.last.reason, REASON_SEATS_MISSING);
 }
 
@@ -185,8 +185,8 @@ static void a_learner_is_polled_by_one_look(void **state)
     snprintf(fake.settings.local_endpoint, URL_BYTES, "http://2");
     snprintf(fake.settings.join.slot_name, NAME_BYTES, "etcd-2");
     sidecar.usher.view = fake.view;
-    sidecar.turn.id.value = 3;
-    sidecar.turn.membership = MEMBERSHIP_LEARNER;
+    sidecar.iteration.id.value = 3;
+    sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     fake.shows_connected = fake.counts_bytes = true;
     fake.bytes_a_read = 10;
     turn_some_times();
@@ -216,9 +216,9 @@ static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
         int64_t began_ms = fake.world.now_ms(&fake);
         fake.settings.leave = rows[i].leave;
         fake.settings.in_kubernetes = rows[i].in_kubernetes;
-        sidecar.turn.is_stopping = false;
-        sidecar.turn.end_since_ms = -1;
-        sidecar.turn.leave_limit_ms = 25000;
+        sidecar.iteration.is_stopping = false;
+        sidecar.iteration.end_since_ms = -1;
+        sidecar.iteration.leave_limit_ms = 25000;
         assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
         if (rows[i].is_quick)
             assert_true(fake.world.now_ms(&fake) - began_ms < 1000);

@@ -21,7 +21,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 3);
     fake.silence_ms = 1500;
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.usher.notes_state = USHER_FILE_READ;
+    sidecar.usher.state_file_status = STATE_FILE_READ;
     return 0;
 }
 
@@ -29,13 +29,13 @@ static void moves(void) { snprintf(fake.settings.join.peer_urls.url[0], URL_BYTE
 
 static void a_true_entry_costs_nothing_and_is_remembered(void **state)
 {
-    struct usher_file kept = {0};
+    struct state_file kept = {0};
     struct usher_error err = {0};
 
     (void)state;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates + fake.reaches + fake.status_calls, 0);
-    assert_int_equal(usher_file_read(fake.settings.data_dir, &kept, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &kept, &err), STATE_FILE_READ);
     assert_int_equal(kept.registered.count, 1);
     assert_string_equal(kept.registered.url[0], "http://etcd-0.peers:2380");
 }
@@ -44,14 +44,14 @@ static void a_stale_entry_is_corrected_through_our_own_etcd(void **state)
 {
     (void)state;
     moves();
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 1);
     assert_string_equal(fake.written_to, fake.settings.local_endpoint);
     assert_string_equal(fake.last_event, "PeerUrlCorrected");
-    fake_world_take(&sidecar, &duty_urls); /* the list of before, once more: not again and again */
+    fake_world_take(&sidecar, &task_urls); /* the list of before, once more: not again and again */
     assert_int_equal(fake.updates, 1);
     fake.jumped_ms += 5000;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 2);
 }
 
@@ -60,23 +60,23 @@ static void only_a_stale_scheme_is_corrected_through_another_member(void **state
     struct cluster_view *view = &sidecar.usher.view;
 
     (void)state;
-    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
     view->endpoint_count = 2;
     view->endpoints[0] = (struct endpoint_view){.address = "http://127.0.0.1:2379", .state = ENDPOINT_UNKNOWN};
     view->endpoints[1] = (struct endpoint_view){
         .address = "http://etcd-1.peers:2379", .state = ENDPOINT_SERVING, .cluster = {FAKE_CLUSTER}};
-    sidecar.usher.facts.etcd_lives_here = TRI_YES;
+    sidecar.usher.facts.etcd_runs_here = TRI_YES;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://copy-of-etcd-0:2380");
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 0);
 
     moves();
-    sidecar.usher.facts.etcd_lives_here = TRI_NO;
-    fake_world_take(&sidecar, &duty_urls);
+    sidecar.usher.facts.etcd_runs_here = TRI_NO;
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 0);
 
-    sidecar.usher.facts.etcd_lives_here = TRI_YES;
-    fake_world_take(&sidecar, &duty_urls);
+    sidecar.usher.facts.etcd_runs_here = TRI_YES;
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 1);
     assert_string_equal(fake.written_to, "http://etcd-1.peers:2379");
 }
@@ -87,48 +87,48 @@ static void a_url_that_nobody_reaches_is_not_written(void **state)
     moves();
     fake.reach = REACH_NO_NAME;
     for (int i = 0; i < 3; i++, fake.jumped_ms += 5000)
-        fake_world_take(&sidecar, &duty_urls);
+        fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 0);
     assert_int_equal(fake.events, 1);
-    assert_true(sidecar.report.urls_lead_nowhere);
+    assert_true(sidecar.report.peer_url_problem);
     assert_non_null(
         strstr(fake.last_event_text,
                ". Seen: registered: http://etcd-0.peers:2380; configured: https://etcd-0.peers:2380. Next: "));
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* given back */
-    fake_world_take(&sidecar, &duty_urls);
-    assert_false(sidecar.report.urls_lead_nowhere);
+    fake_world_take(&sidecar, &task_urls);
+    assert_false(sidecar.report.peer_url_problem);
 }
 
 /* All came back at new addresses: the old one stands in usher.json alone. */
 static void without_a_quorum_the_former_url_is_named(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     moves();
-    sidecar.turn.own.has_quorum = false;
+    sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.events, 0); /* an election, so far */
     for (int i = 0; i < 3; i++) {
         fake.jumped_ms += 5000;
-        fake_world_take(&sidecar, &duty_urls);
+        fake_world_take(&sidecar, &task_urls);
     }
     assert_int_equal(fake.events, 1);
     assert_true(sidecar.report.has_moved);
     assert_non_null(strstr(fake.last_event_text, "http://etcd-0.peers:2380"));
-    sidecar.turn.own.has_quorum = true;
-    fake_world_take(&sidecar, &duty_urls);
+    sidecar.iteration.own.has_quorum = true;
+    fake_world_take(&sidecar, &task_urls);
     assert_false(sidecar.report.has_moved);
 }
 
 static void without_a_quorum_and_where_we_were_nothing_is_said(void **state)
 {
     (void)state;
-    fake_world_take(&sidecar, &duty_urls);
-    sidecar.turn.own.has_quorum = false;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
+    sidecar.iteration.own.has_quorum = false;
+    fake_world_take(&sidecar, &task_urls);
     fake.jumped_ms += 10000;
-    fake_world_take(&sidecar, &duty_urls);
+    fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.events, 0);
 }
 

@@ -25,8 +25,8 @@ struct taken {
     size_t full_after; /* its disk; 0 = large enough */
 };
 
-static unsigned char database[DATABASE_BYTES + TRAILING_SUM_BYTES]; /* and what stands behind it in the file */
-static char text[TEXT_BYTES];                                       /* as it is streamed */
+static unsigned char database[DATABASE_BYTES + SNAPSHOT_CHECKSUM_BYTES]; /* and what stands behind it in the file */
+static char text[TEXT_BYTES];                                            /* as it is streamed */
 static struct taken taken;
 
 static bool take(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
@@ -43,7 +43,7 @@ static bool take(void *self, const void *piece, size_t bytes, uint64_t left_byte
     return true;
 }
 
-static const struct snapshot_taker taker = {&taken, take};
+static const struct snapshot_sink taker = {&taken, take};
 
 static void add_line(const unsigned char *bytes, size_t length, size_t left)
 {
@@ -70,7 +70,7 @@ static int make_text(void **state)
         size_t length = DATABASE_BYTES - at < PIECE_BYTES ? DATABASE_BYTES - at : PIECE_BYTES;
         add_line(database + at, length, DATABASE_BYTES - at - length);
     }
-    add_line(database + DATABASE_BYTES, TRAILING_SUM_BYTES, 0);
+    add_line(database + DATABASE_BYTES, SNAPSHOT_CHECKSUM_BYTES, 0);
     return 0;
 }
 
@@ -117,7 +117,7 @@ static void nor_does_it_matter_how_it_is_cut_up(void **state)
     text[0] = '\0';
     add_line(database, 5000, DATABASE_BYTES - 5000);
     add_line(database + 5000, 5010, 0);
-    add_line(database + DATABASE_BYTES + 10, TRAILING_SUM_BYTES - 10, 0);
+    add_line(database + DATABASE_BYTES + 10, SNAPSHOT_CHECKSUM_BYTES - 10, 0);
     if (!is_whole(text, strlen(text), 999, &err))
         fail_msg("%s", err.text);
     assert_memory_equal(taken.bytes, database, sizeof database);

@@ -10,7 +10,7 @@
 #include "usher/sidecar/member_state.h"
 
 /* One letter for each field that is set, in the struct's order. */
-static const char *letters(const struct standing *standing)
+static const char *letters(const struct member_state *standing)
 {
     static const char names[] = "alwjsrop";
     static char text[sizeof names];
@@ -21,7 +21,7 @@ static const char *letters(const struct standing *standing)
                            standing->start_is_settled,
                            standing->is_recorded,
                            standing->other_cluster_is_recorded,
-                           standing->pod_ends};
+                           standing->pod_is_terminating};
     size_t length = 0;
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
@@ -34,33 +34,33 @@ static const char *letters(const struct standing *standing)
 static void each_change_sets_its_own(void **state)
 {
     static const struct {
-        enum standing_change change;
+        enum member_state_change change;
         const char *from_nothing, *from_all;
     } rows[] = {
-        {STANDING_UNCHANGED, "", "alwjsrop"},
-        {STANDING_REMOVAL_ASKED, "a", "alwjsrop"},
-        {STANDING_REMOVAL_OVER, "", "lwjsrop"},
-        {STANDING_LEFT, "l", "alsrop"},
-        {STANDING_REMOVED, "w", "awsrop"},
-        {STANDING_REMOVED_BEFORE, "wj", "awjsrop"},
-        {STANDING_JOINS, "", "alsrop"},
-        {STANDING_FOUNDS, "", "alsop"},
-        {STANDING_START_SETTLED, "s", "alwjsrop"},
-        {STANDING_START_OPEN, "", "alwjrop"},
-        {STANDING_RECORDED, "r", "alwjsrop"},
-        {STANDING_OTHER_RECORDED, "o", "alwjsop"},
-        {STANDING_OTHER_GONE, "", "alwjsrp"},
-        {STANDING_POD_ENDS, "p", "alwjsrop"},
-        {STANDING_POD_STAYS, "", "alwjsro"},
+        {MEMBER_STATE_UNCHANGED, "", "alwjsrop"},
+        {MEMBER_STATE_REMOVAL_ASKED, "a", "alwjsrop"},
+        {MEMBER_STATE_REMOVAL_OVER, "", "lwjsrop"},
+        {MEMBER_STATE_LEFT, "l", "alsrop"},
+        {MEMBER_STATE_REMOVED, "w", "awsrop"},
+        {MEMBER_STATE_REMOVED_BEFORE, "wj", "awjsrop"},
+        {MEMBER_STATE_JOINS, "", "alsrop"},
+        {MEMBER_STATE_BOOTSTRAPS, "", "alsop"},
+        {MEMBER_STATE_START_SETTLED, "s", "alwjsrop"},
+        {MEMBER_STATE_START_OPEN, "", "alwjrop"},
+        {MEMBER_STATE_RECORDED, "r", "alwjsrop"},
+        {MEMBER_STATE_OTHER_RECORDED, "o", "alwjsop"},
+        {MEMBER_STATE_OTHER_GONE, "", "alwjsrp"},
+        {MEMBER_STATE_POD_TERMINATES, "p", "alwjsrop"},
+        {MEMBER_STATE_POD_STAYS, "", "alwjsro"},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct standing nothing = {0}, all = {true, true, true, true, true, true, true, true};
-        standing_change(&nothing, rows[i].change);
+        struct member_state nothing = {0}, all = {true, true, true, true, true, true, true, true};
+        member_state_change(&nothing, rows[i].change);
         if (strcmp(letters(&nothing), rows[i].from_nothing) != 0)
             fail_msg("change %d makes \"%s\" of nothing", (int)rows[i].change, letters(&nothing));
-        standing_change(&all, rows[i].change);
+        member_state_change(&all, rows[i].change);
         if (strcmp(letters(&all), rows[i].from_all) != 0)
             fail_msg("change %d makes \"%s\" of all", (int)rows[i].change, letters(&all));
     }

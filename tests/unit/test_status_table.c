@@ -35,7 +35,7 @@ static size_t widest(const struct terminal *terminal, const char *text)
 }
 
 /* The text is the caller's. Whatever stands in the snapshot: it fits, and no control character is in it. */
-static char *table_of(struct snapshot *snapshot, const struct terminal *terminal)
+static char *table_of(struct published_status *snapshot, const struct terminal *terminal)
 {
     struct bounded_text json, table;
     struct usher_error err = {0};
@@ -62,7 +62,7 @@ static char *table_of(struct snapshot *snapshot, const struct terminal *terminal
     return copy;
 }
 
-static void assert_table(struct snapshot *snapshot, const struct terminal *terminal, const char *wanted)
+static void assert_table(struct published_status *snapshot, const struct terminal *terminal, const char *wanted)
 {
     char *table = table_of(snapshot, terminal);
 
@@ -71,7 +71,7 @@ static void assert_table(struct snapshot *snapshot, const struct terminal *termi
     free(table);
 }
 
-static void assert_says(struct snapshot *snapshot, const struct terminal *terminal, const char *wanted)
+static void assert_says(struct published_status *snapshot, const struct terminal *terminal, const char *wanted)
 {
     char *table = table_of(snapshot, terminal);
 
@@ -82,7 +82,7 @@ static void assert_says(struct snapshot *snapshot, const struct terminal *termin
 
 static void a_healthy_cluster(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snapshot->clients = (struct tcp_clients){.was_read = true, .connections = 12, .count = 1};
@@ -102,7 +102,7 @@ static void a_healthy_cluster(void **state)
 
 static void a_learner_under_way(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     scene_add(snapshot, "etcd-3", TRI_YES);
@@ -131,7 +131,7 @@ static void a_learner_under_way(void **state)
 
 static void a_lost_quorum(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snapshot->health.quorum_read_at_ms = 0;
@@ -148,7 +148,7 @@ static void a_lost_quorum(void **state)
 
 static void who_is_not_asked_is_not_down(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_UNKNOWN;
@@ -164,7 +164,7 @@ static void who_is_not_asked_is_not_down(void **state)
 
 static void a_pod_that_is_held_back(void **state)
 {
-    struct snapshot *snapshot = scene_nothing();
+    struct published_status *snapshot = scene_nothing();
 
     (void)state;
     snprintf(snapshot->name, sizeof snapshot->name, "etcd-2");
@@ -191,7 +191,7 @@ static void a_pod_that_is_held_back(void **state)
 
 static void one_that_never_started_has_its_slots_name(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     scene_add(snapshot, "", TRI_UNKNOWN);
@@ -204,7 +204,7 @@ static void one_that_never_started_has_its_slots_name(void **state)
 
 static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snapshot->other_learner.id.value = 0xa3;
@@ -219,28 +219,28 @@ static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state
  * has it as a voter. */
 static void one_that_joins_is_not_down(void **state)
 {
-    struct snapshot *snapshot = scene_well();
-    struct snapshot_member *joiner = scene_add(snapshot, "etcd-3", TRI_NO);
+    struct published_status *snapshot = scene_well();
+    struct published_member *joiner = scene_add(snapshot, "etcd-3", TRI_NO);
 
     (void)state;
     joiner->is_learner = true;
-    joiner->learner = (struct snapshot_learner){
+    joiner->learner = (struct published_learner){
         .is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
     assert_says(snapshot, &wide,
                 "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "
                 "applied, 8 entries to go\n");
     snapshot = scene_well();
-    snapshot->members[2].learner = (struct snapshot_learner){.is_known = true, .left_ms = -1};
+    snapshot->members[2].learner = (struct published_learner){.is_known = true, .left_ms = -1};
     assert_says(snapshot, &wide, "1 may fail\nthis pod");
 }
 
 static void alarms_are_shown_at_whom_they_are_about(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snapshot->members[1].has_no_space = true;
-    snapshot_add_warning(snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room");
+    published_status_add_warning(snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room");
     assert_says(snapshot, &wide, "  NOSPACE\n");
     snapshot = scene_well();
     snapshot->members[1].has_no_space = snapshot->members[1].is_corrupt = true;
@@ -256,7 +256,7 @@ static void snapshots_by_the_schedule(void **state)
                 {600, "snapshot  10 min ago"},
                 {5 * 3600, "snapshot  5 h ago"},
                 {72 * 3600, "snapshot  3 days ago"}};
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
     struct taken_snapshot last = {.revision = 4711, .bytes = 8123456, .place = "s3://backups/etcd/x.db"};
 
     (void)state;
@@ -266,12 +266,12 @@ static void snapshots_by_the_schedule(void **state)
         char wanted[128];
         last.at_s = (int64_t)time(NULL) - rows[i].age_s - 5;
         snapshot = scene_well();
-        snapshot->schedule = (struct snapshot_schedule){.every_ms = 3600 * 1000, .last = last};
+        snapshot->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
         snprintf(wanted, sizeof wanted, "%s, 8.1 MB, revision 4711: s3://backups/etcd/x.db\n", rows[i].said);
         assert_says(snapshot, &wide, i == 0 ? "snapshot  9" : wanted);
     }
     snapshot = scene_well();
-    snapshot->schedule = (struct snapshot_schedule){.every_ms = 3600 * 1000, .last = last};
+    snapshot->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
     snapshot->members[1].snapshot_failed = true;
     assert_says(snapshot, &wide,
                 "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
@@ -311,7 +311,7 @@ static void odd_names_fit(void **state)
     (void)state;
     for (size_t t = 0; t < 3; t++)
         for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-            struct snapshot *snapshot = scene_well();
+            struct published_status *snapshot = scene_well();
             name[0] = '\0';
             while (strlen(name) + strlen(names[i]) + 1 < sizeof name && names[i][0] != '\0')
                 strcat(name, names[i]);
@@ -325,7 +325,7 @@ static void odd_names_fit(void **state)
 
 static void long_names_lose_their_middle(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     (void)state;
     snprintf(snapshot->members[1].name, NAME_BYTES, "etcd-of-the-second-cluster-in-a-far-away-region-1");
@@ -334,12 +334,12 @@ static void long_names_lose_their_middle(void **state)
 }
 
 /* Both sides of a move are often called alike. */
-static struct snapshot *two_sides_new(bool by_name, bool by_domain)
+static struct published_status *two_sides_new(bool by_name, bool by_domain)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
 
     for (int i = 0; i < 6; i++) {
-        struct snapshot_member *member = i < 3 ? &snapshot->members[i] : scene_add(snapshot, "", TRI_YES);
+        struct published_member *member = i < 3 ? &snapshot->members[i] : scene_add(snapshot, "", TRI_YES);
         snprintf(member->name, NAME_BYTES, "etcd-%d", i % 3);
         snprintf(member->slot, NAME_BYTES, "%s", i < 3 ? member->name : "");
         const char *side = i < 3 ? "west" : "east";
@@ -353,7 +353,7 @@ static struct snapshot *two_sides_new(bool by_name, bool by_domain)
 
 static void a_move_has_two_sides(void **state)
 {
-    struct snapshot *snapshot = two_sides_new(false, true);
+    struct published_status *snapshot = two_sides_new(false, true);
 
     (void)state;
     snapshot->members[5].is_learner = true;
@@ -377,7 +377,7 @@ static void a_move_has_two_sides(void **state)
 
 static void who_does_not_reach_whom(void **state)
 {
-    struct snapshot *snapshot = two_sides_new(false, true);
+    struct published_status *snapshot = two_sides_new(false, true);
 
     (void)state;
     snapshot->members[1].reaches[5] = TRI_NO;
@@ -406,7 +406,7 @@ static void who_does_not_reach_whom(void **state)
 
 static void the_document_has_the_whole_matrix(void **state)
 {
-    struct snapshot *snapshot = scene_well();
+    struct published_status *snapshot = scene_well();
     struct bounded_text json;
 
     (void)state;

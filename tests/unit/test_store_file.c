@@ -44,8 +44,8 @@ static bool write_one(struct store *store, uint64_t time, uint64_t cluster, cons
     err = (struct usher_error){0};
     is_done = store_write_begin(store, &name, sizeof pages + sizeof sum, &limits, &err) &&
               store_write_add(store, pages, sizeof pages, &err) && store_write_add(store, sum, sizeof sum, &err) &&
-              is_kept && store_write_keep(store, &err);
-    store_write_drop(store);
+              is_kept && store_write_commit(store, &err);
+    store_write_end(store);
     return is_done;
 }
 
@@ -134,9 +134,9 @@ static void only_ours_go(void **state)
     scratch_write(scratch_path("%s/before.db", (char *)*state), "x", 1);
     for (uint64_t i = 1; i <= 5; i++)
         assert_true(write_one(store, 20261231000000 + i, i == 2 ? 2 : 1, "keys", true));
-    assert_true(store_tidy(store, &(struct snapshot_retention){0, {20261231000005, 7, {1}}, NULL}, &err));
+    assert_true(store_prune(store, &(struct snapshot_retention){0, {20261231000005, 7, {1}}, NULL}, &err));
     assert_int_equal(scratch_count(*state, ""), 6);
-    assert_true(store_tidy(store, &(struct snapshot_retention){2, {20261231000005, 7, {1}}, NULL}, &err));
+    assert_true(store_prune(store, &(struct snapshot_retention){2, {20261231000005, 7, {1}}, NULL}, &err));
     assert_int_equal(scratch_count(*state, ""), 4);
     assert_true(scratch_exists(scratch_path("%s/before.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000002Z-7-0000000000000002.db", (char *)*state)));

@@ -14,7 +14,7 @@
 /* `expected`: the place as it is understood, or a part of what is said about it. */
 static const struct {
     const char *text;
-    bool is_fine, is_one;
+    bool is_fine, is_single;
     const char *expected;
 } places[] = {
     {"s3://backups/etcd/west", true, false, "s3://backups/etcd/west"},
@@ -51,14 +51,15 @@ static void as_people_write_them(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        struct store_place place = {0};
+        struct store_location place = {0};
         struct usher_error err = {0};
         char text[STORE_TEXT_BYTES] = "";
-        bool is_fine = store_place_parse(places[i].text, &place, &err);
+        bool is_fine = store_location_parse(places[i].text, &place, &err);
 
         if (is_fine)
-            store_place_write(&place, text);
-        if (is_fine != places[i].is_fine || place.is_one != places[i].is_one || !store_place_is_meant(places[i].text) ||
+            store_location_format(&place, text);
+        if (is_fine != places[i].is_fine || place.is_single != places[i].is_single ||
+            !store_location_is_intended(places[i].text) ||
             (is_fine ? strcmp(text, places[i].expected) != 0
                      : err.exit != USHER_EXIT_USAGE || strstr(err.text, places[i].expected) == NULL))
             fail_msg("%s: %d %s%s", places[i].text, is_fine, text, err.text);
@@ -72,23 +73,23 @@ static void a_file_is_no_place(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
-        if (store_place_is_meant(files[i]))
+        if (store_location_is_intended(files[i]))
             fail_msg("%s", files[i]);
 }
 
 static void too_long_a_place_is_told(void **state)
 {
     char text[2 * STORE_PATH_BYTES];
-    struct store_place place;
+    struct store_location place;
 
     (void)state;
     memset(text, 'x', sizeof text);
     memcpy(text, "s3://b/", 7);
     text[7 + STORE_PATH_BYTES - 1] = '\0';
-    assert_true(store_place_parse(text, &place, NULL));
+    assert_true(store_location_parse(text, &place, NULL));
     text[7 + STORE_PATH_BYTES - 1] = 'x';
     text[7 + STORE_PATH_BYTES] = '\0';
-    assert_false(store_place_parse(text, &place, NULL));
+    assert_false(store_location_parse(text, &place, NULL));
 }
 
 static void names_come_back(void **state)

@@ -14,7 +14,7 @@
 #include "usher/record/record_json.h"
 
 enum { FILE_BYTES = 4096 };
-static const uint64_t cluster = 0x31a8285173c164f2, founder = 0x46c5ec7796cb4e7a, joiner = 0xf1ebfb0421c180c2;
+static const uint64_t cluster = 0x31a8285173c164f2, bootstrapper = 0x46c5ec7796cb4e7a, joiner = 0xf1ebfb0421c180c2;
 
 static size_t read_stored(const char *name, char text[FILE_BYTES])
 {
@@ -23,24 +23,24 @@ static size_t read_stored(const char *name, char text[FILE_BYTES])
     return strlen(text);
 }
 
-static void open_notes(const char *folder, const char *name, struct usher_file *out)
+static void open_notes(const char *folder, const char *name, struct state_file *out)
 {
     char text[FILE_BYTES];
     struct usher_error err = {0};
     size_t length = read_stored(name, text);
 
     scratch_write(scratch_path("%s/usher.json", folder), text, length);
-    assert_int_equal(usher_file_read(folder, out, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(folder, out, &err), STATE_FILE_READ);
     assert_int_equal(out->cluster.value, cluster);
     assert_true(out->was_voter);
     assert_int_equal(out->voter_count, 2);
-    assert_int_equal(out->voters[0].value, founder);
+    assert_int_equal(out->voters[0].value, bootstrapper);
     assert_int_equal(out->endpoint_count, 1);
 }
 
 static void notes_of_a_founder(void **state)
 {
-    struct usher_file file = {0};
+    struct state_file file = {0};
 
     open_notes(*state, "founder.json", &file);
     assert_string_equal(file.slot, "a");
@@ -51,7 +51,7 @@ static void notes_of_a_founder(void **state)
 
 static void notes_of_a_member_that_left(void **state)
 {
-    struct usher_file file = {0};
+    struct state_file file = {0};
 
     open_notes(*state, "left.json", &file);
     assert_string_equal(file.slot, "b");
@@ -71,11 +71,11 @@ static void the_set_record(void **state)
     assert_true(record_json_read(text, length, &record, &err));
     assert_int_equal(record.state, RECORD_CLUSTER);
     assert_int_equal(record.cluster.value, cluster);
-    assert_int_equal(set_record_slot(&record, "a").value, founder);
+    assert_int_equal(set_record_slot(&record, "a").value, bootstrapper);
     assert_int_equal(set_record_slot(&record, "b").value, joiner);
     assert_int_equal(record.endpoint_count, 2);
     assert_string_equal(record.claim.slot, "a");
-    assert_false(record.has_moved_away);
+    assert_false(record.has_migrated_away);
 }
 
 int main(void)

@@ -28,8 +28,8 @@ static void see(const char *text, int64_t now_ms)
 {
     struct tcp_callers now = {0};
 
-    assert_int_equal(tcp_callers_take(&now, 0x94C, text, strlen(text)), strlen(text));
-    tcp_callers_follow(&known, &now, now_ms);
+    assert_int_equal(tcp_callers_parse(&now, 0x94C, text, strlen(text)), strlen(text));
+    tcp_callers_update(&known, &now, now_ms);
 }
 
 static int set_up(void **state)

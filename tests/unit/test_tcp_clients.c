@@ -84,7 +84,7 @@ static void odd_text_is_skipped(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++) {
         struct tcp_clients clients = {0};
-        size_t length = strlen(odd[i]), taken = tcp_clients_take(&clients, &ports, odd[i], length);
+        size_t length = strlen(odd[i]), taken = tcp_clients_parse(&clients, &ports, odd[i], length);
         const char *end = strrchr(odd[i], '\n');
         if (clients.count != 0 || clients.connections != 0 || taken != (end != NULL ? (size_t)(end - odd[i]) + 1 : 0))
             fail_msg("row %zu: %zu clients, %zu bytes taken: %s", i, clients.count, taken, odd[i]);
@@ -97,7 +97,7 @@ static void a_byte_of_nothing_is_no_digit(void **state)
     struct tcp_clients clients = {0};
 
     (void)state;
-    assert_int_equal(tcp_clients_take(&clients, &ports, text, sizeof text - 1), sizeof text - 1);
+    assert_int_equal(tcp_clients_parse(&clients, &ports, text, sizeof text - 1), sizeof text - 1);
     assert_int_equal(clients.count, 0);
 }
 
@@ -110,7 +110,7 @@ static void an_ipv4_client_is_the_same_in_both_tables(void **state)
     struct tcp_clients clients = {0};
 
     (void)state;
-    tcp_clients_take(&clients, &ports, text, strlen(text));
+    tcp_clients_parse(&clients, &ports, text, strlen(text));
     assert_int_equal(clients.count, 1);
     assert_client(&clients, 0, "::ffff:10.9.0.7", 2);
 }
@@ -123,9 +123,9 @@ static void more_addresses_than_places_are_counted(void **state)
     (void)state;
     for (unsigned i = 0; i < 10 * TCP_CLIENTS_MAX; i++) {
         snprintf(line, sizeof line, "%u: 0100090A:094B %08X:D431 01 \n", i, 0x0200000Au + (i << 16));
-        assert_int_equal(tcp_clients_take(&clients, &ports, line, strlen(line)), strlen(line));
+        assert_int_equal(tcp_clients_parse(&clients, &ports, line, strlen(line)), strlen(line));
     }
-    tcp_clients_settle(&clients);
+    tcp_clients_finish(&clients);
     assert_int_equal(clients.count, TCP_CLIENTS_MAX);
     assert_int_equal(clients.connections, 10 * TCP_CLIENTS_MAX);
 }
@@ -153,17 +153,17 @@ static void a_file_without_end_has_one(void **state)
 static void they_are_counted_once_a_second(void **state)
 {
     static const char two[] = LINE("0700090A:D431", "01") LINE("0700090A:D432", "01");
-    struct net_clients_kept kept = {0};
+    struct net_clients_cache kept = {0};
 
     scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two) / 2);
-    net_clients_renew(&kept, *state, &(struct tcp_ports){0}, 0);
+    net_clients_refresh(&kept, *state, &(struct tcp_ports){0}, 0);
     assert_false(kept.clients.was_read);
-    net_clients_renew(&kept, *state, &ports, 0); /* as soon as the ports are known */
+    net_clients_refresh(&kept, *state, &ports, 0); /* as soon as the ports are known */
     assert_int_equal(kept.clients.connections, 1);
     scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two));
-    net_clients_renew(&kept, *state, &ports, NET_CLIENTS_KEPT_MS - 1);
+    net_clients_refresh(&kept, *state, &ports, NET_CLIENTS_CACHE_MS - 1);
     assert_int_equal(kept.clients.connections, 1);
-    net_clients_renew(&kept, *state, &ports, NET_CLIENTS_KEPT_MS);
+    net_clients_refresh(&kept, *state, &ports, NET_CLIENTS_CACHE_MS);
     assert_int_equal(kept.clients.connections, 2);
 }
 

@@ -50,17 +50,17 @@ static const struct row {
 
 static void set(char *out, size_t bytes, const char *text) { snprintf(out, bytes, "%s", text); }
 
-static void lead(struct url_place *place, const char *address)
+static void lead(struct resolved_url *place, const char *address)
 {
     if (address != NULL)
-        set(place->address[place->count++], PLACE_BYTES, address);
+        set(place->address[place->count++], RESOLVED_ADDRESS_BYTES, address);
 }
 
 static void a_row_holds(void **state)
 {
     const struct row *row = *state;
     struct member_list *list = calloc(1, sizeof *list);
-    struct url_place *places = calloc(4, sizeof *places);
+    struct resolved_url *places = calloc(4, sizeof *places);
     struct url_list urls = {.count = 1};
     struct url_holder holder;
 
@@ -89,7 +89,7 @@ static void a_cluster_on_loopback_addresses_is_one(void **state)
 {
     struct member_list *list = calloc(1, sizeof *list);
     struct url_list urls = {.count = 1, .url = {"http://127.0.0.2:2380"}};
-    struct url_place *places = calloc(2, sizeof *places);
+    struct resolved_url *places = calloc(2, sizeof *places);
 
     (void)state;
     assert_true(list != NULL && places != NULL);
@@ -112,12 +112,12 @@ static void where_two_names_meet(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct url_place ours[2] = {{0}}, theirs = {0};
+        struct resolved_url ours[2] = {{0}}, theirs = {0};
         lead(&ours[0], "10.0.0.9:2380");
         lead(&ours[1], cases[i].address);
         lead(&theirs, cases[i].address);
-        assert_int_equal(url_places_meet(ours, 2, &theirs, 1), cases[i].meet);
-        assert_int_equal(url_places_meet(&theirs, 1, ours, 2), cases[i].meet);
+        assert_int_equal(resolved_urls_overlap(ours, 2, &theirs, 1), cases[i].meet);
+        assert_int_equal(resolved_urls_overlap(&theirs, 1, ours, 2), cases[i].meet);
     }
 }
 

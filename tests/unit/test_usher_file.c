@@ -14,7 +14,7 @@
 #include "scratch.h"
 #include "usher/disk/state_file.h"
 
-static struct usher_file notes, back;
+static struct state_file notes, back;
 
 static void fill(void)
 {
@@ -42,15 +42,15 @@ static void what_is_written_comes_back(void **state)
     struct usher_error err = {0};
 
     fill();
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_ABSENT);
-    assert_true(usher_file_write(*state, &notes, &err));
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_ABSENT);
+    assert_true(state_file_write(*state, &notes, &err));
     assert_int_equal(scratch_mode(scratch_path("%s/usher.json", (const char *)*state)), 0640);
     memset(&back, 0, sizeof back);
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     assert_memory_equal(&back, &notes, sizeof notes);
     memset(&notes, 0, sizeof notes); /* nothing known yet */
-    assert_true(usher_file_write(*state, &notes, &err));
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_true(state_file_write(*state, &notes, &err));
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     assert_memory_equal(&back, &notes, sizeof notes);
 }
 
@@ -59,20 +59,20 @@ static void what_cannot_be_written_whole_is_not_written(void **state)
     struct usher_error err = {0};
 
     fill();
-    assert_true(usher_file_write(*state, &notes, &err));
+    assert_true(state_file_write(*state, &notes, &err));
     snprintf(notes.slot, sizeof notes.slot, "\xff");
-    assert_false(usher_file_write(*state, &notes, &err));
+    assert_false(state_file_write(*state, &notes, &err));
     assert_non_null(strstr(err.text, "UTF-8"));
     fill();
     snprintf(notes.endpoints[3], URL_BYTES, "\xff");
-    assert_false(usher_file_write(*state, &notes, &err)); /* not: without it */
+    assert_false(state_file_write(*state, &notes, &err)); /* not: without it */
     fill();
     notes.left.cluster.value = 0;
-    assert_false(usher_file_write(*state, &notes, &err)); /* half a mark is none that could be read again */
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_false(state_file_write(*state, &notes, &err)); /* half a mark is none that could be read again */
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     fill();
     assert_memory_equal(&back, &notes, sizeof notes);
-    assert_false(usher_file_write(scratch_path("%s/absent", (const char *)*state), &notes, &err));
+    assert_false(state_file_write(scratch_path("%s/absent", (const char *)*state), &notes, &err));
     assert_non_null(strstr(err.text, "write permission on the data directory"));
     assert_int_equal(err.exit, USHER_EXIT_FAILED);
 }
@@ -116,7 +116,7 @@ static void damaged_notes_are_unreadable_never_absent(void **state)
         fill();
         back = notes;
         scratch_write(scratch_path("%s/usher.json", (const char *)*state), rows[i].text, strlen(rows[i].text));
-        if (usher_file_read(*state, &back, &err) != USHER_FILE_UNREADABLE || strstr(err.text, rows[i].message) == NULL)
+        if (state_file_read(*state, &back, &err) != STATE_FILE_UNREADABLE || strstr(err.text, rows[i].message) == NULL)
             fail_msg("%s: \"%s\"", rows[i].text, err.text);
         assert_memory_equal(&back, &notes, sizeof notes);
     }
@@ -132,15 +132,15 @@ static void notes_of_a_newer_version_are_kept_beside(void **state)
 
     fill();
     scratch_write(scratch_path("%s/usher.json", (const char *)*state), newer, strlen(newer));
-    assert_true(usher_file_keep(*state, kept, sizeof kept, &err));
+    assert_true(state_file_preserve(*state, kept, sizeof kept, &err));
     assert_string_equal(strrchr(kept, '/'), "/usher.json.kept-1");
-    assert_true(usher_file_write(*state, &notes, &err));
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_true(state_file_write(*state, &notes, &err));
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     file = fopen(kept, "re");
     assert_true(file != NULL && fgets(text, sizeof text, file) != NULL);
     fclose(file);
     assert_string_equal(text, newer);
-    assert_true(usher_file_keep(*state, kept, sizeof kept, &err));
+    assert_true(state_file_preserve(*state, kept, sizeof kept, &err));
     assert_string_equal(strrchr(kept, '/'), "/usher.json.kept-2");
 }
 
@@ -153,16 +153,16 @@ static void unknown_keys_are_no_harm_and_size_has_an_end(void **state)
 
     assert_non_null(large);
     scratch_write(path, text, sizeof text - 1);
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     assert_string_equal(back.slot, "s");
     memset(large, ' ', 100000);
     scratch_write(path, large, 100000);
     free(large);
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_UNREADABLE);
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_UNREADABLE);
     assert_non_null(strstr(err.text, "usher.json is larger than 65536 bytes"));
     unlink(path);
     scratch_mkdir(path);
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_UNREADABLE);
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_UNREADABLE);
 }
 
 /* As the version before the peer URLs were kept wrote it. */
@@ -176,7 +176,7 @@ static void a_file_of_before_opens_whole(void **state)
     struct usher_error err = {0};
 
     scratch_write(scratch_path("%s/usher.json", (const char *)*state), text, sizeof text - 1);
-    assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
+    assert_int_equal(state_file_read(*state, &back, &err), STATE_FILE_READ);
     assert_true(back.was_voter && back.nonce_was_used && back.cluster.value == 0xc1 &&
                 back.join_record.member.value == 0xa1);
     assert_true(back.endpoint_count == 1 && back.voter_count == 2 && back.voters[1].value == 0xa2 &&

@@ -111,35 +111,22 @@ static void each_meeting_is_judged(void **state)
 static void each_skill_has_its_first_release(void **state)
 {
     static const struct {
-        enum etcd_skill skill;
+        enum etcd_feature skill;
         const char *before, *from; /* "" = none */
     } rows[] = {
-        {ETCD_HAS_LEARNERS, "3.3.27", "3.4.0"},
-        {ETCD_COUNTS_PEERS, "3.2.32", "3.4.0"},
-        {ETCD_TELLS_DOWNGRADE, "3.5.33", "3.6.0"},
-        {ETCD_NEEDS_V3, "3.5.33", "3.6.0"},
-        {ETCD_NEEDS_V3_MEMBERS, "3.6.14", "3.7.0"},
-        {ETCD_TELLS_ROLES, "3.5.25", "3.5.26"},
-        {ETCD_TELLS_ROLES, "3.4.44", "3.6.0"},
-        {ETCD_ADDS_BY_QUORUM, "3.5.29", "3.5.30"},
-        {ETCD_ADDS_BY_QUORUM, "3.6.10", "3.6.11"},
-        {ETCD_ADDS_BY_QUORUM, "3.4.44", "3.7.0"},
-        {ETCD_READY_FOR_NEXT, "3.5.31", "3.5.32"},
-        {ETCD_READY_FOR_NEXT, "3.6.10", "3.6.11"},
-        {ETCD_READY_FOR_NEXT, "", "3.4.0"},
-        {ETCD_READS_ALIKE, "3.6.14", "3.7.0"},
-        {ETCD_TELLS_ROLES, "", "3.5"},
-        {ETCD_READY_FOR_NEXT, "", "3.2.0"},
-        {ETCD_READY_FOR_NEXT, "", "3.3.0"},
-        {ETCD_READY_FOR_NEXT, "", "3.7.0"},
-        {ETCD_RAISES_REVISIONS, "3.5.9", "3.5.10"},
-        {ETCD_RAISES_REVISIONS, "3.4.44", "3.6.0"},
-        {ETCD_TELLS_APPLIED, "3.3.27", "3.4.0"},
-        {ETCD_LISTS_BY_QUORUM, "3.4.45", "3.7.0"},
-        {ETCD_LISTS_BY_QUORUM, "3.5.29", "3.5.30"},
-        {ETCD_LISTS_BY_QUORUM, "3.6.9", "3.6.10"},
-        {ETCD_READS_ALIKE, "3.6", "3.8.0"},
-        {ETCD_MOVES_LEADER, "3.2.32", "3.3.0"},
+        {ETCD_HAS_LEARNERS, "3.3.27", "3.4.0"},       {ETCD_HAS_PEER_METRICS, "3.2.32", "3.4.0"},
+        {ETCD_REPORTS_DOWNGRADE, "3.5.33", "3.6.0"},  {ETCD_NEEDS_V3, "3.5.33", "3.6.0"},
+        {ETCD_NEEDS_V3_MEMBERS, "3.6.14", "3.7.0"},   {ETCD_PROPAGATES_ROLES, "3.5.25", "3.5.26"},
+        {ETCD_PROPAGATES_ROLES, "3.4.44", "3.6.0"},   {ETCD_ADDS_BY_QUORUM, "3.5.29", "3.5.30"},
+        {ETCD_ADDS_BY_QUORUM, "3.6.10", "3.6.11"},    {ETCD_ADDS_BY_QUORUM, "3.4.44", "3.7.0"},
+        {ETCD_READY_FOR_NEXT, "3.5.31", "3.5.32"},    {ETCD_READY_FOR_NEXT, "3.6.10", "3.6.11"},
+        {ETCD_READY_FOR_NEXT, "", "3.4.0"},           {ETCD_CONSISTENT_TXN_READS, "3.6.14", "3.7.0"},
+        {ETCD_PROPAGATES_ROLES, "", "3.5"},           {ETCD_READY_FOR_NEXT, "", "3.2.0"},
+        {ETCD_READY_FOR_NEXT, "", "3.3.0"},           {ETCD_READY_FOR_NEXT, "", "3.7.0"},
+        {ETCD_BUMPS_REVISION, "3.5.9", "3.5.10"},     {ETCD_BUMPS_REVISION, "3.4.44", "3.6.0"},
+        {ETCD_REPORTS_APPLIED, "3.3.27", "3.4.0"},    {ETCD_LINEARIZABLE_LIST, "3.4.45", "3.7.0"},
+        {ETCD_LINEARIZABLE_LIST, "3.5.29", "3.5.30"}, {ETCD_LINEARIZABLE_LIST, "3.6.9", "3.6.10"},
+        {ETCD_CONSISTENT_TXN_READS, "3.6", "3.8.0"},  {ETCD_TRANSFERS_LEADER, "3.2.32", "3.3.0"},
         {ETCD_HASHES_KEYS, "3.1.20", "3.3.0"},
     };
 
@@ -154,7 +141,7 @@ static void each_skill_has_its_first_release(void **state)
 static void what_a_minor_has_from_its_first_release_on_stays(void **state)
 {
     (void)state;
-    for (enum etcd_skill skill = ETCD_MOVES_LEADER; skill <= ETCD_READS_ALIKE; skill++) {
+    for (enum etcd_feature skill = ETCD_TRANSFERS_LEADER; skill <= ETCD_CONSISTENT_TXN_READS; skill++) {
         bool is_there = false;
         for (unsigned minor = 2; minor < 9 && skill != ETCD_READY_FOR_NEXT; minor++) {
             bool has = etcd_has((struct etcd_version){3, minor, 1}, skill);
@@ -167,7 +154,7 @@ static void what_a_minor_has_from_its_first_release_on_stays(void **state)
 
 /* "3.5.30, 3.6.11, 3.7.0": the first release of each minor that has it, up to the first minor that has always had it.
  */
-static void releases_with(enum etcd_skill skill, char *out, size_t out_bytes)
+static void releases_with(enum etcd_feature skill, char *out, size_t out_bytes)
 {
     bool was_always_there = false;
 
@@ -184,8 +171,8 @@ static void releases_with(enum etcd_skill skill, char *out, size_t out_bytes)
 
 static void the_manual_names_the_same_releases(void **state)
 {
-    static const enum etcd_skill told[] = {ETCD_TELLS_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT,
-                                           ETCD_READS_ALIKE};
+    static const enum etcd_feature told[] = {ETCD_PROPAGATES_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT,
+                                             ETCD_CONSISTENT_TXN_READS};
     static char manual[256 * 1024];
 
     (void)state;

@@ -23,12 +23,12 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.usher.notes.voter_count = 2;
-    sidecar.usher.notes.voters[0].value = 5;
-    sidecar.usher.notes.voters[1].value = 6;
-    snprintf(sidecar.usher.notes.voter_urls[1], URL_BYTES, "http://noted:2380");
+    sidecar.usher.state_file.voter_count = 2;
+    sidecar.usher.state_file.voters[0].value = 5;
+    sidecar.usher.state_file.voters[1].value = 6;
+    snprintf(sidecar.usher.state_file.voter_urls[1], URL_BYTES, "http://noted:2380");
     fake.view.list.members[1].is_learner = true;
-    fake.view.list_from = sidecar.turn.id;
+    fake.view.list_from = sidecar.iteration.id;
     fake.has_own_list = true;
     return 0;
 }
@@ -40,7 +40,7 @@ static const char *voters(void)
     static char text[URL_BYTES + 64];
 
     memset(&found, 0, sizeof found);
-    voters_read(&sidecar.turn, &found);
+    voters_read(&sidecar.iteration, &found);
     assert_int_equal(found.count, 2);
     snprintf(text, sizeof text, "%llu %llu at %s", (unsigned long long)found.ids[0].value,
              (unsigned long long)found.ids[1].value, found.peer_urls[1]);
@@ -53,7 +53,7 @@ static void whose_word_counts(void **state)
     assert_string_equal(voters(), "1 3 at http://etcd-2.peers:2380");
     fake.view.list_from.value = 3; /* --local-endpoint leads to another one */
     assert_string_equal(voters(), "5 6 at http://noted:2380");
-    fake.view.list_from = sidecar.turn.id;
+    fake.view.list_from = sidecar.iteration.id;
     fake.view.cluster.value = 9;
     assert_string_equal(voters(), "5 6 at http://noted:2380");
     fake.view.cluster.value = FAKE_CLUSTER;
@@ -69,10 +69,10 @@ static void a_learner_says_so_itself(void **state)
     struct voters found = {.may_be_more = true};
 
     (void)state;
-    voters_read(&sidecar.turn, &found);
+    voters_read(&sidecar.iteration, &found);
     assert_true(found.may_be_more);
     sidecar.usher.view.endpoints[1].is_learner = true;
-    voters_read(&sidecar.turn, &found);
+    voters_read(&sidecar.iteration, &found);
     assert_false(found.may_be_more);
 }
 

@@ -48,20 +48,20 @@ static void of_two_permits_in_the_file_the_other_stays(void **state)
 static void the_plan_waits_for_the_note_that_the_nonce_is_used(void **state)
 {
     (void)state;
-    sidecar.turn.standing.start_is_settled = false;
-    sidecar.turn.plan = PLAN_START;
+    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.plan = PLAN_START;
     sidecar.usher.facts.wal = (struct wal_facts){.state = WAL_IDS, .cluster = {FAKE_CLUSTER}, .member = {1}};
-    snprintf(sidecar.usher.notes.nonce, NONCE_BYTES, "00112233445566778899aabbccddeeff");
+    snprintf(sidecar.usher.state_file.nonce, NONCE_BYTES, "00112233445566778899aabbccddeeff");
     scratch_write(scratch_path("%s/usher.json/in-the-way", fake.settings.data_dir), "", 0);
-    fake_world_take(&sidecar, &duty_keep);
-    assert_false(sidecar.turn.standing.start_is_settled);
+    fake_world_take(&sidecar, &task_reconcile);
+    assert_false(sidecar.iteration.standing.start_is_settled);
     assert_false(scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
 /* Our slot's member has started before, this volume is empty, and no gauge tells of it. */
 static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
 {
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
     struct usher_error err = {0};
 
     (void)state;
@@ -69,11 +69,11 @@ static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     fake.answers_status[0] = false;
     fake.gauges_unread = true;
-    assert_true(join_turn(&usher, &turn, &err));
+    assert_true(join_iteration(&usher, &turn, &err));
     assert_int_equal(turn.decision.reason, REASON_LOST_UNPROVEN_WAIT);
-    fake.jumped_ms += JOIN_LOOK_MS;
+    fake.jumped_ms += JOIN_POLL_WINDOW_MS;
     for (int i = 0; i < 3; i++) {
-        assert_true(join_turn(&usher, &turn, &err));
+        assert_true(join_iteration(&usher, &turn, &err));
         assert_int_equal(turn.decision.reason, REASON_LOST_UNPROVEN);
         fake.jumped_ms += 1000;
     }
@@ -81,7 +81,7 @@ static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
 
 static void a_refusal_is_repeated_once_it_can_name_a_permit(void **state)
 {
-    struct join_turn turn = {0};
+    struct join_iteration turn = {0};
     struct usher_error err = {0};
     unsigned events;
 
@@ -90,7 +90,7 @@ static void a_refusal_is_repeated_once_it_can_name_a_permit(void **state)
     events = fake.events;
     fake.gauges_unread = fake.shows_connected = false;
     for (int i = 0; i < 5; i++) {
-        assert_true(join_turn(&usher, &turn, &err) && turn.decision.reason == REASON_LOST_UNPROVEN);
+        assert_true(join_iteration(&usher, &turn, &err) && turn.decision.reason == REASON_LOST_UNPROVEN);
         fake.jumped_ms += 1000;
     }
     assert_int_equal(turn.decision.would_help.kind, PERMIT_REPLACE);
@@ -102,16 +102,16 @@ static void data_that_cannot_be_read_any_more_does_not_change_who_we_are(void **
     const char *wal = scratch_path("%s/member/wal", fake.settings.data_dir);
 
     (void)state;
-    sidecar.turn.standing.start_is_settled = false;
-    sidecar.usher.notes.join_record.member.value = 0xbad;
+    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.usher.state_file.join_record.member.value = 0xbad;
     scratch_lay_member(fake.settings.data_dir);
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
-    sidecar_look(&sidecar);
-    struct member_id id = sidecar.turn.id;
+    sidecar_poll(&sidecar);
+    struct member_id id = sidecar.iteration.id;
     assert_true(member_id_is_known(id) && id.value != 0xbad);
     scratch_write(scratch_only(wal, "0"), "torn", 4);
-    sidecar_look(&sidecar);
-    assert_true(member_id_equals(sidecar.turn.id, id));
+    sidecar_poll(&sidecar);
+    assert_true(member_id_equals(sidecar.iteration.id, id));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)

@@ -26,11 +26,11 @@ int access(const char *path, int mode)
     return is_nfs && strcmp(path, "/proc/self/fd") == 0 ? -1 : faccessat(AT_FDCWD, path, mode, 0);
 }
 
-static void add(struct whole_file *file, const char *text)
+static void add(struct atomic_file *file, const char *text)
 {
     struct usher_error err = {0};
 
-    if (!whole_file_add(file, text, strlen(text), &err))
+    if (!atomic_file_write(file, text, strlen(text), &err))
         fail_msg("%s", err.text);
 }
 
@@ -45,20 +45,20 @@ static void check_text(const char *path, const char *expected)
 static void it_replaces_at_once(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
-    struct whole_file file;
+    struct atomic_file file;
 
     for (int i = 0; i < 2; i++) {
-        assert_true(whole_file_begin(&file, path, NULL));
+        assert_true(atomic_file_begin(&file, path, NULL));
         add(&file, "new ");
         add(&file, i == 0 ? "one" : "two");
         if (i == 0)
             assert_false(scratch_exists(path));
         else
             check_text(path, "new one");
-        assert_true(whole_file_keep(&file, NULL));
+        assert_true(atomic_file_commit(&file, NULL));
         check_text(path, i == 0 ? "new one" : "new two");
         assert_int_equal(scratch_mode(path) & 0777, 0600); /* it holds all secrets of the cluster */
-        whole_file_drop(&file);
+        atomic_file_close(&file);
         check_text(path, i == 0 ? "new one" : "new two");
         assert_int_equal(scratch_count(*state, ""), 1);
     }
@@ -70,17 +70,17 @@ static void a_new_one_replaces_nothing(void **state)
     for (int is_named = 0; is_named < 2; is_named++) {
         const char *path = scratch_path("%s/backup-%d.db", (char *)*state, is_named);
         struct usher_error err = {0};
-        struct whole_file file;
+        struct atomic_file file;
 
         for (int i = 0; i < 2; i++) {
-            assert_true(whole_file_begin(&file, path, NULL));
+            assert_true(atomic_file_begin(&file, path, NULL));
             if (is_named) {
                 close(file.fd);
                 file.fd = text_file_make_temporary(path, file.temporary, NULL);
             }
             add(&file, i == 0 ? "first" : "second");
-            assert_int_equal(whole_file_keep_new(&file, &err), i == 0);
-            whole_file_drop(&file);
+            assert_int_equal(atomic_file_commit_new(&file, &err), i == 0);
+            atomic_file_close(&file);
             check_text(path, "first");
             assert_int_equal(scratch_count(*state, ""), 1 + is_named);
         }
@@ -91,13 +91,13 @@ static void a_new_one_replaces_nothing(void **state)
 static void what_is_dropped_leaves_nothing(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
-    struct whole_file file;
+    struct atomic_file file;
 
     scratch_write(path, "old", 3);
-    assert_true(whole_file_begin(&file, path, NULL));
+    assert_true(atomic_file_begin(&file, path, NULL));
     add(&file, "new");
-    whole_file_drop(&file);
-    whole_file_drop(&file);
+    atomic_file_close(&file);
+    atomic_file_close(&file);
     check_text(path, "old");
     assert_int_equal(scratch_count(*state, "backup"), 1);
 }
@@ -110,8 +110,9 @@ static void nor_does_what_is_killed(void **state)
     pid_t child = fork();
 
     if (child == 0) {
-        struct whole_file file;
-        if (whole_file_begin(&file, path, NULL) && whole_file_add(&file, "half", 4, NULL) && file.temporary[0] == '\0')
+        struct atomic_file file;
+        if (atomic_file_begin(&file, path, NULL) && atomic_file_write(&file, "half", 4, NULL) &&
+            file.temporary[0] == '\0')
             _exit(0);
         _exit(file.fd >= 0 ? 77 : 1);
     }
@@ -128,27 +129,27 @@ static void what_was_killed_on_nfs_goes(void **state)
 {
     const char *paths[] = {scratch_path("%s/dead.db", (char *)*state), scratch_path("%s/slow.db", (char *)*state),
                            scratch_path("%s/next.db", (char *)*state)};
-    struct whole_file dead, slow, next;
+    struct atomic_file dead, slow, next;
     int status = 0;
     pid_t child;
 
     is_nfs = true;
     scratch_write(scratch_path("%s/dead.db.part", (char *)*state), "x", 1);
-    assert_true(whole_file_begin(&slow, paths[1], NULL));
+    assert_true(atomic_file_begin(&slow, paths[1], NULL));
     add(&slow, "slow");
     child = fork();
     if (child == 0)
-        _exit(whole_file_begin(&dead, paths[0], NULL) && whole_file_add(&dead, "half", 4, NULL) ? 0 : 1);
+        _exit(atomic_file_begin(&dead, paths[0], NULL) && atomic_file_write(&dead, "half", 4, NULL) ? 0 : 1);
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
     assert_int_equal(scratch_count(*state, ""), 3);
-    assert_true(whole_file_begin(&next, paths[2], NULL));
+    assert_true(atomic_file_begin(&next, paths[2], NULL));
     assert_int_equal(scratch_count(*state, ""), 3);
     add(&next, "next");
-    assert_true(whole_file_keep_new(&next, NULL));
-    assert_true(whole_file_keep(&slow, NULL));
-    whole_file_drop(&next);
-    whole_file_drop(&slow);
+    assert_true(atomic_file_commit_new(&next, NULL));
+    assert_true(atomic_file_commit(&slow, NULL));
+    atomic_file_close(&next);
+    atomic_file_close(&slow);
     is_nfs = false;
     check_text(paths[1], "slow");
     check_text(paths[2], "next");
@@ -161,18 +162,18 @@ static void a_limit_is_an_error(void **state)
     static const char zeros[4096];
     struct rlimit before, limit;
     struct usher_error err = {0};
-    struct whole_file file;
+    struct atomic_file file;
     bool is_written = true;
 
     scratch_write(path, "old", 3);
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
-    assert_true(whole_file_begin(&file, path, NULL));
+    assert_true(atomic_file_begin(&file, path, NULL));
     limit = (struct rlimit){.rlim_cur = 10000, .rlim_max = before.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
     for (int i = 0; i < 3 && is_written; i++)
-        is_written = whole_file_add(&file, zeros, sizeof zeros, &err);
+        is_written = atomic_file_write(&file, zeros, sizeof zeros, &err);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
-    whole_file_drop(&file);
+    atomic_file_close(&file);
     assert_false(is_written);
     assert_non_null(strstr(err.text, "File too large"));
     check_text(path, "old");
@@ -187,11 +188,11 @@ static void what_it_will_not_replace(void **state)
     assert_int_equal(mkfifo(fifo, 0600), 0);
     assert_int_equal(symlink("/dev/stdout", link), 0);
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        struct whole_file file;
+        struct atomic_file file;
         struct usher_error err = {0};
-        if (whole_file_begin(&file, paths[i], &err) || strstr(err.text, paths[i]) == NULL)
+        if (atomic_file_begin(&file, paths[i], &err) || strstr(err.text, paths[i]) == NULL)
             fail_msg("%s: \"%s\"", paths[i], err.text);
-        whole_file_drop(&file);
+        atomic_file_close(&file);
     }
 }
 
@@ -199,12 +200,12 @@ static void no_room_is_said_before(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     struct usher_error err = {0};
-    struct whole_file file;
+    struct atomic_file file;
 
-    assert_true(whole_file_begin(&file, path, NULL));
-    assert_false(whole_file_has_room(&file, UINT64_MAX / 4, &err));
+    assert_true(atomic_file_begin(&file, path, NULL));
+    assert_false(atomic_file_has_space(&file, UINT64_MAX / 4, &err));
     assert_non_null(strstr(err.text, "not enough free space for "));
-    whole_file_drop(&file);
+    atomic_file_close(&file);
 }
 
 int main(void)

@@ -51,7 +51,7 @@ static bool is_gone_after(int seconds, enum reach reach)
 
     fake.reach = reach;
     for (int passed = 0; passed <= seconds; passed += LOOK_EVERY_S) {
-        is_gone = whom_is_gone(&usher).value == LEARNER;
+        is_gone = wait_details_gone_learner(&usher).value == LEARNER;
         fake.jumped_ms += 1000 * LOOK_EVERY_S;
     }
     return is_gone;
@@ -107,10 +107,10 @@ static void without_a_url_nobody_was_asked(void **state)
     assert_false(is_gone_after(600, REACH_REFUSED));
     learner->peer_urls.count = 1;
     fake.world.reach = NULL;
-    assert_int_equal(whom_is_gone(&usher).value, 0);
+    assert_int_equal(wait_details_gone_learner(&usher).value, 0);
     usher.view.list.count = 3; /* there is no learner */
     fake.world.reach = reach_each;
-    assert_int_equal(whom_is_gone(&usher).value, 0);
+    assert_int_equal(wait_details_gone_learner(&usher).value, 0);
 }
 
 /* Two ways lead to it, and somebody may listen at the end of one. */
@@ -184,11 +184,11 @@ static void each_reason_names_whom_it_is_about(void **state)
     snprintf(facts->ways.holder.address, sizeof facts->ways.holder.address, "10.0.0.1");
     snprintf(facts->downgrade_to, sizeof facts->downgrade_to, "3.5");
     snprintf(usher.view.list.members[1].version, sizeof usher.view.list.members[1].version, "3.4.1");
-    snprintf(usher.etcd_words, sizeof usher.etcd_words, "its last words");
-    snprintf(usher.restore_words, sizeof usher.restore_words, "of a snapshot");
+    snprintf(usher.etcd_error, sizeof usher.etcd_error, "its last words");
+    snprintf(usher.restore_status, sizeof usher.restore_status, "of a snapshot");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct join_decision decision = {.reason = rows[i].reason, .target = {2}};
-        whom_describe(&usher, &decision, text, sizeof text);
+        wait_details_describe(&usher, &decision, text, sizeof text);
         assert_matches(text, rows[i].words);
     }
 }
@@ -198,7 +198,7 @@ static const char *described(enum reason reason, uint64_t target)
     static char text[1024];
     struct join_decision decision = {.reason = reason, .target = {target}};
 
-    whom_describe(&usher, &decision, text, sizeof text);
+    wait_details_describe(&usher, &decision, text, sizeof text);
     return text;
 }
 
@@ -247,14 +247,14 @@ static void who_is_away_comes_back_or_goes(void **state)
     (void)state;
     only_the_second_answers();
     usher.view.list.members[2].client_urls.count = 0;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_matches(
         text,
         "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
         "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
     fake.shows_connected = true; /* their client URLs lead nowhere from here */
     usher.view.endpoints[0].leader.value = 1;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_null(strstr(text, "remove-member"));
 }
 
@@ -264,20 +264,20 @@ static void or_one_is_not_connected_to_the_others(void **state)
     char text[1024];
 
     (void)state;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_matches(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0, "
                          "http://etcd-0.peers:2380); "
                          "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 3 (etcd-2, "
                          "http://etcd-2.peers:2380); "
                          "both *. Next: *certificates*");
-    whom_describe_away(&usher, "http://0", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://0", text, sizeof text);
     assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
     fake.gauges_unread = true; /* unknown is no broken connection */
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
     fake.gauges_unread = false;
     fake.shows_connected = true;
-    whom_describe_away(&usher, "http://1", text, sizeof text);
+    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
 }
 

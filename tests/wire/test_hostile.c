@@ -111,9 +111,9 @@ static void the_list_of_a_grpc_proxy(void **state)
                                          "{" HEADER ",\"members\":[]}", "{}", "[]", "<html>"};
 
     (void)state;
-    assert_true(etcd_wire_is_proxys_list(proxys, sizeof proxys - 1));
+    assert_true(etcd_wire_is_proxy_list(proxys, sizeof proxys - 1));
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-        assert_false(etcd_wire_is_proxys_list(others[i], strlen(others[i])));
+        assert_false(etcd_wire_is_proxy_list(others[i], strlen(others[i])));
 }
 
 /* A proxy in between is not etcd: its words are no refusal that one may act upon. */
@@ -432,13 +432,13 @@ static void gauges_that_lie(void **state)
          true, false, false},
     };
     struct bounded_text text;
-    struct gauge_reading reading = {0};
+    struct peer_metrics reading = {0};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char *copy = exact_copy(rows[i].text, strlen(rows[i].text));
-        reading = (struct gauge_reading){0};
-        etcd_wire_read_gauges(copy, strlen(rows[i].text), (struct member_id){0xab}, &reading);
+        reading = (struct peer_metrics){0};
+        etcd_wire_read_peer_metrics(copy, strlen(rows[i].text), (struct member_id){0xab}, &reading);
         if (reading.was_read != rows[i].was_read || reading.shows_connected != rows[i].connected ||
             reading.has_received_bytes != rows[i].has_bytes)
             fail_msg("%s: read %d, connected %d, bytes %d", rows[i].what, reading.was_read, reading.shows_connected,
@@ -447,16 +447,16 @@ static void gauges_that_lie(void **state)
     }
     for (int leads = 0; leads <= 1; leads++) {
         const char *metrics = leads ? "etcd_server_is_leader 1\n" : "etcd_server_is_leader 0\n";
-        reading = (struct gauge_reading){0};
-        etcd_wire_read_gauges(metrics, strlen(metrics), (struct member_id){0xab}, &reading);
+        reading = (struct peer_metrics){0};
+        etcd_wire_read_peer_metrics(metrics, strlen(metrics), (struct member_id){0xab}, &reading);
         assert_int_equal(reading.is_from_leader, leads);
     }
     bounded_text_init(&text, 1024 * 1024);
     repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000); /* one endless line */
     assert_true(
         bounded_text_add_c(&text, "\netcd_server_has_leader 1\n")); /* etcd's, but who knows what the line said */
-    reading = (struct gauge_reading){0};
-    etcd_wire_read_gauges(bounded_text_c(&text), text.length_bytes, (struct member_id){0xab}, &reading);
+    reading = (struct peer_metrics){0};
+    etcd_wire_read_peer_metrics(bounded_text_c(&text), text.length_bytes, (struct member_id){0xab}, &reading);
     assert_false(reading.was_read || reading.shows_connected);
     bounded_text_done(&text);
 }
@@ -530,13 +530,13 @@ static void ways_that_lie(void **state)
          0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab", 0},
     };
-    struct member_ways ways;
+    struct member_round_trips ways;
     struct bounded_text text;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char *copy = exact_copy(rows[i].text, strlen(rows[i].text));
-        etcd_wire_read_ways(copy, strlen(rows[i].text), &ways);
+        etcd_wire_read_round_trips(copy, strlen(rows[i].text), &ways);
         if (ways.count != (rows[i].round_trip_ms > 0 ? 1 : 0) ||
             (ways.count > 0 && ways.of[0].round_trip_ms != rows[i].round_trip_ms))
             fail_msg("%s", rows[i].text);
@@ -544,7 +544,7 @@ static void ways_that_lie(void **state)
     }
     bounded_text_init(&text, 1024 * 1024);
     repeat(&text, WAY("1", "1"), MEMBERS_MAX + 1);
-    etcd_wire_read_ways(bounded_text_c(&text), text.length_bytes, &ways);
+    etcd_wire_read_round_trips(bounded_text_c(&text), text.length_bytes, &ways);
     assert_int_equal(ways.count, MEMBERS_MAX);
     bounded_text_done(&text);
 }

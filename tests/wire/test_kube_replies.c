@@ -73,8 +73,8 @@ static void pods(void **state)
     assert_string_equal(facts.set_name, "etcd");
     assert_string_equal(facts.set_uid, set("statefulset").uid);
     assert_int_equal(facts.ordinal, 1);
-    assert_int_equal(facts.data_volume, VOLUME_LASTS);
-    assert_int_equal(facts.wal_volume, VOLUME_LASTS);
+    assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
+    assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
     assert_true(ending.answer == API_FOUND && ending.is_deleted);
     assert_string_equal(ending.uid, facts.uid);
     assert_int_equal(ending.grace_left_ms, 30000); /* of a clock that stands in 1970: the whole grace period */
@@ -103,7 +103,7 @@ static void what_they_prove(void **state)
     (void)state;
     assert_int_equal(leave_prove(&facts, &scaled, facts.uid), PROOF_NONE);
     assert_int_equal(leave_prove(&ending, &before, facts.uid), PROOF_NONE);
-    assert_int_equal(leave_prove(&ending, &scaled, facts.uid), PROOF_SEAT_GIVEN_UP);
+    assert_int_equal(leave_prove(&ending, &scaled, facts.uid), PROOF_WILL_NOT_RETURN);
     assert_int_equal(leave_prove(&ending, &scaled, orphan.uid), PROOF_UNKNOWN);
     assert_int_equal(leave_prove(&ending, &deleted, facts.uid), PROOF_PAUSED);
     orphan.is_deleted = true;
@@ -167,7 +167,7 @@ static void which_404_means_missing(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct recorded recorded = load(rows[i].name);
         assert_int_equal(recorded.status, rows[i].status);
-        if (kube_says_missing(recorded.body, recorded.path) != rows[i].is_missing)
+        if (kube_status_is_not_found(recorded.body, recorded.path) != rows[i].is_missing)
             fail_msg("%s", rows[i].name);
         done(&recorded);
     }

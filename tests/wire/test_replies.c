@@ -215,18 +215,18 @@ static void gauges_are_about_one_member(void **state)
     struct recorded metrics = load_reply(version_of(state), "metrics"),
                     remote = load_reply(version_of(state), "metrics-remote");
     struct member_id target = {strtoull(remote.body, NULL, 10)};
-    struct gauge_reading reading = {0}, stranger = {0};
+    struct peer_metrics reading = {0}, stranger = {0};
     struct etcd_links links = {0};
-    struct member_ways ways = {0};
+    struct member_round_trips ways = {0};
 
-    etcd_wire_read_ways(metrics.body, metrics.bytes, &ways);
+    etcd_wire_read_round_trips(metrics.body, metrics.bytes, &ways);
     assert_true(ways.count == 1 && member_id_equals(ways.of[0].to, target) && ways.of[0].round_trip_ms == 1);
     assert_true(etcd_wire_read_links(metrics.body, metrics.bytes, &links));
     assert_true(links.count == 1 && member_id_equals(links.of[0].id, target) && links.of[0].is_up);
-    etcd_wire_read_gauges(metrics.body, metrics.bytes, target, &reading);
+    etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, target, &reading);
     assert_true(reading.was_read && reading.shows_connected && reading.has_received_bytes);
     assert_true(reading.received_bytes > 0);
-    etcd_wire_read_gauges(metrics.body, metrics.bytes, (struct member_id){target.value + 1}, &stranger);
+    etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, (struct member_id){target.value + 1}, &stranger);
     assert_true(stranger.was_read);
     assert_false(stranger.shows_connected || stranger.has_received_bytes);
     json_decref(metrics.root);
@@ -242,18 +242,18 @@ static void read_grpc(const struct recorded *reply, struct bounded_text *out)
 {
     const char *hex = json_string_value(json_object_get(reply->root, "grpc"));
     const struct http_grpc *call = etcd_grpc(json_string_value(json_object_get(reply->root, "path")));
-    struct grpc_reading reading;
+    struct grpc_reader reading;
 
     assert_non_null(hex);
     bounded_text_init(out, 65536);
-    grpc_reading_init(&reading, call, 65536);
+    grpc_reader_init(&reading, call, 65536);
     for (; hex[0] != '\0'; hex += 2) {
         const char digits[] = {hex[0], hex[1], '\0'};
         const char byte = (char)strtoul(digits, NULL, 16);
         assert_true(grpc_read(&reading, &byte, 1, out));
     }
-    assert_true(grpc_is_whole(&reading));
-    grpc_reading_done(&reading);
+    assert_true(grpc_is_complete(&reading));
+    grpc_reader_done(&reading);
 }
 
 static void grpc_says_the_same(void **state)
@@ -300,13 +300,13 @@ static void etcd_3_3_tells_less(void **state)
         "\netcd_network_peer_received_bytes_total{From=\"17f68738da218ab6\"} 16471\netcd_server_has_leader 1\n"
         "etcd_server_version{server_version=\"3.3.27\"} 1\n";
     struct etcd_status status = {0};
-    struct gauge_reading reading = {0};
+    struct peer_metrics reading = {0};
     struct etcd_links links = {0};
 
     (void)state;
     assert_true(etcd_wire_read_status(status_text, sizeof status_text - 1, &status, NULL));
     assert_true(status.raft_index == 8 && status.raft_applied_index == 8 && !status.is_learner);
-    etcd_wire_read_gauges(metrics, sizeof metrics - 1, (struct member_id){0x17f68738da218ab6}, &reading);
+    etcd_wire_read_peer_metrics(metrics, sizeof metrics - 1, (struct member_id){0x17f68738da218ab6}, &reading);
     assert_true(reading.was_read && reading.shows_connected && reading.received_bytes == 16471);
     assert_false(etcd_wire_read_links(metrics, sizeof metrics - 1, &links));
 }

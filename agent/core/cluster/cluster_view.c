@@ -1,7 +1,7 @@
 #include "usher/core/cluster/cluster_view.h"
 
-const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_view *view, struct cluster_id cluster,
-                                                        struct member_id id)
+const struct endpoint_view *cluster_view_find_endpoint(const struct cluster_view *view, struct cluster_id cluster,
+                                                       struct member_id id)
 {
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
@@ -13,12 +13,12 @@ const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_vie
 
 bool cluster_view_may_vote(const struct cluster_view *view, struct cluster_id cluster, const struct member *learner)
 {
-    const struct endpoint_view *own_status = cluster_view_who_answers_as(view, cluster, learner->id);
+    const struct endpoint_view *own_status = cluster_view_find_endpoint(view, cluster, learner->id);
 
     return learner->is_learner && member_is_started(learner) && (own_status == NULL || !own_status->is_learner);
 }
 
-bool cluster_view_anybody_lives(const struct cluster_view *view)
+bool cluster_view_any_reachable(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].state != ENDPOINT_UNKNOWN && view->endpoints[i].state != ENDPOINT_UNREACHABLE)
@@ -26,7 +26,7 @@ bool cluster_view_anybody_lives(const struct cluster_view *view)
     return false;
 }
 
-bool cluster_view_lacks_name(const struct cluster_view *view)
+bool cluster_view_has_unresolved_name(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (!view->endpoints[i].is_remembered && view->endpoints[i].reach == REACH_NO_NAME)
@@ -38,7 +38,7 @@ const char *cluster_view_remedy(const struct cluster_view *view, enum reason rea
 {
     bool is_about_silence = reason == REASON_ORDER_NO_QUORUM || reason == REASON_WAIT_FOR_CLUSTER;
 
-    return is_about_silence && !cluster_view_anybody_lives(view) && cluster_view_lacks_name(view)
+    return is_about_silence && !cluster_view_any_reachable(view) && cluster_view_has_unresolved_name(view)
                ? "check the host names in --endpoints for typos, or make them resolvable in this site's DNS"
                : reason_remedy(reason);
 }

@@ -19,14 +19,14 @@ static const struct {
     [FLAG_QUOTA] = {"quota-backend-bytes", "0"},
     [FLAG_PEER_CERTIFICATE] = {"peer-cert-file", ""},
     [FLAG_PEER_KEY] = {"peer-key-file", ""},
-    [FLAG_PEER_AUTHORITY] = {"peer-trusted-ca-file", ""},
+    [FLAG_PEER_CA] = {"peer-trusted-ca-file", ""},
     [FLAG_SERVER_CERTIFICATE] = {"cert-file", ""},
 };
 
 const char *etcd_flag_name(enum etcd_flag flag) { return flag_table[flag].name; }
-const char *etcd_flag_usual(enum etcd_flag flag) { return flag_table[flag].default_value; }
+const char *etcd_flag_default(enum etcd_flag flag) { return flag_table[flag].default_value; }
 
-void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *next_or_null)
+void etcd_flags_parse_argument(struct etcd_flags *flags, const char *word, const char *next_or_null)
 {
     const char *name = word + strspn(word, "-"), *value;
     size_t length = strcspn(name, "=");
@@ -66,12 +66,12 @@ static bool variable_to_flag(const char *variable, char out[WORD_BYTES])
     return true;
 }
 
-void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable)
+void etcd_flags_parse_variable(struct etcd_flags *flags, const char *variable)
 {
     char word[WORD_BYTES];
 
     if (strlen(variable) < WORD_BYTES && variable_to_flag(variable, word))
-        etcd_flags_take(flags, word, NULL);
+        etcd_flags_parse_argument(flags, word, NULL);
 }
 
 /* The false values of a Go boolean flag, plus "" and "off". */
@@ -85,7 +85,7 @@ static bool is_off(const char *value)
     return false;
 }
 
-bool etcd_flag_misleads(const char *word, const char *next_or_null)
+bool etcd_flag_overrides_plan(const char *word, const char *next_or_null)
 {
     static const struct {
         const char *name;
@@ -104,11 +104,11 @@ bool etcd_flag_misleads(const char *word, const char *next_or_null)
     return false;
 }
 
-bool etcd_variable_misleads(const char *variable)
+bool etcd_variable_overrides_plan(const char *variable)
 {
     char word[WORD_BYTES];
 
-    return variable_to_flag(variable, word) && etcd_flag_misleads(word, NULL);
+    return variable_to_flag(variable, word) && etcd_flag_overrides_plan(word, NULL);
 }
 
 bool etcd_config_is_planned(const char *path, const char *plan_dir)
@@ -121,7 +121,7 @@ bool etcd_config_is_planned(const char *path, const char *plan_dir)
            strcmp(path + length + strspn(path + length, "/") - 1, "/" ETCD_CONFIG_NAME) == 0;
 }
 
-void etcd_flags_take_text(struct etcd_flags *flags, const char *text)
+void etcd_flags_parse_command_line(struct etcd_flags *flags, const char *text)
 {
     char words[2][WORD_BYTES] = {"", ""};
 
@@ -132,11 +132,11 @@ void etcd_flags_take_text(struct etcd_flags *flags, const char *text)
             memcpy(words[0], words[1], WORD_BYTES);
             memcpy(words[1], text, kept);
             words[1][kept] = '\0';
-            etcd_flags_take(flags, words[0], words[1]);
+            etcd_flags_parse_argument(flags, words[0], words[1]);
         }
         text += length + strspn(text + length, " \t");
     }
-    etcd_flags_take(flags, words[1], NULL);
+    etcd_flags_parse_argument(flags, words[1], NULL);
 }
 
 const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag)
@@ -165,7 +165,7 @@ int64_t etcd_flags_quota(const struct etcd_flags *flags)
 
     if (bytes == INT64_MIN)
         return 0;
-    return bytes < 0 ? INT64_MAX : bytes == 0 ? ETCD_USUAL_QUOTA_BYTES : bytes;
+    return bytes < 0 ? INT64_MAX : bytes == 0 ? ETCD_DEFAULT_QUOTA_BYTES : bytes;
 }
 
 bool etcd_flags_differ(const struct etcd_flags *a, const struct etcd_flags *b, enum etcd_flag flag)

@@ -47,8 +47,8 @@ const char *known_bad_etcd(const char *text)
 {
     struct etcd_version version = version_parse(text);
 
-    for (size_t i = 0; version.patch_and_one != VERSION_PATCH_UNKNOWN && i < sizeof ranges / sizeof ranges[0]; i++)
-        if (ranges[i].minor == version.minor && version.patch_and_one <= ranges[i].last + 1)
+    for (size_t i = 0; version.patch_plus_one != VERSION_PATCH_UNKNOWN && i < sizeof ranges / sizeof ranges[0]; i++)
+        if (ranges[i].minor == version.minor && version.patch_plus_one <= ranges[i].last + 1)
             return ranges[i].sentence;
     return NULL;
 }
@@ -57,7 +57,7 @@ const char *known_caution_etcd(const char *text)
 {
     struct etcd_version version = version_parse(text);
 
-    return !version_is_known(version) || etcd_has(version, ETCD_READS_ALIKE)
+    return !version_is_known(version) || etcd_has(version, ETCD_CONSISTENT_TXN_READS)
                ? NULL
                : "a transaction that reads at a compacted revision may leave members with inconsistent data (etcd "
                  "issue 18667). Next: do "

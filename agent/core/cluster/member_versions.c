@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-enum versions_told member_versions(const struct cluster_view *view, struct version_range *out)
+enum versions_reported member_versions(const struct cluster_view *view, struct version_range *out)
 {
-    enum versions_told reported = VERSIONS_ALL_TOLD;
+    enum versions_reported reported = VERSIONS_ALL_REPORTED;
 
     *out = (struct version_range){0};
     for (size_t i = 0; i < view->list.count; i++) {
@@ -12,9 +12,9 @@ enum versions_told member_versions(const struct cluster_view *view, struct versi
         if (member->version[0] != '\0')
             version_range_add(out, version_parse(member->version));
         else if (member_is_started(member) && reported != VERSIONS_UNKNOWN)
-            reported = member->was_asked_version ? VERSIONS_SOME_TOLD : VERSIONS_UNKNOWN;
+            reported = member->was_asked_version ? VERSIONS_SOME_REPORTED : VERSIONS_UNKNOWN;
     }
-    if (reported == VERSIONS_SOME_TOLD) /* an unresponsive member is at least as new as the cluster version */
+    if (reported == VERSIONS_SOME_REPORTED) /* an unresponsive member is at least as new as the cluster version */
         version_range_add(out, version_parse(view->version));
     return reported;
 }
@@ -23,7 +23,8 @@ const struct member *member_versions_find(const struct cluster_view *view, struc
 {
     for (size_t i = 0; i < view->list.count; i++) {
         struct etcd_version theirs = version_parse(view->list.members[i].version);
-        if (version_is_known(theirs) && theirs.minor == version.minor && theirs.patch_and_one == version.patch_and_one)
+        if (version_is_known(theirs) && theirs.minor == version.minor &&
+            theirs.patch_plus_one == version.patch_plus_one)
             return &view->list.members[i];
     }
     return NULL;

@@ -131,7 +131,7 @@ static void claim(struct set_record *record)
     memcpy(record->claim.nonce, request->id, sizeof record->claim.nonce);
     record->claim.time[0] = '\0';
     record->restore.state = REQUEST_STARTED;
-    set_record_settle(record);
+    set_record_update_state(record);
 }
 
 bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request)

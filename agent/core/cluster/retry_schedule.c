@@ -6,7 +6,7 @@ enum retry_class retry_class_of(const struct etcd_answer *answer)
         return RETRY_READ_AGAIN;
     switch (answer->refusal) {
     case REFUSAL_TOO_MANY_LEARNERS:
-        return RETRY_TURN;
+        return RETRY_LEARNER_LIMIT;
     case REFUSAL_UNHEALTHY_CLUSTER:
     case REFUSAL_NOT_ENOUGH_STARTED:
         return RETRY_FIVE_SECONDS;
@@ -49,7 +49,7 @@ static int64_t base_ms(enum retry_class class, unsigned attempts)
     switch (class) {
     case RETRY_READ_AGAIN:
         return 50LL << doublings; /* 50 to 800 ms */
-    case RETRY_TURN:
+    case RETRY_LEARNER_LIMIT:
         return 100;
     case RETRY_FIVE_SECONDS:
         return 100;

@@ -13,7 +13,7 @@ static bool copy_text(char *out, size_t out_bytes, const char *text)
     return true;
 }
 
-void set_record_settle(struct set_record *record)
+void set_record_update_state(struct set_record *record)
 {
     if (cluster_id_is_known(record->cluster))
         record->state = RECORD_CLUSTER;
@@ -137,7 +137,7 @@ bool set_record_claim(struct set_record *record, const char *slot_name, const ch
         !copy_text(record->claim.nonce, sizeof record->claim.nonce, nonce) ||
         !copy_text(record->claim.time, sizeof record->claim.time, time_text))
         return false;
-    set_record_settle(record);
+    set_record_update_state(record);
     return true;
 }
 
@@ -269,8 +269,8 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
         record->cluster = cluster;
         is_changed = true;
     }
-    is_changed |= record->has_moved_away;
-    record->has_moved_away = false;
+    is_changed |= record->has_migrated_away;
+    record->has_migrated_away = false;
     is_changed |= drop_permits(record, PERMIT_FORGET, cluster);
     if (has_list) { /* the list proves a quorum; without one, the restore may still be needed */
         is_changed |= drop_permits(record, PERMIT_RESTORE, cluster);
@@ -281,7 +281,7 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
         is_changed |= note_others(record, list_or_null);
         is_changed |= adopt_endpoints(record, list_or_null);
     }
-    set_record_settle(record);
+    set_record_update_state(record);
     return is_changed;
 }
 
@@ -295,9 +295,9 @@ bool set_record_forget(struct set_record *record)
     record->cluster.value = 0;
     record->claim.slot[0] = record->claim.nonce[0] = record->claim.time[0] = '\0';
     record->slot_count = record->endpoint_count = 0;
-    record->has_moved_away = record->has_others = false;
+    record->has_migrated_away = record->has_others = false;
     (void)drop_permits(record, PERMIT_FORGET, (struct cluster_id){0});
-    set_record_settle(record);
+    set_record_update_state(record);
     return true;
 }
 
@@ -312,11 +312,11 @@ bool set_record_replace(struct set_record *record)
     return true;
 }
 
-bool set_record_note_moved(struct set_record *record)
+bool set_record_note_migrated(struct set_record *record)
 {
-    if (record->state != RECORD_CLUSTER || record->has_moved_away)
+    if (record->state != RECORD_CLUSTER || record->has_migrated_away)
         return false;
-    record->has_moved_away = true;
+    record->has_migrated_away = true;
     for (size_t i = 0; i < record->slot_count; i++)
         record->slots[i].has_left = true;
     return true;

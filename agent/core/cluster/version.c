@@ -39,7 +39,7 @@ struct etcd_version version_parse(const char *text)
     if (*at == '.') {
         at++;
         if (number(&at, &patch))
-            version.patch_and_one = patch + 1;
+            version.patch_plus_one = patch + 1;
     }
     return version;
 }
@@ -49,30 +49,30 @@ bool version_is_known(struct etcd_version version) { return version.major != 0; 
 /* The first patch release with each feature, per minor version from 3.2, which also stands for older ones. */
 enum { FIRST_MINOR = 2, MINORS = 6, NEVER = NUMBER_MAX };
 static const unsigned first_patch[][MINORS] = {
-    [ETCD_MOVES_LEADER] = {NEVER, 0, 0, 0, 0, 0},
+    [ETCD_TRANSFERS_LEADER] = {NEVER, 0, 0, 0, 0, 0},
     [ETCD_HASHES_KEYS] = {NEVER, 0, 0, 0, 0, 0},
     [ETCD_HAS_LEARNERS] = {NEVER, NEVER, 0, 0, 0, 0},
-    [ETCD_TELLS_APPLIED] = {NEVER, NEVER, 0, 0, 0, 0},
-    [ETCD_COUNTS_PEERS] = {NEVER, NEVER, 0, 0, 0, 0},
-    [ETCD_TELLS_DOWNGRADE] = {NEVER, NEVER, NEVER, NEVER, 0, 0},
+    [ETCD_REPORTS_APPLIED] = {NEVER, NEVER, 0, 0, 0, 0},
+    [ETCD_HAS_PEER_METRICS] = {NEVER, NEVER, 0, 0, 0, 0},
+    [ETCD_REPORTS_DOWNGRADE] = {NEVER, NEVER, NEVER, NEVER, 0, 0},
     [ETCD_NEEDS_V3] = {NEVER, NEVER, NEVER, NEVER, 0, 0},
     [ETCD_NEEDS_V3_MEMBERS] = {NEVER, NEVER, NEVER, NEVER, NEVER, 0},
-    [ETCD_TELLS_ROLES] = {NEVER, NEVER, NEVER, 26, 0, 0},
+    [ETCD_PROPAGATES_ROLES] = {NEVER, NEVER, NEVER, 26, 0, 0},
     [ETCD_ADDS_BY_QUORUM] = {NEVER, NEVER, NEVER, 30, 11, 0},
     [ETCD_READY_FOR_NEXT] = {0, 0, 0, 32, 11, 0},
-    [ETCD_RAISES_REVISIONS] = {NEVER, NEVER, NEVER, 10, 0, 0},
-    [ETCD_LISTS_BY_QUORUM] = {NEVER, NEVER, NEVER, 30, 10, 0},
-    [ETCD_READS_ALIKE] = {NEVER, NEVER, NEVER, NEVER, NEVER, 0},
+    [ETCD_BUMPS_REVISION] = {NEVER, NEVER, NEVER, 10, 0, 0},
+    [ETCD_LINEARIZABLE_LIST] = {NEVER, NEVER, NEVER, 30, 10, 0},
+    [ETCD_CONSISTENT_TXN_READS] = {NEVER, NEVER, NEVER, NEVER, NEVER, 0},
 };
 
-bool etcd_has(struct etcd_version version, enum etcd_skill feature)
+bool etcd_has(struct etcd_version version, enum etcd_feature feature)
 {
     unsigned column = version.minor < FIRST_MINOR ? 0 : version.minor - FIRST_MINOR, first;
 
     if (!version_is_known(version))
         return false;
     first = first_patch[feature][column < MINORS ? column : MINORS - 1];
-    return first != NEVER && (version.patch_and_one == VERSION_PATCH_UNKNOWN || version.patch_and_one > first);
+    return first != NEVER && (version.patch_plus_one == VERSION_PATCH_UNKNOWN || version.patch_plus_one > first);
 }
 
 static void add_number(char *out, size_t out_bytes, size_t *length, unsigned value)
@@ -90,10 +90,10 @@ static void add_number(char *out, size_t out_bytes, size_t *length, unsigned val
 
 void version_text(struct etcd_version version, char *out, size_t out_bytes)
 {
-    const unsigned parts[] = {version.major, version.minor, version.patch_and_one - 1};
+    const unsigned parts[] = {version.major, version.minor, version.patch_plus_one - 1};
     size_t length = 0;
 
-    for (size_t i = 0; version_is_known(version) && i < (version.patch_and_one > 0 ? 3 : 2); i++) {
+    for (size_t i = 0; version_is_known(version) && i < (version.patch_plus_one > 0 ? 3 : 2); i++) {
         if (i > 0 && length++ < out_bytes)
             out[length - 1] = '.';
         add_number(out, out_bytes, &length, parts[i]);
@@ -107,8 +107,8 @@ static bool is_before(struct etcd_version a, struct etcd_version b)
 {
     if (a.minor != b.minor)
         return a.minor < b.minor;
-    return a.patch_and_one != VERSION_PATCH_UNKNOWN && b.patch_and_one != VERSION_PATCH_UNKNOWN &&
-           a.patch_and_one < b.patch_and_one;
+    return a.patch_plus_one != VERSION_PATCH_UNKNOWN && b.patch_plus_one != VERSION_PATCH_UNKNOWN &&
+           a.patch_plus_one < b.patch_plus_one;
 }
 
 void version_range_add(struct version_range *range, struct etcd_version version)
@@ -136,8 +136,8 @@ enum version_conflict version_judge_join(struct etcd_version ours, const struct 
         return VERSION_TOO_OLD;
     if (ours.minor > members->lowest.minor + 1)
         return VERSION_TOO_NEW;
-    if ((ours.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(members->lowest, ETCD_TELLS_ROLES)) ||
-        (members->highest.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(ours, ETCD_TELLS_ROLES)))
+    if ((ours.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(members->lowest, ETCD_PROPAGATES_ROLES)) ||
+        (members->highest.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(ours, ETCD_PROPAGATES_ROLES)))
         return VERSION_NEEDS_PATCH;
     return VERSION_CONFLICT_NONE;
 }

@@ -26,7 +26,7 @@ enum import_action import_decide(const struct import_facts *facts)
     return IMPORT_UNKNOWN;
 }
 
-bool import_is_clearance(size_t deletions, size_t brought)
+bool import_is_mass_deletion(size_t deletions, size_t brought)
 {
     enum { FEW = 10 };
     return deletions > FEW && deletions > brought / 2;
@@ -42,22 +42,22 @@ static uint64_t newest_index(const struct cluster_view *view)
     return newest;
 }
 
-struct order_decision import_awaits(const struct cluster_view *view, uint64_t *index)
+struct admin_decision import_awaits(const struct cluster_view *view, uint64_t *index)
 {
-    struct order_decision objection = order_objection(view);
+    struct admin_decision objection = admin_objection(view);
 
-    if (objection.action != ORDER_UNKNOWN)
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (*index == 0)
         *index = newest_index(view);
     for (size_t i = 0; i < view->list.count; i++) {
         const struct endpoint_view *endpoint =
-            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+            cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id);
         bool is_silent = endpoint == NULL || endpoint->raft_index == 0;
         if (is_silent || endpoint->raft_index + 1 < *index)
-            return (struct order_decision){.action = ORDER_WAIT,
+            return (struct admin_decision){.action = ADMIN_WAIT,
                                            .reason = is_silent ? REASON_VERIFY_SILENT : REASON_VERIFY_BEHIND,
                                            .target = view->list.members[i].id};
     }
-    return (struct order_decision){0};
+    return (struct admin_decision){0};
 }

@@ -41,7 +41,7 @@ static bool another_slot_bootstraps(const struct join_facts *facts)
         int64_t ordinal = stateful_set_ordinal(facts->set.name, settings->slot_name);
         return ordinal >= 0 && ordinal != facts->set.start;
     }
-    return facts->founding.founder[0] != '\0';
+    return facts->bootstrap.bootstrapper[0] != '\0';
 }
 
 /* Returns the evidence from outside this pod against a bootstrap, or REASON_UNKNOWN. The pods of a new StatefulSet have
@@ -49,13 +49,13 @@ static bool another_slot_bootstraps(const struct join_facts *facts)
  * pod of the set is ready. */
 static enum reason outside_objection(const struct join_facts *facts)
 {
-    if (cluster_id_is_known(facts->founding.remembered))
+    if (cluster_id_is_known(facts->bootstrap.remembered))
         return REASON_CLUSTER_REMEMBERED;
-    if (facts->founding.rival[0] != '\0')
+    if (facts->bootstrap.rival[0] != '\0')
         return REASON_FOUNDERS_DISAGREE;
-    if (facts->founding.silent[0] != '\0')
+    if (facts->bootstrap.silent[0] != '\0')
         return REASON_SILENT_ENDPOINTS;
-    if (facts->founding.has_elder)
+    if (facts->bootstrap.has_older_volume)
         return REASON_ELDER_VOLUME;
     if (facts->has_api && facts->set.answer == API_FOUND) {
         if (facts->set.ready == 0 && !facts->set_was_ready)
@@ -138,7 +138,7 @@ static bool record_allows_bootstrap(const struct join_facts *facts, struct join_
     return false;
 }
 
-bool founding_may_claim(const struct join_facts *facts)
+bool bootstrap_may_claim(const struct join_facts *facts)
 {
     bool may_bootstrap = facts->settings.bootstrap == BOOTSTRAP_RECORD || facts->settings.bootstrap == BOOTSTRAP_ONCE;
     bool is_free = facts->record != NULL && (facts->record->state == RECORD_EMPTY || holds_our_claim(facts));
@@ -163,7 +163,7 @@ static struct join_decision bootstrap_now(const struct join_facts *facts)
     case RESTORE_TOO_NEW:
         return join_refuse(REASON_SNAPSHOT_TOO_NEW);
     case RESTORE_UNKNOWN:
-    case RESTORE_COMES:
+    case RESTORE_FETCHING:
         break;
     }
     return wait_here(REASON_SNAPSHOT_COMES);
@@ -208,7 +208,7 @@ static bool record_lacks_cluster(const struct set_record *record)
     return names_members && (record->state == RECORD_EMPTY || record->state == RECORD_CLAIMED);
 }
 
-struct join_decision founding_decide(const struct join_facts *facts)
+struct join_decision bootstrap_decide(const struct join_facts *facts)
 {
     if (join_cluster_state(facts) != LIVE_UNREACHABLE || facts->wal.state != WAL_NONE)
         return wait_here(REASON_FACTS_INCOMPLETE);

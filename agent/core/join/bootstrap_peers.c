@@ -4,7 +4,7 @@
 
 #include "usher/core/sidecar/member_owner.h"
 
-bool founding_etcd_has_spoken(const struct cluster_view *view)
+bool bootstrap_peers_etcd_responded(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (cluster_id_is_known(view->endpoints[i].cluster) || view->endpoints[i].has_quorum)
@@ -12,12 +12,12 @@ bool founding_etcd_has_spoken(const struct cluster_view *view)
     return false;
 }
 
-void founding_believe_the_empty(struct cluster_view *view, const struct neighbour agents[ENDPOINTS_MAX])
+void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_agent agents[ENDPOINTS_MAX])
 {
     view->live = LIVE_UNREACHABLE;
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
-        if (agents[i].word == NEIGHBOUR_EMPTY) {
+        if (agents[i].word == PEER_AGENT_EMPTY) {
             endpoint->state = ENDPOINT_UNREACHABLE;
             endpoint->reach = REACH_REFUSED;
         }
@@ -26,7 +26,7 @@ void founding_believe_the_empty(struct cluster_view *view, const struct neighbou
     }
 }
 
-static bool has_name(const struct neighbour *agent, const char *name)
+static bool has_name(const struct peer_agent *agent, const char *name)
 {
     return strcmp(agent->name, name) == 0 || strcmp(agent->slot, name) == 0;
 }
@@ -34,13 +34,13 @@ static bool has_name(const struct neighbour *agent, const char *name)
 /* Returns whether that agent would also bootstrap, wherever its --endpoints list us. A set record that both share lets
  * only one of them proceed. */
 static enum tri is_rival(const struct join_facts *facts, const struct record_readers *readers,
-                         const struct neighbour *agent)
+                         const struct peer_agent *agent)
 {
     const struct join_settings *settings = &facts->settings;
 
-    if ((agent->word != NEIGHBOUR_EMPTY && agent->word != NEIGHBOUR_NO_CLUSTER) || agent->stands_first == TRI_NO)
+    if ((agent->word != PEER_AGENT_EMPTY && agent->word != PEER_AGENT_NO_CLUSTER) || agent->stands_first == TRI_NO)
         return TRI_NO;
-    if (readers != NULL && (!readers->know_ours || agent->stands_first == TRI_UNKNOWN))
+    if (readers != NULL && (!readers->ours_is_published || agent->stands_first == TRI_UNKNOWN))
         return TRI_UNKNOWN;
     if (agent->reader[0] != '\0')
         return readers != NULL && strstr(readers->ids, agent->reader) != NULL ? TRI_NO : TRI_YES;
@@ -51,51 +51,51 @@ static enum tri is_rival(const struct join_facts *facts, const struct record_rea
 }
 
 /* Returns true if once:NAME names the bootstrap member, and the agent at `url` has reported another name. */
-static bool has_another_name(const struct join_facts *facts, const struct neighbour *agents, const char *url)
+static bool has_another_name(const struct join_facts *facts, const struct peer_agent *agents, const char *url)
 {
     const struct cluster_view *view = facts->view;
-    const char *founder = facts->settings.bootstrap_once_name;
+    const char *bootstrapper = facts->settings.bootstrap_once_name;
 
     for (size_t i = 0; agents != NULL && facts->settings.bootstrap == BOOTSTRAP_ONCE && i < view->endpoint_count; i++)
         if (url_equals(view->endpoints[i].address, url))
-            return agents[i].name[0] != '\0' && !has_name(&agents[i], founder);
+            return agents[i].name[0] != '\0' && !has_name(&agents[i], bootstrapper);
     return false;
 }
 
-struct founding_facts founding_hear(const struct join_facts *facts, const struct neighbour *agents_or_null,
-                                    const struct record_readers *readers_or_null, const char *const *before_us,
-                                    size_t before_us_count)
+struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, const struct peer_agent *agents_or_null,
+                                                const struct record_readers *readers_or_null,
+                                                const char *const *before_us, size_t before_us_count)
 {
     const struct cluster_view *view = facts->view;
-    struct founding_facts result = {0};
+    struct bootstrap_facts result = {0};
 
-    for (size_t i = 0; i < before_us_count && result.founder[0] == '\0'; i++)
+    for (size_t i = 0; i < before_us_count && result.bootstrapper[0] == '\0'; i++)
         if (!has_another_name(facts, agents_or_null, before_us[i]))
-            memcpy(result.founder, before_us[i], strnlen(before_us[i], sizeof result.founder - 1));
+            memcpy(result.bootstrapper, before_us[i], strnlen(before_us[i], sizeof result.bootstrapper - 1));
     for (size_t i = 0; agents_or_null != NULL && i < view->endpoint_count; i++) {
-        const struct neighbour *agent = &agents_or_null[i];
+        const struct peer_agent *agent = &agents_or_null[i];
         enum tri rival = is_rival(facts, readers_or_null, agent);
         if (rival == TRI_YES)
             memcpy(result.rival, view->endpoints[i].address, sizeof result.rival);
-        if ((view->endpoints[i].reach == REACH_REFUSED && agent->word == NEIGHBOUR_UNKNOWN) || rival == TRI_UNKNOWN)
+        if ((view->endpoints[i].reach == REACH_REFUSED && agent->word == PEER_AGENT_UNKNOWN) || rival == TRI_UNKNOWN)
             memcpy(result.silent, view->endpoints[i].address, sizeof result.silent);
-        if (agent->word == NEIGHBOUR_OF_CLUSTER &&
+        if (agent->word == PEER_AGENT_HAS_CLUSTER &&
             (facts->record == NULL || !set_record_forgot(facts->record, agent->cluster)))
             result.remembered = agent->cluster;
     }
     return result;
 }
 
-static bool has_reported(const struct join_facts *facts, const struct neighbour *agents, int64_t ordinal)
+static bool has_reported(const struct join_facts *facts, const struct peer_agent *agents, int64_t ordinal)
 {
     for (size_t i = 0; agents != NULL && i < facts->view->endpoint_count; i++)
-        if (agents[i].word >= NEIGHBOUR_NO_CLUSTER && stateful_set_ordinal(facts->set.name, agents[i].slot) == ordinal)
+        if (agents[i].word >= PEER_AGENT_NO_CLUSTER && stateful_set_ordinal(facts->set.name, agents[i].slot) == ordinal)
             return true;
     return false;
 }
 
-bool founding_misses_an_elder(const struct join_facts *facts, const struct neighbour *agents_or_null,
-                              const struct elder_volumes *older, int64_t *out_ordinal)
+bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, const struct peer_agent *agents_or_null,
+                                             const struct older_volumes *older, int64_t *out_ordinal)
 {
     for (size_t i = 0; i < older->count; i++)
         if (!has_reported(facts, agents_or_null, older->ordinals[i])) {

@@ -13,7 +13,7 @@ static bool others_have_quorum(const struct join_facts *facts)
  * discard. */
 static bool is_ours_to_judge(const struct join_facts *facts)
 {
-    return facts->etcd_lives_here == TRI_NO && facts->wal.state == WAL_IDS &&
+    return facts->etcd_runs_here == TRI_NO && facts->wal.state == WAL_IDS &&
            (facts->view == NULL || !join_copy_responds(facts));
 }
 
@@ -29,15 +29,15 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
                                       : (struct join_decision){0};
     if (health == DATA_DAMAGED && facts->settings.lost_data == DATA_POLICY_ACT)
         decision = join_archive_or_refuse(facts, REASON_ARCHIVE_DAMAGED);
-    else if (health == DATA_SOUND && join_cluster_is_older(facts))
+    else if (health == DATA_INTACT && join_cluster_is_older(facts))
         /* Raft makes such an etcd exit, but its data is the newest that exists. */
         decision = join_refuse(REASON_CLUSTER_IS_OLDER);
-    else if (health == DATA_SOUND && join_log_problem(facts) != REASON_UNKNOWN)
+    else if (health == DATA_INTACT && join_log_problem(facts) != REASON_UNKNOWN)
         decision = join_refuse(join_log_problem(facts));
     else
         decision = join_suggest_permit(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP),
                                        PERMIT_ARCHIVE, facts->wal.member.value, NULL);
-    decision = join_ask_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
+    decision = join_apply_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
     if (health == DATA_HEALTH_UNKNOWN && decision.action == JOIN_REFUSE)
         return (struct join_decision){0}; /* the data was unreadable: only an operator's permit can decide */
     return decision;

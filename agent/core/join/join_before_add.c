@@ -28,7 +28,7 @@ static bool we_may_not_add(const struct join_facts *facts, struct join_decision 
 }
 
 /* etcd first preallocates a 64 MB WAL segment (wal.SegmentSizeBytes), and a second one if there is space. */
-int64_t join_room_for_database(const struct join_facts *facts)
+int64_t join_free_bytes_for_db(const struct join_facts *facts)
 {
     const int64_t segment_bytes = 64 * 1000 * 1000;
     int64_t available_bytes = facts->free_bytes;
@@ -42,9 +42,9 @@ int64_t join_room_for_database(const struct join_facts *facts)
 /* If the member were added anyway, its etcd would crash-loop and block other learners. */
 static bool volume_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
-    int64_t needed_bytes = join_size_to_come(facts->view);
+    int64_t needed_bytes = join_expected_db_bytes(facts->view);
 
-    return needed_bytes >= 0 && facts->free_bytes >= 0 && join_room_for_database(facts) < needed_bytes &&
+    return needed_bytes >= 0 && facts->free_bytes >= 0 && join_free_bytes_for_db(facts) < needed_bytes &&
            wait_for(facts, NULL, REASON_VOLUME_TOO_SMALL, JOIN_AGAIN_MS, out);
 }
 
@@ -60,7 +60,7 @@ bool join_may_stop_writes(const struct cluster_view *view)
  * file size, storage/quota.go). If the alarm is already active, one more member changes nothing. */
 static bool quota_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->quota_bytes > 0 && facts->quota_bytes <= join_size_to_come(facts->view) &&
+    return facts->quota_bytes > 0 && facts->quota_bytes <= join_expected_db_bytes(facts->view) &&
            join_may_stop_writes(facts->view) && wait_for(facts, NULL, REASON_QUOTA_TOO_SMALL, JOIN_AGAIN_MS, out);
 }
 
@@ -86,10 +86,10 @@ static bool is_surely_learner(const struct join_facts *facts, const struct membe
 static bool is_left_behind(const struct join_facts *facts, const struct member *learner)
 {
     const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
-    const struct seat_book owners = {.record = facts->record, .set = &set, .peer_urls = &facts->settings.peer_urls};
+    const struct member_owners owners = {.record = facts->record, .set = &set, .peer_urls = &facts->settings.peer_urls};
 
     return learner != NULL && is_surely_learner(facts, learner) && facts->learner_gone_ms >= JOIN_LEARNER_GONE_MS &&
-           facts->learner_gauge == GAUGE_DOWN && seat_is_ours(&owners, learner);
+           facts->learner_connectivity == CONNECTIVITY_DISCONNECTED && member_owner_is_our_set(&owners, learner);
 }
 
 /* Each rejected add costs a Raft entry and an error in etcd's log, so watch the member list instead of retrying. */
@@ -180,7 +180,7 @@ static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_de
         const enum reach *results = facts->ways.members[i];
         size_t count = member->peer_urls.count;
         if (!any_reach_is(results, count, REACH_ACCEPTS) && !any_reach_is(results, count, REACH_UNKNOWN) &&
-            cluster_view_who_answers_as(facts->view, facts->view->cluster, member->id) != NULL)
+            cluster_view_find_endpoint(facts->view, facts->view->cluster, member->id) != NULL)
             return wait_for(facts, member, REASON_MEMBER_ELSEWHERE, JOIN_AGAIN_SOON_MS, out);
     }
     return false;
@@ -199,7 +199,7 @@ static bool any_reach_is_unknown(const struct join_facts *facts)
 /* A DNS timeout says nothing about a name. Wait for a limited time, then let the cluster grow without an answer. */
 static bool names_are_unclear(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_LOOK_MS && any_reach_is_unknown(facts) &&
+    return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_POLL_WINDOW_MS && any_reach_is_unknown(facts) &&
            wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
 }
 

@@ -94,7 +94,7 @@ static bool another_responds_there(const struct join_facts *facts, const struct 
  * this host is not ours. */
 static bool holds_our_url(const struct join_facts *facts, const struct member *member)
 {
-    const struct endpoint_view *answer = cluster_view_who_answers_as(facts->view, facts->wal.cluster, member->id);
+    const struct endpoint_view *answer = cluster_view_find_endpoint(facts->view, facts->wal.cluster, member->id);
 
     return url_list_overlaps(&member->peer_urls, &facts->settings.peer_urls) &&
            (answer == NULL || join_is_on_our_host(facts, answer->address));
@@ -110,12 +110,12 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
 
     if (join_copy_responds(facts))
         return about_us(facts, join_refuse(REASON_COPY_LIVES));
-    if (is_elsewhere && facts->volume.is_another_slots == TRI_YES && !another_responds_there(facts, ours))
+    if (is_elsewhere && facts->volume.is_of_other_slot == TRI_YES && !another_responds_there(facts, ours))
         return about_us(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
-    if (facts->our_id_is_heard)
+    if (facts->our_id_has_traffic)
         return about_us(facts, join_refuse(REASON_COPY_CONNECTED));
     /* The gauge can leak. After this wait, the leader's traffic counter decides. */
-    if (facts->our_gauge == GAUGE_CONNECTED && facts->looked_for_ms < JOIN_LOOK_MS)
+    if (facts->our_connectivity == CONNECTIVITY_CONNECTED && facts->polled_for_ms < JOIN_POLL_WINDOW_MS)
         return about_us(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
     for (size_t i = 0; i < list->count; i++)
         if (!member_id_equals(list->members[i].id, ours->id) && holds_our_url(facts, &list->members[i]))

@@ -74,9 +74,9 @@ const char *join_action_name(enum join_action action)
 /* G1. Decide nothing about the data while an etcd may be writing it. */
 static bool guard_etcd_running(const struct join_facts *facts, struct join_decision *out)
 {
-    if (facts->etcd_lives_here == TRI_NO)
+    if (facts->etcd_runs_here == TRI_NO)
         return false;
-    if (facts->etcd_lives_here == TRI_UNKNOWN)
+    if (facts->etcd_runs_here == TRI_UNKNOWN)
         *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
     else if (facts->has_plan)
         *out = join_act(JOIN_KEEP, REASON_ETCD_LIVES);
@@ -98,22 +98,22 @@ static bool guard_pod_was_removed(const struct join_facts *facts, struct join_de
 /* G3. A wrong path must not look like a lost volume. */
 static bool guard_data_dir(const struct join_facts *facts, struct join_decision *out)
 {
-    switch (facts->data_place) {
-    case PLACE_GOOD:
+    switch (facts->data_dir_state) {
+    case DATA_DIR_GOOD:
         return false;
-    case PLACE_MISSING:
+    case DATA_DIR_MISSING:
         *out = join_refuse(REASON_DATA_DIR_MISSING);
         return true;
-    case PLACE_NOT_MOUNTED:
+    case DATA_DIR_NOT_MOUNTED:
         *out = join_refuse(REASON_DATA_DIR_NOT_MOUNTED);
         return true;
-    case PLACE_WAL_ELSEWHERE:
+    case DATA_DIR_WAL_ELSEWHERE:
         *out = join_refuse(REASON_WAL_ELSEWHERE);
         return true;
-    case PLACE_WAL_IS_MOUNT:
+    case DATA_DIR_WAL_IS_MOUNT:
         *out = join_refuse(REASON_WAL_IS_MOUNT);
         return true;
-    case PLACE_UNKNOWN:
+    case DATA_DIR_UNKNOWN:
         break;
     }
     *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);

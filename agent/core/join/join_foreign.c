@@ -42,7 +42,7 @@ static enum reason foreign_reason(const struct join_facts *facts)
                 return REASON_FORGOTTEN_CLUSTER;
         }
     }
-    return facts->volume.is_another_slots == TRI_YES ? REASON_FOREIGN_SLOT : REASON_UNKNOWN;
+    return facts->volume.is_of_other_slot == TRI_YES ? REASON_FOREIGN_SLOT : REASON_UNKNOWN;
 }
 
 /* Suggests a permit only if it is known to be safe. */
@@ -59,7 +59,7 @@ static struct join_decision refuse_foreign(const struct join_facts *facts, enum 
         return join_suggest_permit(decision, PERMIT_ARCHIVE, id, NULL);
     /* Only the slot's name changed, and there is no sign of the member elsewhere. */
     if (reason == REASON_FOREIGN_SLOT && listing_of(facts) == LISTING_HERE && !join_copy_responds(facts) &&
-        facts->our_gauge != GAUGE_CONNECTED)
+        facts->our_connectivity != CONNECTIVITY_CONNECTED)
         return join_suggest_permit(decision, PERMIT_START, id, NULL);
     return decision;
 }
@@ -90,7 +90,7 @@ static bool data_is_surely_ours(const struct join_facts *facts)
         return false;
     if (facts->is_start_permitted || listing_of(facts) == LISTING_HERE || cluster_id_equals(facts->wal.cluster, known))
         return true;
-    return !cluster_id_is_known(known) && facts->volume.is_another_slots == TRI_NO &&
+    return !cluster_id_is_known(known) && facts->volume.is_of_other_slot == TRI_NO &&
            strcmp(facts->volume.owner_slot, facts->settings.slot_name) == 0 &&
            !cluster_id_differs(facts->wal.cluster, facts->volume.cluster);
 }

@@ -56,7 +56,9 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
 
     /* It substitutes for a missing record or unreadable peer metrics, but never overrides a sign of life. */
     if (kind == PERMIT_REPLACE)
-        return facts->our_gauge != GAUGE_CONNECTED ? find_granted(facts, kind, blocked->target.value, NULL) : NULL;
+        return facts->our_connectivity != CONNECTIVITY_CONNECTED
+                   ? find_granted(facts, kind, blocked->target.value, NULL)
+                   : NULL;
     if (kind == PERMIT_START && facts->wal.state != WAL_IDS)
         return NULL;
     if (kind != PERMIT_FORGET) /* data without an ID, or with nothing else readable, is named by the slot */
@@ -93,7 +95,7 @@ static struct join_decision apply_override(const struct join_facts *facts, const
     return join_about(join_act(override->action, override->then), facts->wal.member, facts->wal.cluster);
 }
 
-struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision)
+struct join_decision join_apply_permits(const struct join_facts *facts, struct join_decision decision)
 {
     /* One override may need another: a permitted archive may lack space. Each row is tried once. */
     for (size_t i = 0; i < sizeof overrides / sizeof overrides[0]; i++) {
@@ -111,5 +113,5 @@ struct join_decision join_ask_permits(const struct join_facts *facts, struct joi
 
 struct join_decision join_decide(const struct join_facts *facts)
 {
-    return join_ask_permits(facts, join_decide_by_rows(facts));
+    return join_apply_permits(facts, join_decide_by_rows(facts));
 }

@@ -115,7 +115,7 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
         *out = while_stopping(facts);
         return true;
     }
-    if (facts->wal.state == WAL_IDS && facts->volume.is_another_slots == TRI_NO &&
+    if (facts->wal.state == WAL_IDS && facts->volume.is_of_other_slot == TRI_NO &&
         set_record_has_superseded(facts->record, facts->settings.slot_name, facts->volume.nonce, facts->wal.cluster)) {
         *out = join_about(join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED), facts->wal.member, (struct cluster_id){0});
         return true;

@@ -31,24 +31,24 @@ static struct join_decision decide_as_if_empty(const struct join_facts *facts, c
     empty.record = record;
     empty.wal = (struct wal_facts){.state = WAL_NONE};
     empty.volume = volume_after_archive(facts, record);
-    if (set_record_forgot(record, empty.founding.remembered))
-        empty.founding.remembered = (struct cluster_id){0};
-    return founding_decide(&empty);
+    if (set_record_forgot(record, empty.bootstrap.remembered))
+        empty.bootstrap.remembered = (struct cluster_id){0};
+    return bootstrap_decide(&empty);
 }
 
 /* Wait until no member of the old cluster runs: writes that it still accepts would be lost. */
-static struct join_decision wait_with(const struct join_facts *facts, const struct join_decision *founding)
+static struct join_decision wait_with(const struct join_facts *facts, const struct join_decision *bootstrap)
 {
     enum reason reason = REASON_RESTORE_HELD_UP;
 
-    if (founding->reason == REASON_SNAPSHOT_COMES || founding->reason == REASON_NO_SNAPSHOT ||
-        founding->reason == REASON_SNAPSHOT_TOO_NEW || founding->reason == REASON_NOTES_UNREADABLE ||
-        founding->reason == REASON_VOLUME_HAS_TRACE || founding->reason == REASON_NONCE_USED)
-        return *founding;
-    if (founding->reason == REASON_FOUND || founding->reason == REASON_FOUNDING_PLANNED ||
-        founding->reason == REASON_RESTORE_UNSAID)
+    if (bootstrap->reason == REASON_SNAPSHOT_COMES || bootstrap->reason == REASON_NO_SNAPSHOT ||
+        bootstrap->reason == REASON_SNAPSHOT_TOO_NEW || bootstrap->reason == REASON_NOTES_UNREADABLE ||
+        bootstrap->reason == REASON_VOLUME_HAS_TRACE || bootstrap->reason == REASON_NONCE_USED)
+        return *bootstrap;
+    if (bootstrap->reason == REASON_FOUND || bootstrap->reason == REASON_FOUNDING_PLANNED ||
+        bootstrap->reason == REASON_RESTORE_UNSAID)
         reason = REASON_RESTORE_UNSAID;
-    else if (founding->reason == REASON_NOT_THE_ONE || founding->reason == REASON_CLAIMED_BY_OTHER)
+    else if (bootstrap->reason == REASON_NOT_THE_ONE || bootstrap->reason == REASON_CLAIMED_BY_OTHER)
         reason = REASON_RESTORE_AWAITED;
     return join_about(join_wait(reason, JOIN_AGAIN_MS), facts->wal.member, cluster_of_data(facts));
 }
@@ -56,12 +56,12 @@ static struct join_decision wait_with(const struct join_facts *facts, const stru
 static struct join_decision begin(const struct join_facts *facts, const struct permit *permit)
 {
     struct set_record record = *facts->record;
-    struct join_decision founding, decision;
+    struct join_decision bootstrap, decision;
 
     (void)set_record_replace(&record);
-    founding = decide_as_if_empty(facts, &record);
-    if (founding.reason != REASON_FOUND_FROM_SNAPSHOT)
-        return wait_with(facts, &founding);
+    bootstrap = decide_as_if_empty(facts, &record);
+    if (bootstrap.reason != REASON_FOUND_FROM_SNAPSHOT)
+        return wait_with(facts, &bootstrap);
     if (facts->others_may_run)
         return join_about(join_wait(REASON_RESTORE_HELD_UP, JOIN_AGAIN_MS), facts->wal.member, facts->record->cluster);
     decision = join_about(join_act(JOIN_FORGET, REASON_RESTORE_BEGINS), (struct member_id){0}, facts->record->cluster);
@@ -82,14 +82,14 @@ static bool new_cluster_responds(const struct join_facts *facts)
  * cluster exists. */
 static struct join_decision archive_replaced(const struct join_facts *facts)
 {
-    struct join_decision founding = {.reason = REASON_FOUND_FROM_SNAPSHOT};
+    struct join_decision bootstrap = {.reason = REASON_FOUND_FROM_SNAPSHOT};
 
     if (facts->record->state != RECORD_CLUSTER)
-        founding = decide_as_if_empty(facts, facts->record);
-    if (founding.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_responds(facts))
-        founding = join_wait(REASON_CLAIMED_BY_OTHER, JOIN_AGAIN_MS);
-    return founding.reason == REASON_FOUND_FROM_SNAPSHOT ? join_archive_or_refuse(facts, REASON_ARCHIVE_REPLACED)
-                                                         : wait_with(facts, &founding);
+        bootstrap = decide_as_if_empty(facts, facts->record);
+    if (bootstrap.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_responds(facts))
+        bootstrap = join_wait(REASON_CLAIMED_BY_OTHER, JOIN_AGAIN_MS);
+    return bootstrap.reason == REASON_FOUND_FROM_SNAPSHOT ? join_archive_or_refuse(facts, REASON_ARCHIVE_REPLACED)
+                                                          : wait_with(facts, &bootstrap);
 }
 
 bool join_follows_restore_permit(const struct join_facts *facts, struct join_decision *out)

@@ -96,7 +96,7 @@ bool join_is_here(const struct join_facts *facts, const struct member *member)
 
 bool join_copy_responds(const struct join_facts *facts)
 {
-    return cluster_view_who_answers_as(facts->view, facts->wal.cluster, facts->wal.member) != NULL;
+    return cluster_view_find_endpoint(facts->view, facts->wal.cluster, facts->wal.member) != NULL;
 }
 
 enum live_cluster join_cluster_state(const struct join_facts *facts)
@@ -104,7 +104,7 @@ enum live_cluster join_cluster_state(const struct join_facts *facts)
     return facts->view == NULL ? LIVE_UNKNOWN : facts->view->live;
 }
 
-int64_t join_size_to_come(const struct cluster_view *view)
+int64_t join_expected_db_bytes(const struct cluster_view *view)
 {
     int64_t largest_bytes = -1;
 
@@ -122,7 +122,7 @@ struct join_decision join_archive_or_refuse(const struct join_facts *facts, enum
 {
     const char *slot =
         facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name; /* data without an ID is named by the slot */
-    int64_t needed_bytes = join_size_to_come(facts->view);
+    int64_t needed_bytes = join_expected_db_bytes(facts->view);
     struct join_decision decision = join_act(JOIN_ARCHIVE, reason);
 
     if (facts->free_bytes >= 0 && needed_bytes >= 0 && facts->free_bytes < needed_bytes)

@@ -16,7 +16,7 @@ struct join_decision join_about(struct join_decision decision, struct member_id 
 /* Evaluates the join table without permits. */
 struct join_decision join_decide_by_rows(const struct join_facts *facts);
 /* If `decision` is a REFUSE or WAIT, applies the permit that overrides it, if there is one (join_permits.c). */
-struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision);
+struct join_decision join_apply_permits(const struct join_facts *facts, struct join_decision decision);
 
 /* Returns this set's cluster according to --expect-cluster-id, else the record; 0 if neither names one. */
 struct cluster_id join_known_cluster(const struct join_facts *facts);

@@ -33,7 +33,7 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
 {
     struct version_range members;
     enum version_conflict conflict;
-    enum versions_told reported;
+    enum versions_reported reported;
 
     /* Without a quorum, one member's local list may have to do. */
     if (join_cluster_state(facts) != LIVE_REACHABLE && !facts->has_own_list)
@@ -50,7 +50,7 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
         return true;
     }
     /* We were added when more members responded. Only reported versions count against us now, not missing ones. */
-    if (conflict == VERSION_TOO_OLD && reported != VERSIONS_ALL_TOLD &&
+    if (conflict == VERSION_TOO_OLD && reported != VERSIONS_ALL_REPORTED &&
         member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
         return false;
     return object(facts, conflict, &members, out);
@@ -68,9 +68,10 @@ enum reason join_log_problem(const struct join_facts *facts)
 {
     struct etcd_version ours = version_parse(facts->etcd_version);
 
-    if (facts->log == LOG_UP_TO_3_5 && etcd_has(ours, ETCD_NEEDS_V3))
+    if (facts->log == WAL_COMPAT_UP_TO_3_5 && etcd_has(ours, ETCD_NEEDS_V3))
         return REASON_LOG_OF_V2;
-    return facts->log >= LOG_UP_TO_3_6 && etcd_has(ours, ETCD_NEEDS_V3_MEMBERS) ? REASON_LOG_TOO_OLD : REASON_UNKNOWN;
+    return facts->log >= WAL_COMPAT_UP_TO_3_6 && etcd_has(ours, ETCD_NEEDS_V3_MEMBERS) ? REASON_LOG_TOO_OLD
+                                                                                       : REASON_UNKNOWN;
 }
 
 bool join_object_to_start(const struct join_facts *facts, struct join_decision *out)

@@ -4,7 +4,7 @@
 
 static const char *const kind_names[] = {"", "archive", "replace", "start", "drop", "forget", "rescue", "restore"};
 
-const char *permit_word(enum permit_kind kind)
+const char *permit_kind_name(enum permit_kind kind)
 {
     return (size_t)kind < sizeof kind_names / sizeof kind_names[0] && kind != PERMIT_UNKNOWN ? kind_names[kind]
                                                                                              : "unknown";

@@ -1,6 +1,6 @@
 #include "usher/core/join/plan.h"
 
-const char *plan_state_word(enum plan_state state)
+const char *plan_state_name(enum plan_state state)
 {
     switch (state) {
     case PLAN_START:

@@ -20,7 +20,7 @@ static bool volume_is_foreign(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
 
-    return facts->volume.is_another_slots == TRI_YES ||
+    return facts->volume.is_of_other_slot == TRI_YES ||
            (facts->wal.state == WAL_IDS && record != NULL && cluster_id_differs(facts->wal.cluster, record->cluster) &&
             !set_record_replaced(record, facts->wal.cluster));
 }

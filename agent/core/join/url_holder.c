@@ -26,7 +26,7 @@ static bool is_local(const char *url)
     return false;
 }
 
-static bool is_elsewhere(const struct url_place *place)
+static bool is_elsewhere(const struct resolved_url *place)
 {
     for (size_t i = 0; i < place->count; i++)
         if (strncmp(place->address[i], "127.", 4) == 0 || strncmp(place->address[i], "[::1]", 5) == 0)
@@ -34,7 +34,7 @@ static bool is_elsewhere(const struct url_place *place)
     return place->count > 0;
 }
 
-static const char *common_address(const struct url_place *a, const struct url_place *b)
+static const char *common_address(const struct resolved_url *a, const struct resolved_url *b)
 {
     for (size_t i = 0; i < a->count; i++)
         for (size_t k = 0; k < b->count; k++)
@@ -48,7 +48,7 @@ static bool is_localhost(const char *address)
     return strncmp(address, "127.0.0.1:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0;
 }
 
-bool url_places_meet(const struct url_place *a, size_t a_count, const struct url_place *b, size_t b_count)
+bool resolved_urls_overlap(const struct resolved_url *a, size_t a_count, const struct resolved_url *b, size_t b_count)
 {
     for (size_t i = 0; i < a_count; i++)
         for (size_t k = 0; k < b_count; k++) {
@@ -60,20 +60,20 @@ bool url_places_meet(const struct url_place *a, size_t a_count, const struct url
 }
 
 struct members_here url_find_here(const struct url_list *urls, const struct member_list *list,
-                                  const struct url_place *places)
+                                  const struct resolved_url *places)
 {
-    const struct url_place *theirs = places + urls->count;
+    const struct resolved_url *theirs = places + urls->count;
     struct members_here here = {0};
 
     for (size_t i = 0; i < list->count; theirs += list->members[i++].peer_urls.count)
-        if (url_places_meet(places, urls->count, theirs, list->members[i].peer_urls.count))
+        if (resolved_urls_overlap(places, urls->count, theirs, list->members[i].peer_urls.count))
             here.ids[here.count++] = list->members[i].id;
     return here;
 }
 
 /* Returns the address through which our URL reaches that member: "" for localhost, NULL if it does not. */
-static const char *address_reaching(const char *url, const struct url_place *ours, const struct member *member,
-                                    const struct url_place *theirs)
+static const char *address_reaching(const char *url, const struct resolved_url *ours, const struct member *member,
+                                    const struct resolved_url *theirs)
 {
     for (size_t i = 0; i < member->peer_urls.count; i++) {
         const char *address = common_address(ours, &theirs[i]);
@@ -85,8 +85,8 @@ static const char *address_reaching(const char *url, const struct url_place *our
     return NULL;
 }
 
-static struct url_holder holder_of(const char *url, const struct url_place *ours, const struct member_list *list,
-                                   const struct url_place *theirs, struct member_id except)
+static struct url_holder holder_of(const char *url, const struct resolved_url *ours, const struct member_list *list,
+                                   const struct resolved_url *theirs, struct member_id except)
 {
     struct url_holder holder = {0};
 
@@ -106,7 +106,7 @@ static struct url_holder holder_of(const char *url, const struct url_place *ours
 }
 
 struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
-                                  const struct url_place *places, struct member_id except)
+                                  const struct resolved_url *places, struct member_id except)
 {
     struct url_holder holder = {0};
 

@@ -18,7 +18,7 @@ static void parse_line(struct tcp_callers *callers, uint16_t port, const char *t
     callers->count++;
 }
 
-size_t tcp_callers_take(struct tcp_callers *callers, uint16_t port, const char *text, size_t bytes)
+size_t tcp_callers_parse(struct tcp_callers *callers, uint16_t port, const char *text, size_t bytes)
 {
     const char *at = text, *newline;
 
@@ -34,7 +34,7 @@ static bool is_same(const struct tcp_caller *a, const struct tcp_caller *b)
     return a->port == b->port && memcmp(a->address, b->address, sizeof a->address) == 0;
 }
 
-void tcp_callers_follow(struct tcp_callers *known, const struct tcp_callers *now, int64_t now_ms)
+void tcp_callers_update(struct tcp_callers *known, const struct tcp_callers *now, int64_t now_ms)
 {
     struct tcp_callers before = *known;
 

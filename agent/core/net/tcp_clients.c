@@ -46,7 +46,7 @@ static void parse_line(struct tcp_clients *clients, const struct tcp_ports *port
     client->is_member |= is_member;
 }
 
-size_t tcp_clients_take(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes)
+size_t tcp_clients_parse(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes)
 {
     const char *at = text, *newline;
 
@@ -58,7 +58,7 @@ size_t tcp_clients_take(struct tcp_clients *clients, const struct tcp_ports *por
     return (size_t)(at - text);
 }
 
-void tcp_clients_settle(struct tcp_clients *clients)
+void tcp_clients_finish(struct tcp_clients *clients)
 {
     size_t kept = 0;
 

@@ -13,28 +13,28 @@ static bool login_is_under_way(const struct cluster_view *view)
     return view->access == REASON_ACCESS_LOGIN;
 }
 
-struct order_decision order_objection(const struct cluster_view *view)
+struct admin_decision admin_objection(const struct cluster_view *view)
 {
     if (view->live != LIVE_REACHABLE) /* an endpoint that denies us access does not indicate a lost quorum */
-        return (struct order_decision){
-            .action = ORDER_WAIT, .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
+        return (struct admin_decision){
+            .action = ADMIN_WAIT, .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
     if (view->access != REASON_UNKNOWN)
-        return (struct order_decision){.action = login_is_under_way(view) ? ORDER_WAIT : ORDER_REFUSE,
+        return (struct admin_decision){.action = login_is_under_way(view) ? ADMIN_WAIT : ADMIN_REFUSE,
                                        .reason = view->access};
     if (cluster_view_leader(view) == NULL)
-        return (struct order_decision){.action = ORDER_WAIT, .reason = REASON_ORDER_NO_LEADER};
-    return (struct order_decision){0};
+        return (struct admin_decision){.action = ADMIN_WAIT, .reason = REASON_ORDER_NO_LEADER};
+    return (struct admin_decision){0};
 }
 
-struct order_decision order_move_leader(const struct cluster_view *view, enum reason reason, struct member_id to)
+struct admin_decision admin_transfer_leader(const struct cluster_view *view, enum reason reason, struct member_id to)
 {
     const struct endpoint_view *leader = cluster_view_leader(view);
 
     if (leader != NULL && version_is_known(version_parse(leader->version)) &&
-        !etcd_has(version_parse(leader->version), ETCD_MOVES_LEADER))
-        return (struct order_decision){
-            .action = ORDER_REFUSE, .reason = REASON_HANDOVER_TOO_OLD, .target = leader->member};
-    return (struct order_decision){.action = ORDER_MOVE_LEADER, .reason = reason, .target = to};
+        !etcd_has(version_parse(leader->version), ETCD_TRANSFERS_LEADER))
+        return (struct admin_decision){
+            .action = ADMIN_REFUSE, .reason = REASON_HANDOVER_TOO_OLD, .target = leader->member};
+    return (struct admin_decision){.action = ADMIN_MOVE_LEADER, .reason = reason, .target = to};
 }
 
 /* "http://etcd-0.west:2380" has the host "etcd-0.west", with or without the port. */
@@ -63,12 +63,12 @@ static bool has_name(const struct member *member, const char *word)
     return word[0] != '\0' && strcmp(member->name, word) == 0;
 }
 
-bool order_word_fits(const struct member *member, const char *word)
+bool admin_member_matches(const struct member *member, const char *word)
 {
     return has_address(member, word) || has_name(member, word);
 }
 
-size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
+size_t admin_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
 {
     struct member_id found = {0};
     bool is_address = false;

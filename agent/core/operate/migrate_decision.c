@@ -5,26 +5,26 @@
 #include "usher/core/operate/transfer_leader_decision.h"
 #include "usher/core/sidecar/quorum.h"
 
-static struct move_decision decided(enum move_step step, enum reason reason)
+static struct migrate_decision decided(enum migrate_step step, enum reason reason)
 {
-    return (struct move_decision){.step = step, .reason = reason};
+    return (struct migrate_decision){.step = step, .reason = reason};
 }
 
-static struct move_decision scale(enum move_step step, enum reason reason, int64_t number)
+static struct migrate_decision scale(enum migrate_step step, enum reason reason, int64_t number)
 {
-    return (struct move_decision){.step = step, .reason = reason, .number = number};
+    return (struct migrate_decision){.step = step, .reason = reason, .number = number};
 }
 
 /* Uses only the record's IDs, because both sites often have the same member names. */
-static bool is_of_source(const struct move_facts *facts, const struct member *member)
+static bool is_of_source(const struct migrate_facts *facts, const struct member *member)
 {
     return set_record_has_id(facts->record, member->id) == facts->we_are_source;
 }
 
-struct move_counts move_count(const struct move_facts *facts)
+struct migrate_counts migrate_count(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
-    struct move_counts counts = {0};
+    struct migrate_counts counts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
         if (is_of_source(facts, &list->members[i]))
@@ -40,27 +40,27 @@ struct move_counts move_count(const struct move_facts *facts)
 /* --- scaling up the target ---------------------------------------------------------------------------------------- */
 /* Every pod of the target must be known by its ID, including any beyond `whole`. An unknown one would be taken for a
  * member of the source. */
-static size_t target_size(const struct move_facts *facts)
+static size_t target_size(const struct migrate_facts *facts)
 {
     return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
 }
 
-static struct move_decision scale_up_target(const struct move_facts *facts, const struct move_counts *counts)
+static struct migrate_decision scale_up_target(const struct migrate_facts *facts, const struct migrate_counts *counts)
 {
     size_t joined = counts->target_voters + counts->target_learners;
 
     if (facts->source.replicas < facts->source.whole && (size_t)facts->source.replicas < counts->source)
-        return scale(MOVE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+        return scale(MIGRATE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
     if (!facts->target.has_agent && joined < target_size(facts))
-        return decided(MOVE_REFUSE, REASON_MOVE_NO_WAY_BACK);
+        return decided(MIGRATE_REFUSE, REASON_MOVE_NO_WAY_BACK);
     if (joined == 0 && facts->target.replicas == 0 && !facts->is_prepared)
-        return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
+        return decided(MIGRATE_PREPARE, REASON_MOVE_PREPARE);
     if (facts->target.replicas < facts->target.whole)
-        return scale(MOVE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.whole);
-    return decided(MOVE_WAIT, REASON_MOVE_JOINING);
+        return scale(MIGRATE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.whole);
+    return decided(MIGRATE_WAIT, REASON_MOVE_JOINING);
 }
 
-static bool target_is_healthy(const struct move_facts *facts)
+static bool target_is_healthy(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
 
@@ -71,19 +71,19 @@ static bool target_is_healthy(const struct move_facts *facts)
 }
 
 /* --- scaling down the source -------------------------------------------------------------------------------------- */
-static struct move_decision transfer_leader(const struct move_facts *facts)
+static struct migrate_decision transfer_leader(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
-    struct move_decision decision = decided(MOVE_WAIT, REASON_HANDOVER_NOBODY_FIT);
+    struct migrate_decision decision = decided(MIGRATE_WAIT, REASON_HANDOVER_NOBODY_FIT);
 
-    for (size_t i = 0; i < list->count && decision.step == MOVE_WAIT; i++) {
-        struct order_decision transfer = {0};
+    for (size_t i = 0; i < list->count && decision.step == MIGRATE_WAIT; i++) {
+        struct admin_decision transfer = {0};
         if (!is_of_source(facts, &list->members[i]))
-            transfer = handover_decide(facts->seen, list->members[i].id);
-        if (transfer.action == ORDER_MOVE_LEADER)
-            decision = decided(MOVE_HANDOVER, REASON_MOVE_LEADER);
+            transfer = transfer_leader_decide(facts->seen, list->members[i].id);
+        if (transfer.action == ADMIN_MOVE_LEADER)
+            decision = decided(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER);
         else if (transfer.reason == REASON_HANDOVER_TOO_OLD)
-            decision = decided(MOVE_REFUSE, transfer.reason);
+            decision = decided(MIGRATE_REFUSE, transfer.reason);
         decision.member = transfer.target;
     }
     return decision;
@@ -113,7 +113,7 @@ static bool is_of_pod(const struct member *member, const char *pod)
     return false;
 }
 
-static bool has_kept_pod(const struct move_facts *facts, const struct member *member)
+static bool has_kept_pod(const struct migrate_facts *facts, const struct member *member)
 {
     for (const char *pod = facts->kept_pods; pod != NULL && *pod != '\0';
          pod += strcspn(pod, ","), pod += *pod == ',' ? 1 : 0)
@@ -122,7 +122,7 @@ static bool has_kept_pod(const struct move_facts *facts, const struct member *me
     return false;
 }
 
-static bool is_dead(const struct move_facts *facts, const struct member *member)
+static bool is_dead(const struct migrate_facts *facts, const struct member *member)
 {
     for (size_t i = 0; i < facts->dead_count; i++)
         if (member_id_equals(facts->dead[i], member->id))
@@ -130,27 +130,27 @@ static bool is_dead(const struct move_facts *facts, const struct member *member)
     return false;
 }
 
-static struct move_decision remove_member(const struct member *member)
+static struct migrate_decision remove_member(const struct member *member)
 {
-    struct move_decision decision = decided(MOVE_RETIRE, REASON_MOVE_LEAVE);
+    struct migrate_decision decision = decided(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE);
 
     decision.member = member->id;
     return decision;
 }
 
 /* Removes a member of the source whose pod was deleted without removing it. */
-static struct move_decision remove_dead_or_wait(const struct move_facts *facts, enum reason reason)
+static struct migrate_decision remove_dead_or_wait(const struct migrate_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = list->count; i-- > 0;)
         if (is_of_source(facts, &list->members[i]) && is_dead(facts, &list->members[i]))
             return remove_member(&list->members[i]);
-    return decided(MOVE_WAIT, reason);
+    return decided(MIGRATE_WAIT, reason);
 }
 
 /* True if a quorum remains when the source is scaled to `replicas`. */
-static bool can_scale_to(const struct move_facts *facts, size_t replicas)
+static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
 {
     const struct member_list *list = &facts->seen->view->list;
     size_t healthy = 0, of_source = 0, stopping = (size_t)facts->source.replicas - replicas;
@@ -166,7 +166,7 @@ static bool can_scale_to(const struct move_facts *facts, size_t replicas)
 
 /* Returns the source's voter if there are only two, since neither can stop. Both respond, or there would be no
  * quorum. */
-static const struct member *one_of_two(const struct move_facts *facts)
+static const struct member *one_of_two(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
 
@@ -178,104 +178,104 @@ static const struct member *one_of_two(const struct move_facts *facts)
 
 /* Removes one member at a time. The pod is deleted first: with an agent it removes its own member, and without one the
  * scripts of many charts would add the member again when its container restarts. */
-static struct move_decision scale_down_source(const struct move_facts *facts, const struct move_counts *counts)
+static struct migrate_decision scale_down_source(const struct migrate_facts *facts, const struct migrate_counts *counts)
 {
     const struct member *before_its_pod;
 
     if (counts->source > (size_t)facts->source.whole)
-        return decided(MOVE_REFUSE, REASON_MOVE_STRANGERS);
+        return decided(MIGRATE_REFUSE, REASON_MOVE_STRANGERS);
     if ((size_t)facts->source.replicas < counts->source)
         return remove_dead_or_wait(facts, REASON_MOVE_LEAVING);
     if (facts->source.has_agent || can_scale_to(facts, counts->source - 1))
-        return scale(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, (int64_t)counts->source - 1);
+        return scale(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, (int64_t)counts->source - 1);
     before_its_pod = one_of_two(facts);
     return before_its_pod != NULL ? remove_member(before_its_pod) : remove_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
 }
 
-/* Returns what prevents any step; MOVE_UNKNOWN if nothing does. */
-static struct move_decision objection(const struct move_facts *facts)
+/* Returns what prevents any step; MIGRATE_UNKNOWN if nothing does. */
+static struct migrate_decision objection(const struct migrate_facts *facts)
 {
-    struct order_decision seen = order_objection(facts->seen->view);
+    struct admin_decision seen = admin_objection(facts->seen->view);
 
     if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 ||
         facts->target.whole <= 0)
-        return decided(MOVE_REFUSE, REASON_MOVE_NO_NUMBER);
+        return decided(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER);
     if (seen.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
-        return scale(MOVE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+        return scale(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
     if (seen.reason ==
         REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
-        return decided(MOVE_WAIT, seen.reason);
-    if (seen.action != ORDER_UNKNOWN)
-        return decided(seen.action == ORDER_REFUSE ? MOVE_REFUSE : MOVE_WAIT, seen.reason);
+        return decided(MIGRATE_WAIT, seen.reason);
+    if (seen.action != ADMIN_UNKNOWN)
+        return decided(seen.action == ADMIN_REFUSE ? MIGRATE_REFUSE : MIGRATE_WAIT, seen.reason);
     /* With an emptied record, our members would be taken for the target's. */
     if (facts->record->state == RECORD_UNKNOWN || facts->record->state == RECORD_UNREADABLE ||
         facts->record->state == RECORD_NOT_CONFIGURED ||
         (facts->we_are_source && facts->source.replicas > 0 && facts->record->state != RECORD_CLUSTER))
-        return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
-    return decided(MOVE_UNKNOWN, REASON_UNKNOWN);
+        return decided(MIGRATE_WAIT, REASON_MOVE_NO_RECORD);
+    return decided(MIGRATE_UNKNOWN, REASON_UNKNOWN);
 }
 
-static bool has_begun(const struct move_facts *facts)
+static bool has_begun(const struct migrate_facts *facts)
 {
     return facts->is_prepared || facts->we_are_source || facts->target.replicas > 0 ||
            facts->source.replicas < facts->source.whole;
 }
 
-struct move_decision move_decide(const struct move_facts *facts)
+struct migrate_decision migrate_decide(const struct migrate_facts *facts)
 {
-    struct move_decision decision = objection(facts);
-    struct move_counts counts;
+    struct migrate_decision decision = objection(facts);
+    struct migrate_counts counts;
     const struct member *leader;
 
-    if (decision.step == MOVE_WAIT &&
+    if (decision.step == MIGRATE_WAIT &&
         !has_begun(facts)) /* preflight reports the cause, such as a mistyped name, which waiting would not fix */
-        return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
-    if (decision.step != MOVE_UNKNOWN)
+        return decided(MIGRATE_PREPARE, REASON_MOVE_PREPARE);
+    if (decision.step != MIGRATE_UNKNOWN)
         return decision;
-    counts = move_count(facts);
+    counts = migrate_count(facts);
     /* An unrecorded member of ours would be counted as the target's. */
     if (facts->we_are_source && counts.target_voters + counts.target_learners > target_size(facts))
-        return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
+        return decided(MIGRATE_WAIT, REASON_MOVE_NO_RECORD);
     if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.whole)
         return scale_up_target(facts, &counts);
     if (counts.target_learners > 0)
-        return decided(MOVE_WAIT, REASON_MOVE_JOINING);
+        return decided(MIGRATE_WAIT, REASON_MOVE_JOINING);
     if (!target_is_healthy(facts))
-        return decided(MOVE_WAIT, REASON_MOVE_NOT_HEALTHY);
+        return decided(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY);
     leader = member_list_find(&facts->seen->view->list, facts->seen->leader);
     if (leader != NULL && is_of_source(facts, leader))
         return transfer_leader(facts);
     if (counts.source > 0 && !facts->clients_have_moved)
-        return decided(MOVE_CLIENTS, REASON_MOVE_CLIENTS);
+        return decided(MIGRATE_CLIENTS, REASON_MOVE_CLIENTS);
     if (counts.source > 0)
         return scale_down_source(facts, &counts);
     if (facts->source.replicas > 0)
-        return scale(MOVE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
-    return decided(MOVE_DONE, REASON_MOVE_DONE);
+        return scale(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
+    return decided(MIGRATE_DONE, REASON_MOVE_DONE);
 }
 
-const char *move_step_name(enum move_step step)
+const char *migrate_step_name(enum migrate_step step)
 {
     switch (step) {
-    case MOVE_UNKNOWN:
+    case MIGRATE_UNKNOWN:
         break;
-    case MOVE_DONE:
+    case MIGRATE_DONE:
         return "done";
-    case MOVE_WAIT:
+    case MIGRATE_WAIT:
         return "wait";
-    case MOVE_REFUSE:
+    case MIGRATE_REFUSE:
         return "refuse";
-    case MOVE_PREPARE:
+    case MIGRATE_PREPARE:
         return "prepare";
-    case MOVE_SCALE_TARGET:
+    case MIGRATE_SCALE_TARGET:
         return "scale-target";
-    case MOVE_HANDOVER:
+    case MIGRATE_TRANSFER_LEADER:
         return "handover";
-    case MOVE_CLIENTS:
+    case MIGRATE_CLIENTS:
         return "clients";
-    case MOVE_RETIRE:
+    case MIGRATE_REMOVE_MEMBER:
         return "retire";
-    case MOVE_SCALE_SOURCE:
+    case MIGRATE_SCALE_SOURCE:
         return "scale-source";
     }
     return "unknown";

@@ -16,7 +16,7 @@ static bool no_member_responds(const struct preflight_facts *facts, struct findi
 
     preflight_advise_on_names(facts, finding);
     return (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM) && view->access == REASON_UNKNOWN &&
-           !cluster_view_anybody_lives(view);
+           !cluster_view_any_reachable(view);
 }
 
 static bool has_no_quorum(const struct preflight_facts *facts, struct finding *finding)
@@ -24,7 +24,7 @@ static bool has_no_quorum(const struct preflight_facts *facts, struct finding *f
     const struct cluster_view *view = facts->join->view;
 
     (void)finding;
-    return view->live == LIVE_NO_QUORUM && view->access == REASON_UNKNOWN && cluster_view_anybody_lives(view);
+    return view->live == LIVE_NO_QUORUM && view->access == REASON_UNKNOWN && cluster_view_any_reachable(view);
 }
 
 static bool use_reason(struct finding *finding, enum reason reason)
@@ -234,13 +234,13 @@ static const struct member *member_at(const struct preflight_facts *facts, size_
 
 static bool is_unresponsive_voter(const struct preflight_facts *facts, size_t member)
 {
-    return !member_at(facts, member)->is_learner && !preflight_hears(facts, member) &&
+    return !member_at(facts, member)->is_learner && !preflight_member_responds(facts, member) &&
            !preflight_lives_at_peer_url(facts, member);
 }
 
 static bool is_closed_to_clients(const struct preflight_facts *facts, size_t member)
 {
-    return !preflight_hears(facts, member) && preflight_lives_at_peer_url(facts, member);
+    return !preflight_member_responds(facts, member) && preflight_lives_at_peer_url(facts, member);
 }
 
 static bool is_unstarted_learner(const struct preflight_facts *facts, size_t member)
@@ -266,8 +266,8 @@ static bool add_is_accepted_anyway(const struct preflight_facts *facts)
             continue;
         voters++;
         available += is_unresponsive_voter(facts, i) ? 0 : 1;
-        some_add_by_quorum |=
-            preflight_hears(facts, i) && etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
+        some_add_by_quorum |= preflight_member_responds(facts, i) &&
+                              etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
     }
     return some_add_by_quorum && available >= quorum_size(voters + 1);
 }
@@ -313,19 +313,19 @@ static bool we_are_a_member(const struct preflight_facts *facts, struct finding 
     return member_id_is_known(facts->ours);
 }
 
-static bool is_of_bitnami(const struct preflight_facts *facts, size_t member)
+static bool is_bitnami(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].how.is_of_bitnami;
+    return facts->members[member].how.is_bitnami;
 }
 
 static bool bitnami_chart_manages(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_of_bitnami);
+    return preflight_any(facts, finding, is_bitnami);
 }
 
 static bool has_unknown_manager(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_hears(facts, member) && !facts->members[member].has_agent && !is_of_bitnami(facts, member);
+    return preflight_member_responds(facts, member) && !facts->members[member].has_agent && !is_bitnami(facts, member);
 }
 
 static bool others_may_manage(const struct preflight_facts *facts, struct finding *finding)

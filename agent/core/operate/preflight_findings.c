@@ -16,7 +16,7 @@ static size_t add(const struct finding *finding, struct finding findings[FINDING
 
 size_t preflight_judge(const struct preflight_facts *facts, struct finding out_findings[FINDINGS_MAX])
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                            &preflight_limit_rows};
     size_t count = 0;
 
@@ -37,7 +37,7 @@ static const struct {
     enum severity severity;
     const char *name;
     enum reach reach;
-    enum port_word word; /* PORT_UNKNOWN matches any response */
+    enum port_result word; /* PORT_UNKNOWN matches any response */
     const char *sentence, *fix;
 } reach_rows[] = {
     {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "the host name does not resolve here",

@@ -8,16 +8,16 @@ int64_t preflight_quota(const struct preflight_facts *facts)
 {
     int64_t quota_bytes = etcd_flags_quota(&facts->flags);
 
-    return quota_bytes == 0 ? ETCD_USUAL_QUOTA_BYTES : quota_bytes;
+    return quota_bytes == 0 ? ETCD_DEFAULT_QUOTA_BYTES : quota_bytes;
 }
 
 static bool volume_is_too_small(const struct preflight_facts *facts, struct finding *finding)
 {
-    int64_t needed_bytes = join_size_to_come(facts->join->view);
+    int64_t needed_bytes = join_expected_db_bytes(facts->join->view);
 
     (void)finding;
     return !member_id_is_known(facts->ours) && needed_bytes >= 0 && facts->join->free_bytes >= 0 &&
-           join_room_for_database(facts->join) < needed_bytes;
+           join_free_bytes_for_db(facts->join) < needed_bytes;
 }
 
 static bool free_space_is_unknown(const struct preflight_facts *facts, struct finding *finding)
@@ -41,7 +41,7 @@ static bool quota_is_below_database(const struct preflight_facts *facts, struct 
 {
     warn_if_default(facts, FLAG_QUOTA,
                     "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
-    return preflight_quota(facts) <= join_size_to_come(facts->join->view);
+    return preflight_quota(facts) <= join_expected_db_bytes(facts->join->view);
 }
 
 static bool has_more_quota(const struct preflight_facts *facts, size_t member)
@@ -54,7 +54,7 @@ static bool quota_is_below_theirs(const struct preflight_facts *facts, struct fi
     warn_if_default(facts, FLAG_QUOTA,
                     "not checked: the quota of this pod's etcd. The default is smaller than the members' quota",
                     finding);
-    return preflight_quota(facts) > join_size_to_come(facts->join->view) &&
+    return preflight_quota(facts) > join_expected_db_bytes(facts->join->view) &&
            preflight_any(facts, finding, has_more_quota);
 }
 
@@ -62,7 +62,7 @@ static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
 {
     const struct cluster_view *view = facts->join->view;
     const struct endpoint_view *endpoint =
-        cluster_view_who_answers_as(view, view->cluster, view->list.members[member].id);
+        cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id);
     int64_t quota_bytes = facts->members[member].how.quota_bytes;
 
     return endpoint != NULL && quota_bytes > 0 && endpoint->db_size_bytes / PERCENT_FULL >= quota_bytes / 100;
@@ -90,7 +90,7 @@ int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_fr
         if (facts->members[i].round_trip_ms > longest_ms)
             longest_ms = facts->members[i].round_trip_ms;
     for (size_t i = 0; list != NULL && i < list->count; i++) {
-        const struct member_ways *ways = &facts->members[i].how.ways;
+        const struct member_round_trips *ways = &facts->members[i].how.ways;
         for (size_t k = 0; k < ways->count; k++) {
             if (ways->of[k].round_trip_ms <= longest_ms || !is_listed(list, ways->of[k].to))
                 continue;
@@ -186,7 +186,7 @@ static bool timing_is_tight(const struct preflight_facts *facts, struct finding 
 static bool is_not_measured(const struct preflight_facts *facts, size_t member)
 {
     return facts->members[member].round_trip_ms == 0 &&
-           (preflight_hears(facts, member) || preflight_lives_at_peer_url(facts, member));
+           (preflight_member_responds(facts, member) || preflight_lives_at_peer_url(facts, member));
 }
 
 static bool some_are_not_measured(const struct preflight_facts *facts, struct finding *finding)
@@ -231,7 +231,7 @@ static bool timing_fits(const struct preflight_facts *facts, struct finding *fin
 
 static bool has_clock_offset(const struct preflight_facts *facts, size_t member)
 {
-    int64_t off_ms = facts->members[member].clock_off_ms;
+    int64_t off_ms = facts->members[member].clock_skew_ms;
     return off_ms > CLOCK_OFF_MS || off_ms < -CLOCK_OFF_MS;
 }
 
@@ -260,7 +260,7 @@ static bool hides_its_flags(const struct preflight_facts *facts, size_t member)
 {
     for (int flag = 0; flag < FLAGS_SHARED; flag++)
         if (etcd_flags_value(&facts->members[member].how.flags, (enum etcd_flag)flag)[0] == '\0')
-            return preflight_hears(facts, member);
+            return preflight_member_responds(facts, member);
     return false;
 }
 

@@ -3,7 +3,7 @@
 
 #include "preflight_rows.h"
 
-static const struct way_facts *ways(const struct preflight_facts *facts) { return &facts->join->ways; }
+static const struct reachability_facts *ways(const struct preflight_facts *facts) { return &facts->join->ways; }
 
 static bool some_are(const enum reach *reach, size_t count, enum reach wanted)
 {
@@ -29,7 +29,7 @@ bool preflight_was_given(const struct preflight_facts *facts, const char *addres
 
 void preflight_advise_on_names(const struct preflight_facts *facts, struct finding *finding)
 {
-    if (cluster_view_lacks_name(facts->join->view))
+    if (cluster_view_has_unresolved_name(facts->join->view))
         finding->fix =
             "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
 }
@@ -46,7 +46,7 @@ static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
     const enum reach *reach = ways(facts)->members[member];
     size_t count = urls_of(facts, member);
 
-    return preflight_hears(facts, member) && !some_are(reach, count, REACH_ACCEPTS) &&
+    return preflight_member_responds(facts, member) && !some_are(reach, count, REACH_ACCEPTS) &&
            !some_are(reach, count, REACH_UNKNOWN) && !has_no_name(facts, member);
 }
 
@@ -58,7 +58,7 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
 /* Without our peer certificate, silence may be the member's answer to our handshake. */
 static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_hears(facts, member) &&
+    return preflight_member_responds(facts, member) &&
            some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
            facts->members[member].peer == PORT_SILENT &&
            facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
@@ -167,7 +167,7 @@ static bool schemes_differ(const struct preflight_facts *facts, struct finding *
 
 static bool peer_certificate_is_given(const struct preflight_facts *facts)
 {
-    return facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_NOT_TOLD;
+    return facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_NOT_GIVEN;
 }
 
 /* The agent's container may lack etcd's peer Secret. A handshake without those files says nothing about them. */
@@ -178,11 +178,11 @@ static bool peer_certificate_is_read(const struct preflight_facts *facts)
 
 static bool distrusts_us(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].peer == PORT_DISTRUSTS_US;
+    return facts->members[member].peer == PORT_CLIENT_REJECTED;
 }
 static bool is_distrusted(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].peer == PORT_WE_DISTRUST;
+    return facts->members[member].peer == PORT_SERVER_UNTRUSTED;
 }
 
 static bool some_distrust_us(const struct preflight_facts *facts, struct finding *finding)
@@ -333,4 +333,4 @@ static const struct preflight_row rows[] = {
      "not checked: a certificate that cannot be read here", "{certificates}",
      "Mount the file here too, or run this command where etcd runs"},
 };
-const struct preflight_table preflight_way_rows = PREFLIGHT_TABLE(rows);
+const struct preflight_table preflight_network_rows = PREFLIGHT_TABLE(rows);

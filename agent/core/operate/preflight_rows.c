@@ -17,10 +17,10 @@ bool preflight_any(const struct preflight_facts *facts, struct finding *finding,
     return finding->about != 0;
 }
 
-bool preflight_hears(const struct preflight_facts *facts, size_t member)
+bool preflight_member_responds(const struct preflight_facts *facts, size_t member)
 {
     const struct cluster_view *view = facts->join->view;
-    return cluster_view_who_answers_as(view, view->cluster, view->list.members[member].id) != NULL;
+    return cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id) != NULL;
 }
 
 bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member)

@@ -16,7 +16,7 @@ struct preflight_table {
     size_t count;
     const struct preflight_row *rows;
 };
-extern const struct preflight_table preflight_cluster_rows, preflight_way_rows, preflight_limit_rows;
+extern const struct preflight_table preflight_cluster_rows, preflight_network_rows, preflight_limit_rows;
 
 #define PREFLIGHT_TABLE(table)                                                                                         \
     {                                                                                                                  \

@@ -1,39 +1,39 @@
 #include "usher/core/operate/remove_member_decision.h"
 
 /* --- ownership ---------------------------------------------------------------------------------------------------- */
-bool retire_is_ours(const struct retire_facts *facts, size_t index)
+bool remove_member_is_ours(const struct remove_member_facts *facts, size_t index)
 {
     const struct member *member = &facts->view->list.members[index];
-    return member_id_equals(member->id, facts->ours) || seat_is_ours(&facts->book, member);
+    return member_id_equals(member->id, facts->ours) || member_owner_is_our_set(&facts->book, member);
 }
 
 /* A member that joins our set starts as a learner, and its pod records it a moment later. */
-static bool may_be_ours(const struct retire_facts *facts, const struct member *member)
+static bool may_be_ours(const struct remove_member_facts *facts, const struct member *member)
 {
-    return member->is_learner || !member_is_started(member) || seat_may_be_ours(&facts->book, member);
+    return member->is_learner || !member_is_started(member) || member_owner_may_be_our_set(&facts->book, member);
 }
 
 /* Run at the source by mistake, --other-side would remove the target. If our set bootstrapped the cluster, it has the
  * older members. And an agent beside the other members indicates that they are meant to stay. */
-static bool may_be_newer(const struct retire_facts *facts, size_t index)
+static bool may_be_newer(const struct remove_member_facts *facts, size_t index)
 {
     return facts->has_agent[index] || facts->book.record->claim.nonce[0] != '\0';
 }
 
-enum reason retire_objection(const struct retire_facts *facts, size_t index)
+enum reason remove_member_objection(const struct remove_member_facts *facts, size_t index)
 {
     const struct set_record *record = facts->book.record;
 
     if (record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
         return REASON_RETIRE_NO_RECORD;
-    if (facts->by_side &&
+    if (facts->by_site &&
         (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, facts->view->cluster)))
         return REASON_RETIRE_NO_RECORD;
-    if (facts->by_side && !retire_is_ours(facts, index) && may_be_newer(facts, index))
+    if (facts->by_site && !remove_member_is_ours(facts, index) && may_be_newer(facts, index))
         return REASON_RETIRE_NEWER_SIDE;
-    if (facts->has_agent[index] || (retire_is_ours(facts, index) && !facts->is_dead[index]))
+    if (facts->has_agent[index] || (remove_member_is_ours(facts, index) && !facts->is_dead[index]))
         return REASON_RETIRE_HAS_AGENT;
-    if (facts->by_side && may_be_ours(facts, &facts->view->list.members[index]))
+    if (facts->by_site && may_be_ours(facts, &facts->view->list.members[index]))
         return REASON_RETIRE_SIDE_UNKNOWN;
     return REASON_UNKNOWN;
 }
@@ -83,23 +83,23 @@ static enum reason check_remaining(const struct parts *parts)
     return parts->voters == 0 ? REASON_RETIRE_NOBODY_STAYS : REASON_RETIRE_TOO_FEW_STAY;
 }
 
-static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
 {
-    return (struct order_decision){.action = action, .reason = reason, .target = target};
+    return (struct admin_decision){.action = action, .reason = reason, .target = target};
 }
 
-static struct order_decision wait_for(enum reason reason) { return decided(ORDER_WAIT, reason, (struct member_id){0}); }
+static struct admin_decision wait_for(enum reason reason) { return decided(ADMIN_WAIT, reason, (struct member_id){0}); }
 
 /* After --leader-preference, favours our own set, because the other members may be removed next. */
 static bool leads_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct member_owners book = leave_member_owners(facts);
     size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
 
-    return rank_a != rank_b ? rank_a < rank_b : seat_is_ours(&book, a) && !seat_is_ours(&book, b);
+    return rank_a != rank_b ? rank_a < rank_b : member_owner_is_our_set(&book, a) && !member_owner_is_our_set(&book, b);
 }
 
-static struct order_decision move_leader(const struct leave_facts *facts, const struct parts *parts)
+static struct admin_decision move_leader(const struct leave_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *next = NULL;
@@ -113,7 +113,7 @@ static struct order_decision move_leader(const struct leave_facts *facts, const 
             next = member;
     }
     return next == NULL ? wait_for(REASON_HANDOVER_NOBODY_FIT)
-                        : order_move_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
+                        : admin_transfer_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
 }
 
 /* Learners go first, since they do not affect the quorum. Dead voters go next, since each counts against the quorum.
@@ -135,22 +135,22 @@ static const struct member *choose(const struct leave_facts *facts, const struct
     return dead != NULL ? dead : living;
 }
 
-struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *targets,
-                                    size_t target_count)
+struct admin_decision remove_member_decide(const struct leave_facts *facts, const struct member_id *targets,
+                                           size_t target_count)
 {
-    struct order_decision objection = order_objection(facts->view);
+    struct admin_decision objection = admin_objection(facts->view);
     struct parts parts;
     const struct member *next, *leader;
     enum reason reason;
 
-    if (objection.action != ORDER_UNKNOWN)
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     parts = partition(facts, targets, target_count);
     if (parts.going == 0)
-        return decided(ORDER_DONE, REASON_RETIRE_DONE, (struct member_id){0});
+        return decided(ADMIN_DONE, REASON_RETIRE_DONE, (struct member_id){0});
     reason = check_remaining(&parts);
     if (reason != REASON_UNKNOWN && reason != REASON_RETIRE_LEARNER_FIRST)
-        return decided(ORDER_REFUSE, reason, (struct member_id){0});
+        return decided(ADMIN_REFUSE, reason, (struct member_id){0});
     next = choose(facts, &parts);
     if (!next->is_learner) {
         if (reason != REASON_UNKNOWN)
@@ -165,14 +165,14 @@ struct order_decision retire_decide(const struct leave_facts *facts, const struc
     }
     if (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, next->id) != QUORUM_ALLOWED)
         return wait_for(REASON_RETIRE_QUORUM);
-    return decided(ORDER_REMOVE, REASON_RETIRE_REMOVE, next->id);
+    return decided(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }
 
-struct retire_rest retire_rest_without(const struct leave_facts *facts, struct member_id target)
+struct remaining_voters remove_member_remaining_voters(const struct leave_facts *facts, struct member_id target)
 {
     const struct parts parts = partition(facts, &target, 1);
     size_t needed = quorum_size(parts.voters);
 
-    return (struct retire_rest){.voters = parts.voters,
-                                .may_fail = parts.healthy > needed ? parts.healthy - needed : 0};
+    return (struct remaining_voters){.voters = parts.voters,
+                                     .may_fail = parts.healthy > needed ? parts.healthy - needed : 0};
 }

@@ -2,12 +2,12 @@
 
 #include "usher/core/cluster/record_restore.h"
 
-static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
 {
-    return (struct order_decision){.action = action, .reason = reason, .target = target};
+    return (struct admin_decision){.action = action, .reason = reason, .target = target};
 }
 
-static struct order_decision refuse(enum reason reason) { return decided(ORDER_REFUSE, reason, (struct member_id){0}); }
+static struct admin_decision refuse(enum reason reason) { return decided(ADMIN_REFUSE, reason, (struct member_id){0}); }
 
 static bool has_record(const struct leave_facts *cluster)
 {
@@ -26,18 +26,18 @@ static bool is_wanted(const struct stateful_set_facts *set, const char *pod)
 {
     int64_t ordinal = stateful_set_ordinal(set->name, pod);
 
-    return ordinal >= 0 && stateful_set_gave_up(set, ordinal) == TRI_NO;
+    return ordinal >= 0 && stateful_set_excludes(set, ordinal) == TRI_NO;
 }
 
 /* A pod writes its new member into the record only after it was added. Until then, that member could be this pod's. */
 static const struct member *unrecorded_member(const struct leave_facts *cluster, const char *pod)
 {
-    const struct seat_book owners = leave_seat_book(cluster);
+    const struct member_owners owners = leave_member_owners(cluster);
     const struct member_list *list = &cluster->view->list;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        int64_t ordinal = seat_ordinal_by_name(&owners, member);
+        int64_t ordinal = member_owner_ordinal_by_name(&owners, member);
         bool may_be_its = ordinal >= 0 ? ordinal == stateful_set_ordinal(cluster->set->name, pod) : member->is_learner;
         if (may_be_its && !set_record_has_id(cluster->record, member->id))
             return member;
@@ -82,23 +82,23 @@ static const struct member *only_other_voter_if_remote(const struct leave_facts 
 }
 
 /* Removing a voter that works costs fault tolerance, and etcd adds no member while another voter is down. */
-static struct order_decision object_to_healthy_voter(const struct leave_facts *cluster, struct member_id target)
+static struct admin_decision object_to_healthy_voter(const struct leave_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;
     const struct member *remote = only_other_voter_if_remote(cluster, target);
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
-        bool answers = cluster_view_who_answers_as(cluster->view, cluster->view->cluster, other->id) != NULL;
+        bool answers = cluster_view_find_endpoint(cluster->view, cluster->view->cluster, other->id) != NULL;
         bool is_fit =
             !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
         if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_down(cluster, other->id)))
-            return decided(ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
+            return decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))
         return refuse(REASON_REPLACEMENT_DEGRADED);
-    return remote != NULL ? decided(ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id)
-                          : (struct order_decision){0};
+    return remote != NULL ? decided(ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id)
+                          : (struct admin_decision){0};
 }
 
 /* The member that is replaced may then hold the only intact copy. */
@@ -117,41 +117,41 @@ static bool is_another_corrupt(const struct cluster_view *view, struct member_id
     return has_alarm;
 }
 
-static struct order_decision remove_voter(const struct leave_facts *cluster, const struct member *member)
+static struct admin_decision remove_voter(const struct leave_facts *cluster, const struct member *member)
 {
     enum quorum_verdict verdict = quorum_judge(cluster->view, &cluster->health, QUORUM_REMOVE, member->id);
-    struct order_decision objection = {0};
+    struct admin_decision objection = {0};
     struct leave_facts leaving;
     struct member_id next;
 
     if (verdict == QUORUM_LAST_VOTER)
-        return decided(ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, member->id);
+        return decided(ADMIN_REFUSE, REASON_REPLACEMENT_LAST_VOTER, member->id);
     if (is_another_corrupt(cluster->view, member->id))
         return refuse(REASON_REPLACEMENT_OTHER_CORRUPT);
     if (cluster->health.is_healthy[member - cluster->view->list.members])
         objection = object_to_healthy_voter(cluster, member->id);
-    if (objection.action != ORDER_UNKNOWN)
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (verdict != QUORUM_ALLOWED)
         return refuse(REASON_REPLACEMENT_DEGRADED);
     if (!member_id_equals(cluster->leader, member->id))
-        return decided(ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
+        return decided(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     leaving = *cluster;
     leaving.ours = member->id;
     next = leave_choose_leader(&leaving);
-    return member_id_is_known(next) ? order_move_leader(cluster->view, REASON_HANDOVER_MOVE, next)
-                                    : decided(ORDER_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
+    return member_id_is_known(next) ? admin_transfer_leader(cluster->view, REASON_HANDOVER_MOVE, next)
+                                    : decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
 }
 
-static struct order_decision next_step(const struct replace_facts *facts)
+static struct admin_decision next_step(const struct replace_facts *facts)
 {
     const struct leave_facts *cluster = facts->cluster;
-    struct order_decision objection = order_objection(cluster->view);
+    struct admin_decision objection = admin_objection(cluster->view);
     const struct member *member = replace_member_of(cluster, facts->pod);
 
     if (set_record_is_restoring(cluster->record))
         return refuse(REASON_RESTORE_IN_PROGRESS);
-    if (objection.action != ORDER_UNKNOWN)
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (!is_wanted(cluster->set, facts->pod))
         return refuse(REASON_REPLACEMENT_NOT_WANTED);
@@ -161,21 +161,21 @@ static struct order_decision next_step(const struct replace_facts *facts)
         return refuse(REASON_REPLACEMENT_UNIDENTIFIED);
     if (member == NULL) {
         const struct member *unrecorded = unrecorded_member(cluster, facts->pod);
-        return unrecorded != NULL ? decided(ORDER_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, unrecorded->id)
-                                  : decided(ORDER_DONE, REASON_REPLACEMENT_REMOVED, (struct member_id){0});
+        return unrecorded != NULL ? decided(ADMIN_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, unrecorded->id)
+                                  : decided(ADMIN_DONE, REASON_REPLACEMENT_REMOVED, (struct member_id){0});
     }
     if (!member_id_equals(member->id, facts->confirmed))
-        return decided(ORDER_REFUSE, REASON_REPLACEMENT_CHANGED, member->id);
+        return decided(ADMIN_REFUSE, REASON_REPLACEMENT_CHANGED, member->id);
     if (member->is_learner && !cluster_view_may_vote(cluster->view, cluster->view->cluster, member))
-        return decided(ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
+        return decided(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     return remove_voter(cluster, member);
 }
 
-struct order_decision replace_decide(const struct replace_facts *facts)
+struct admin_decision replace_decide(const struct replace_facts *facts)
 {
-    struct order_decision step = next_step(facts);
-    bool changes_cluster = step.action == ORDER_REMOVE || step.action == ORDER_MOVE_LEADER;
+    struct admin_decision step = next_step(facts);
+    bool changes_cluster = step.action == ADMIN_REMOVE || step.action == ADMIN_MOVE_LEADER;
 
-    return changes_cluster && !facts->holds_lock ? decided(ORDER_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0})
+    return changes_cluster && !facts->holds_lock ? decided(ADMIN_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0})
                                                  : step;
 }

@@ -4,7 +4,7 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-bool told_volume_replaced(const struct told_volume *volume, struct cluster_id old)
+bool volume_report_replaced(const struct volume_report *volume, struct cluster_id old)
 {
     for (size_t i = 0; i < volume->replaced_count; i++)
         if (cluster_id_equals(volume->replaced[i], old))
@@ -12,21 +12,22 @@ bool told_volume_replaced(const struct told_volume *volume, struct cluster_id ol
     return false;
 }
 
-bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old)
+bool volume_report_succeeds(const struct volume_report *volume, struct cluster_id old)
 {
-    return told_volume_replaced(volume, old) && volume->has_quorum && !volume->bootstraps &&
-           cluster_id_is_known(volume->cluster) && !told_volume_replaced(volume, volume->cluster);
+    return volume_report_replaced(volume, old) && volume->has_quorum && !volume->bootstraps &&
+           cluster_id_is_known(volume->cluster) && !volume_report_replaced(volume, volume->cluster);
 }
 
-static bool is_of(const struct told_volume *volume, struct cluster_id wanted)
+static bool is_of(const struct volume_report *volume, struct cluster_id wanted)
 {
     return member_id_is_known(volume->member) &&
            (!cluster_id_is_known(wanted) || cluster_id_equals(volume->cluster, wanted));
 }
 
-static const struct told_volume *find_newest(const struct told_volume *volumes, size_t count, struct cluster_id wanted)
+static const struct volume_report *find_newest(const struct volume_report *volumes, size_t count,
+                                               struct cluster_id wanted)
 {
-    const struct told_volume *newest = NULL;
+    const struct volume_report *newest = NULL;
 
     for (size_t i = 0; i < count; i++)
         if (is_of(&volumes[i], wanted) &&
@@ -48,7 +49,7 @@ static void add_member(struct member_list *list, struct member_id id, bool is_le
 }
 
 /* The newest reported volume may predate the addition or removal of a member. */
-static void take_list(const struct told_volume *volumes, size_t count, const struct told_volume *newest,
+static void take_list(const struct volume_report *volumes, size_t count, const struct volume_report *newest,
                       const struct set_record *record, struct rescue_facts *out)
 {
     for (size_t i = 0; newest != NULL && i < newest->data.member_count; i++)
@@ -63,12 +64,12 @@ static void take_list(const struct told_volume *volumes, size_t count, const str
             add_member(&out->list, volumes[i].member, true, "");
 }
 
-static void take_volume(const struct told_volume *volume, struct rescue_facts *out, size_t index)
+static void take_volume(const struct volume_report *volume, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
-    enum volume_fate fate = volume->data.applied_index > 0 ? VOLUME_HERE
-                            : volume->is_empty             ? VOLUME_LOST
-                                                           : VOLUME_UNREAD;
+    enum volume_status fate = volume->data.applied_index > 0 ? VOLUME_HERE
+                              : volume->is_empty             ? VOLUME_LOST
+                                                             : VOLUME_UNREAD;
 
     if (out->fates[index] != VOLUME_HERE)
         out->fates[index] = fate;
@@ -86,7 +87,7 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
 }
 
 /* Determines the state of one member's volume, and names the member after its slot. */
-static void judge_member(const struct told_volume *volumes, size_t count, struct cluster_id cluster,
+static void judge_member(const struct volume_report *volumes, size_t count, struct cluster_id cluster,
                          const struct set_record *record, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
@@ -111,11 +112,11 @@ static struct cluster_id wanted_cluster(const struct set_record *record)
                                                                               : (struct cluster_id){0};
 }
 
-void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record,
+void rescue_gather(const struct volume_report *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out)
 {
     struct cluster_id wanted = wanted_cluster(record);
-    const struct told_volume *newest = find_newest(volumes, count, wanted);
+    const struct volume_report *newest = find_newest(volumes, count, wanted);
 
     *out = (struct rescue_facts){.live = out->live, .awaits_restore = set_record_awaits_restore(record)};
     for (size_t i = 0; i < count; i++) {
@@ -128,12 +129,12 @@ void rescue_gather(const struct told_volume *volumes, size_t count, const struct
         judge_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
 }
 
-static struct order_decision refuse(enum reason reason, struct member_id target)
+static struct admin_decision refuse(enum reason reason, struct member_id target)
 {
-    return (struct order_decision){.action = ORDER_REFUSE, .reason = reason, .target = target};
+    return (struct admin_decision){.action = ADMIN_REFUSE, .reason = reason, .target = target};
 }
 
-static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_fate fate)
+static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status fate)
 {
     for (size_t i = 0; i < facts->list.count; i++)
         if (facts->fates[i] == fate && !facts->is_given_up[i])
@@ -171,7 +172,7 @@ static bool has_quorum_of_volumes(const struct rescue_facts *facts)
     return voters > 0 && voters_here >= quorum_size(voters) && listed_here >= quorum_size(facts->listed_count);
 }
 
-struct order_decision rescue_decide(const struct rescue_facts *facts)
+struct admin_decision rescue_decide(const struct rescue_facts *facts)
 {
     struct member_id unread = find_by_status(facts, VOLUME_UNREAD), silent = find_by_status(facts, VOLUME_SILENT),
                      newest = find_highest(facts);
@@ -190,5 +191,5 @@ struct order_decision rescue_decide(const struct rescue_facts *facts)
         return refuse(REASON_RESCUE_MAY_RETURN, silent);
     if (!member_id_is_known(newest))
         return refuse(REASON_RESCUE_NOTHING_LEFT, (struct member_id){0});
-    return (struct order_decision){.action = ORDER_READ, .reason = REASON_RESCUE_NEWEST, .target = newest};
+    return (struct admin_decision){.action = ADMIN_READ, .reason = REASON_RESCUE_NEWEST, .target = newest};
 }

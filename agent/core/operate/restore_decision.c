@@ -219,7 +219,7 @@ static const char *find(const struct restore_facts *facts,
 /* Applied entries were committed, so the volume with the highest applied index has everything that the others have. */
 static struct restore_decision choose_volume(const struct restore_facts *facts)
 {
-    struct order_decision rescue = rescue_decide(&facts->volumes);
+    struct admin_decision rescue = rescue_decide(&facts->volumes);
     const char *newest = NULL;
     uint64_t highest = 0;
 
@@ -289,20 +289,19 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
     if (record == NULL || record->state == RECORD_UNKNOWN || facts->mode == RESTORE_MODE_UNKNOWN)
         return refuse(REASON_RECORD_NOT_READABLE);
     if (record->state == RECORD_UNREADABLE) /* one slow answer of the API server is enough for that */
-        return step(facts->is_patience_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
+        return step(facts->is_wait_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
     if (!cluster_id_is_known(restore_target_cluster(record)))
         return refuse(REASON_RESTORE_NO_CLUSTER);
-    if (record->has_moved_away)
+    if (record->has_migrated_away)
         return refuse(REASON_MOVED_AWAY);
     decision = with_earlier_request(facts);
     if (decision.step != STEP_UNKNOWN)
         return decision;
     if ((name = find(facts, has_old_agent)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
-    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_patience_over)
+    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_wait_over)
         return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
-    if ((name = find(facts, restore_member_is_unknown)) != NULL &&
-        !facts->is_patience_over) /* its pod may be starting */
+    if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_wait_over) /* its pod may be starting */
         return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
     decision =
         facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);

@@ -14,9 +14,9 @@ static uint64_t expected_revision(const struct restore_progress *progress)
 {
     const struct set_record *record = progress->record;
     const struct endpoint_view *bootstrapped =
-        cluster_view_who_answers_as(progress->view, record->cluster, set_record_slot(record, record->restore.slot));
+        cluster_view_find_endpoint(progress->view, record->cluster, set_record_slot(record, record->restore.slot));
     bool was_raised = progress->raises_revisions && !restore_request_joins(&record->restore) && bootstrapped != NULL &&
-                      etcd_has(version_parse(bootstrapped->version), ETCD_RAISES_REVISIONS);
+                      etcd_has(version_parse(bootstrapped->version), ETCD_BUMPS_REVISION);
 
     return was_raised ? record->restore.min_revision : record->restore.revision;
 }

@@ -28,7 +28,7 @@ static struct member *add(struct restore_members *members, const struct member *
     return member;
 }
 
-static void take_answer(const struct told_volume *volume, struct member_facts *out)
+static void take_answer(const struct volume_report *volume, struct member_facts *out)
 {
     out->presence = !volume->takes_requests ? PRESENCE_NO_REQUESTS
                     : volume->is_stopped    ? PRESENCE_STOPPED
@@ -39,7 +39,7 @@ static void take_answer(const struct told_volume *volume, struct member_facts *o
 }
 
 /* An agent with an empty volume has no member ID, and is recognized by its slot. */
-static bool describes(const struct told_volume *volume, struct cluster_id cluster, const struct member *member,
+static bool describes(const struct volume_report *volume, struct cluster_id cluster, const struct member *member,
                       bool is_ours)
 {
     if (!member_id_is_known(volume->member))
@@ -66,7 +66,7 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
         }
     /* Another site may have an empty pod of the same name, so an etcd that answers counts for more. */
-    if (!has_answer_by_id && cluster_view_who_answers_as(view, cluster, member->id) != NULL)
+    if (!has_answer_by_id && cluster_view_find_endpoint(view, cluster, member->id) != NULL)
         *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_NO_REQUESTS};
 }
 
@@ -83,7 +83,7 @@ static bool add_slot(struct restore_members *members, const char *slot, const st
 }
 
 static bool is_accounted_for(const struct restore_members *members, struct cluster_id cluster,
-                             const struct told_volume *volume)
+                             const struct volume_report *volume)
 {
     for (size_t i = 0; i < members->list.count; i++)
         if (describes(volume, cluster, &members->list.members[i], members->of[i].is_ours))
@@ -97,7 +97,7 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
                        const struct agent_answers *answers, struct restore_members *out)
 {
     for (size_t i = 0; i < answers->count; i++) {
-        const struct told_volume *volume = &answers->volumes[i];
+        const struct volume_report *volume = &answers->volumes[i];
         struct member_id id =
             cluster_id_equals(volume->cluster, record->cluster) ? volume->member : (struct member_id){0};
         struct member *member;
@@ -141,7 +141,7 @@ static void add_given_up(const struct set_record *record, const struct cluster_v
  * predecessor. */
 static bool is_unrecorded(const struct set_record *record, const struct agent_answers *answers, size_t index)
 {
-    const struct told_volume *volume = &answers->volumes[index];
+    const struct volume_report *volume = &answers->volumes[index];
 
     return answers->is_our_pod[index] && member_id_is_known(volume->member) &&
            cluster_id_equals(volume->cluster, record->cluster) && !set_record_has_id(record, volume->member);
@@ -169,7 +169,7 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
         judge_last(out, record->cluster, view, answers);
     }
     for (size_t i = 0; i < answers->count; i++) {
-        const struct told_volume *volume = &answers->volumes[i];
+        const struct volume_report *volume = &answers->volumes[i];
         const struct member *listed = member_list_find(list, volume->member);
         if (is_unrecorded(record, answers, i) && listed != NULL &&
             restore_members_find(out, volume->slot) == out->list.count &&
@@ -206,9 +206,9 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     out->min_revision = 0;
     out->is_incomplete = out->is_replaced_elsewhere = out->may_lack_pods = false;
     for (size_t i = 0; i < answers->count; i++) {
-        const struct told_volume *volume = &answers->volumes[i];
+        const struct volume_report *volume = &answers->volumes[i];
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
-        out->is_replaced_elsewhere |= told_volume_replaced(volume, record->cluster) ||
+        out->is_replaced_elsewhere |= volume_report_replaced(volume, record->cluster) ||
                                       (volume->bootstraps && !set_record_has_id(record, volume->member));
     }
     if (record->state != RECORD_CLUSTER) {

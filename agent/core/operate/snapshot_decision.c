@@ -1,8 +1,8 @@
 #include "usher/core/operate/snapshot_decision.h"
 
-static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
 {
-    return (struct order_decision){.action = action, .reason = reason, .target = target};
+    return (struct admin_decision){.action = action, .reason = reason, .target = target};
 }
 
 static bool has_corrupt_alarm(const struct cluster_view *view)
@@ -29,7 +29,7 @@ static bool is_in_sync_voter(const struct leave_facts *facts, const struct membe
 
 static uint64_t applied(const struct leave_facts *facts, const struct member *member)
 {
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(facts->view, facts->cluster, member->id);
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(facts->view, facts->cluster, member->id);
     return endpoint != NULL ? endpoint->raft_applied_index : 0;
 }
 
@@ -50,7 +50,7 @@ bool snapshot_overrides_alarm(const struct snapshot_request *request)
     return member_id_is_known(request->from) && !request->joins_series;
 }
 
-static struct order_decision choose(const struct leave_facts *facts, const struct snapshot_request *request)
+static struct admin_decision choose(const struct leave_facts *facts, const struct snapshot_request *request)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *best = NULL;
@@ -65,32 +65,32 @@ static struct order_decision choose(const struct leave_facts *facts, const struc
             best = member;
     }
     if (!has_candidate && request->damaged_count > 0)
-        return decided(ORDER_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
-    return best == NULL ? decided(ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, (struct member_id){0})
-                        : decided(ORDER_READ, REASON_SNAPSHOT_READ, best->id);
+        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
+    return best == NULL ? decided(ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, (struct member_id){0})
+                        : decided(ADMIN_READ, REASON_SNAPSHOT_READ, best->id);
 }
 
-struct order_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request)
+struct admin_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request)
 {
-    struct order_decision objection = order_objection(facts->view);
+    struct admin_decision objection = admin_objection(facts->view);
     struct member_id from = request->from;
     const struct member *member;
 
     if (has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) && facts->view->live == LIVE_REACHABLE)
-        return decided(ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
+        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
     if (facts->view->live == LIVE_NO_QUORUM && objection.reason == REASON_ORDER_NO_QUORUM)
-        return cluster_view_who_answers_as(facts->view, facts->cluster, from) != NULL && member_id_is_known(from)
-                   ? decided(ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, from)
-                   : decided(ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, (struct member_id){0});
-    if (objection.action != ORDER_UNKNOWN)
+        return cluster_view_find_endpoint(facts->view, facts->cluster, from) != NULL && member_id_is_known(from)
+                   ? decided(ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, from)
+                   : decided(ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, (struct member_id){0});
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (!member_id_is_known(from))
         return choose(facts, request);
     member = member_list_find(&facts->view->list, from);
     if (member == NULL)
-        return decided(ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
+        return decided(ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
     if (member->is_learner)
-        return decided(ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, from);
-    return is_in_sync_voter(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from)
-                                           : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_LEARNER, from);
+    return is_in_sync_voter(facts, member) ? decided(ADMIN_READ, REASON_SNAPSHOT_READ, from)
+                                           : decided(ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
 }

@@ -1,8 +1,8 @@
 #include "usher/core/operate/verify_decision.h"
 
-static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
 {
-    return (struct order_decision){.action = action, .reason = reason, .target = target};
+    return (struct admin_decision){.action = action, .reason = reason, .target = target};
 }
 
 /* --- transient conditions ----------------------------------------------------------------------------------------- */
@@ -10,7 +10,7 @@ static enum reason awaited_of(const struct verify_facts *facts, size_t index)
 {
     const struct cluster_view *view = facts->view;
     const struct endpoint_view *endpoint =
-        cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
+        cluster_view_find_endpoint(view, view->cluster, view->list.members[index].id);
 
     if (endpoint == NULL || endpoint->state != ENDPOINT_SERVING || facts->has_same_list[index] == TRI_UNKNOWN)
         return REASON_VERIFY_SILENT;
@@ -19,19 +19,19 @@ static enum reason awaited_of(const struct verify_facts *facts, size_t index)
     return facts->has_same_list[index] == TRI_NO ? REASON_VERIFY_LISTS_DIFFER : REASON_UNKNOWN;
 }
 
-struct order_decision verify_awaits(const struct verify_facts *facts)
+struct admin_decision verify_awaits(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    struct order_decision objection = order_objection(facts->view);
+    struct admin_decision objection = admin_objection(facts->view);
 
-    if (objection.action != ORDER_UNKNOWN)
+    if (objection.action != ADMIN_UNKNOWN)
         return objection;
     for (size_t i = 0; i < list->count; i++) {
         enum reason reason = list->members[i].is_learner ? REASON_UNKNOWN : awaited_of(facts, i);
         if (reason != REASON_UNKNOWN)
-            return decided(ORDER_WAIT, reason, list->members[i].id);
+            return decided(ADMIN_WAIT, reason, list->members[i].id);
     }
-    return (struct order_decision){0};
+    return (struct admin_decision){0};
 }
 
 bool verify_lists_agree(const struct member_list *a, const struct member_list *b)
@@ -65,7 +65,7 @@ bool verify_is_odd(const struct verify_facts *facts, size_t index)
     return 2 * different > others;
 }
 
-static struct order_decision judge_keys(const struct verify_facts *facts)
+static struct admin_decision judge_keys(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     struct member_id odd = {0};
@@ -82,27 +82,27 @@ static struct order_decision judge_keys(const struct verify_facts *facts)
             odd = list->members[i].id;
     }
     if (!is_different)
-        return (struct order_decision){0};
+        return (struct admin_decision){0};
     return has_majority && member_id_is_known(odd)
-               ? decided(ORDER_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
-               : decided(ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
+               ? decided(ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
+               : decided(ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
 }
 
 /* Reports a voter that returned no comparable hash, which must not pass as equal. */
-static struct order_decision judge_gaps(const struct verify_facts *facts)
+static struct admin_decision judge_gaps(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     const struct key_hash *first = NULL;
-    struct order_decision gap = {0};
+    struct admin_decision gap = {0};
 
     for (size_t i = 0; i < list->count; i++) {
         const struct key_hash *keys = &facts->keys[i];
         if (list->members[i].is_learner)
             continue;
         if (keys->answer == KEYS_NOT_OFFERED)
-            return decided(ORDER_UNKNOWN, REASON_VERIFY_NOT_OFFERED, list->members[i].id);
+            return decided(ADMIN_UNKNOWN, REASON_VERIFY_NOT_OFFERED, list->members[i].id);
         if (keys->answer != KEYS_HASHED || (first != NULL && first->compacted != keys->compacted))
-            gap = decided(ORDER_UNKNOWN, REASON_VERIFY_NOT_READ, list->members[i].id);
+            gap = decided(ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, list->members[i].id);
         first = first == NULL ? keys : first;
     }
     return gap;
@@ -118,27 +118,27 @@ static bool has_alarm(const struct cluster_view *view)
     return false;
 }
 
-struct order_decision verify_decide(const struct verify_facts *facts)
+struct admin_decision verify_decide(const struct verify_facts *facts)
 {
     const struct cluster_view *view = facts->view;
-    struct order_decision awaited = verify_awaits(facts), keys;
+    struct admin_decision awaited = verify_awaits(facts), keys;
 
     if (view->live != LIVE_REACHABLE)
         return awaited;
     if (view->access != REASON_UNKNOWN)
-        return decided(ORDER_UNKNOWN, view->access, (struct member_id){0});
+        return decided(ADMIN_UNKNOWN, view->access, (struct member_id){0});
     if (facts->has_other_cluster)
-        return decided(ORDER_REFUSE, REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
+        return decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
     keys = judge_keys(facts);
     if (keys.reason != REASON_UNKNOWN)
         return keys;
     for (size_t i = 0; i < view->list.count; i++)
         if (facts->has_same_list[i] == TRI_NO)
-            return decided(ORDER_REFUSE, REASON_VERIFY_LISTS_DIFFER, view->list.members[i].id);
+            return decided(ADMIN_REFUSE, REASON_VERIFY_LISTS_DIFFER, view->list.members[i].id);
     if (has_alarm(view))
-        return decided(ORDER_REFUSE, REASON_VERIFY_ALARM, (struct member_id){0});
+        return decided(ADMIN_REFUSE, REASON_VERIFY_ALARM, (struct member_id){0});
     if (awaited.reason != REASON_UNKNOWN)
         return awaited;
     keys = judge_gaps(facts);
-    return keys.reason != REASON_UNKNOWN ? keys : decided(ORDER_DONE, REASON_VERIFY_SAME, (struct member_id){0});
+    return keys.reason != REASON_UNKNOWN ? keys : decided(ADMIN_DONE, REASON_VERIFY_SAME, (struct member_id){0});
 }

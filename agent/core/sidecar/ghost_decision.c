@@ -12,12 +12,12 @@ static bool set_is_ours(const struct ghost_facts *facts)
 
     return leave_pod_is_deleted(pod, facts->our_uid) == TRI_NO && pod->set_uid[0] != '\0' &&
            facts->set.answer == API_FOUND && strcmp(pod->set_uid, facts->set.uid) == 0 &&
-           strcmp(pod->set_name, facts->set.name) == 0 && stateful_set_gave_up(&facts->set, pod->ordinal) == TRI_NO;
+           strcmp(pod->set_name, facts->set.name) == 0 && stateful_set_excludes(&facts->set, pod->ordinal) == TRI_NO;
 }
 
 static struct member_id choose(const struct ghost_facts *facts, bool is_proven, int64_t *out_ordinal)
 {
-    const struct seat_book owners = {.record = facts->record, .set = &facts->set, .peer_urls = facts->peer_urls};
+    const struct member_owners owners = {.record = facts->record, .set = &facts->set, .peer_urls = facts->peer_urls};
     const struct cluster_view *view = facts->dead.view;
     const struct member *ours = member_list_find(&view->list, facts->ours);
 
@@ -29,8 +29,8 @@ static struct member_id choose(const struct ghost_facts *facts, bool is_proven, 
         const struct member *member = &view->list.members[i];
         if (!facts->is_down[i] || member_id_equals(member->id, facts->ours))
             continue;
-        if (is_proven ? seat_is_left(&owners, member, out_ordinal)
-                      : member_is_started(member) && seat_may_be_left(&owners, member, out_ordinal))
+        if (is_proven ? member_owner_is_scaled_down(&owners, member, out_ordinal)
+                      : member_is_started(member) && member_owner_may_be_scaled_down(&owners, member, out_ordinal))
             return member->id;
     }
     return (struct member_id){0};
@@ -57,10 +57,10 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
 {
     static const struct dead_reasons reasons = {REASON_GHOST_WAIT, REASON_GHOST_QUORUM, REASON_GHOST_REMOVE};
 
-    if (!member_id_is_known(target) || facts->pod == API_FOUND || facts->dead.gauge == GAUGE_CONNECTED)
+    if (!member_id_is_known(target) || facts->pod == API_FOUND || facts->dead.gauge == CONNECTIVITY_CONNECTED)
         return dead_forget(watch);
     if (facts->pod != API_NOT_FOUND) { /* unknown: do nothing, but keep the timer for up to DEAD_GAP_MS */
-        dead_watch_turn_to(watch, target);
+        dead_watch_set_target(watch, target);
         return (struct dead_decision){DEAD_WAIT, REASON_GHOST_WAIT};
     }
     return dead_decide(watch, target, &facts->dead, never_started(facts->dead.view, target) ? 0 : after_ms, &reasons);

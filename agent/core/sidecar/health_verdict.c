@@ -37,7 +37,7 @@ static enum reason known_or(enum reason known, enum reason otherwise)
 
 static enum reason unready_reason(const struct health_facts *facts)
 {
-    if (!is_fresh(facts->now_ms, facts->loop_turned_at_ms, HEALTH_LOOP_MS))
+    if (!is_fresh(facts->now_ms, facts->last_iteration_at_ms, HEALTH_LOOP_MS))
         return REASON_LOOP_STUCK;
     if (facts->has_left)
         return REASON_UNREADY_LEFT;
@@ -49,7 +49,7 @@ static enum reason unready_reason(const struct health_facts *facts)
         return REASON_UNREADY_LEARNER;
     if (!facts->is_voter)
         return known_or(facts->no_quorum_for, REASON_UNREADY_NOT_MEMBER);
-    if (!facts->founder_is_recorded)
+    if (!facts->bootstrap_is_recorded)
         return REASON_UNREADY_UNRECORDED;
     if (!is_fresh(facts->now_ms, facts->quorum_read_at_ms, HEALTH_QUORUM_READ_MS))
         return known_or(facts->no_quorum_for, REASON_UNREADY_QUORUM);
@@ -78,7 +78,7 @@ struct health_verdict health_judge(const struct health_facts *facts)
     struct health_verdict verdict = {.ready_reason = unready_reason(facts)};
 
     verdict.is_ready = verdict.ready_reason == REASON_READY || verdict.ready_reason == REASON_PEERS_NOT_CREATED;
-    verdict.is_live = is_fresh(facts->now_ms, facts->loop_turned_at_ms, HEALTH_LOOP_MS);
+    verdict.is_live = is_fresh(facts->now_ms, facts->last_iteration_at_ms, HEALTH_LOOP_MS);
     verdict.is_etcd_live = etcd_is_live(facts);
     verdict.is_started = facts->plan_was_written;
     return verdict;

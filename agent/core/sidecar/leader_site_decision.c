@@ -1,7 +1,7 @@
 #include "usher/core/sidecar/leader_site_decision.h"
 
 /* A leadership transfer would add to the disruption of a restart, a join, a removal or an unresponsive member. */
-static bool is_stable(const struct lead_facts *facts)
+static bool is_stable(const struct leader_site_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
 
@@ -13,20 +13,20 @@ static bool is_stable(const struct lead_facts *facts)
 
 /* Returns how long we wait. Of several candidates the lowest ID asks first, and each further one a minute later, by
  * when it sees the new leader. */
-static int64_t required_stable_ms(const struct lead_facts *facts)
+static int64_t required_stable_ms(const struct leader_site_facts *facts)
 {
     const struct leave_facts *seen = facts->seen;
-    int64_t delay_ms = LEAD_CALM_MS;
+    int64_t delay_ms = LEADER_SITE_STABLE_MS;
 
     for (size_t i = 0; i < seen->view->list.count; i++) {
         struct member_id id = seen->view->list.members[i].id;
         if (id.value < seen->ours.value && facts->told[i].wants_to_lead && leave_is_caught_up(seen, id))
-            delay_ms += LEAD_CALM_MS;
+            delay_ms += LEADER_SITE_STABLE_MS;
     }
     return delay_ms;
 }
 
-enum lead_verdict lead_decide(const struct lead_facts *facts)
+enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts)
 {
     const struct leave_facts *seen = facts->seen;
     const struct cluster_view *view = seen->view;
@@ -34,15 +34,15 @@ enum lead_verdict lead_decide(const struct lead_facts *facts)
 
     if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, seen->cluster) ||
         view->access != REASON_UNKNOWN)
-        return LEAD_LATER;
+        return LEADER_SITE_RETRY;
     leader = member_list_find(&view->list, seen->leader);
     if (leader == NULL || member_list_find(&view->list, seen->ours) == NULL)
-        return LEAD_LATER;
+        return LEADER_SITE_RETRY;
     if (member_id_equals(seen->leader, seen->ours) || facts->told[leader - view->list.members].wants_to_lead)
-        return LEAD_STAYS; /* if two sites want the leadership, the current leader keeps it */
+        return LEADER_SITE_KEEP; /* if two sites want the leadership, the current leader keeps it */
     if (!is_stable(facts) || !leave_is_caught_up(seen, seen->ours))
-        return LEAD_LATER;
+        return LEADER_SITE_RETRY;
     if (!facts->told[leader - view->list.members].was_heard)
-        return LEAD_UNTOLD;
-    return facts->led_for_ms >= required_stable_ms(facts) ? LEAD_COMES : LEAD_LATER;
+        return LEADER_SITE_UNREPORTED;
+    return facts->leader_stable_ms >= required_stable_ms(facts) ? LEADER_SITE_TRANSFER : LEADER_SITE_RETRY;
 }

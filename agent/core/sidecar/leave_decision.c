@@ -30,7 +30,7 @@ static enum reason always_objection(const struct leave_facts *facts, bool *out_m
         return REASON_UNKNOWN;
     if (facts->pod_is_deleted == TRI_NO)
         return REASON_STAY_NOT_DELETED;
-    *out_may_pass = facts->api_may_say && !facts->is_deadline_over;
+    *out_may_pass = facts->api_may_respond && !facts->is_deadline_over;
     if (*out_may_pass)
         return REASON_LEAVE_UNPROVEN;
     if (facts->asked == LEAVE_ASKED_HTTP)
@@ -75,7 +75,7 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
  * read or written yet. Both wait, because STAY is final. */
 static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
-    const struct seat_book owners = leave_seat_book(facts);
+    const struct member_owners owners = leave_member_owners(facts);
     size_t outside = 0, healthy = 0;
 
     if (facts->view == NULL || facts->view->live != LIVE_REACHABLE) {
@@ -84,7 +84,7 @@ static enum reason pause_objection(const struct leave_facts *facts, bool *out_ma
     }
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner || member_id_equals(member->id, facts->ours) || seat_is_ours(&owners, member))
+        if (member->is_learner || member_id_equals(member->id, facts->ours) || member_owner_is_our_set(&owners, member))
             continue;
         outside++;
         healthy += facts->health.is_healthy[i] ? 1 : 0;
@@ -103,7 +103,7 @@ static enum reason pause_objection(const struct leave_facts *facts, bool *out_ma
 static enum reason proven_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     switch (facts->proof) {
-    case PROOF_SEAT_GIVEN_UP:
+    case PROOF_WILL_NOT_RETURN:
         return REASON_UNKNOWN;
     case PROOF_PAUSED:
         return pause_objection(facts, out_may_pass);
@@ -112,8 +112,8 @@ static enum reason proven_objection(const struct leave_facts *facts, bool *out_m
     case PROOF_UNKNOWN:
         break;
     }
-    *out_may_pass = facts->api_may_say;
-    return facts->api_may_say ? REASON_LEAVE_UNPROVEN : REASON_STAY_UNPROVEN;
+    *out_may_pass = facts->api_may_respond;
+    return facts->api_may_respond ? REASON_LEAVE_UNPROVEN : REASON_STAY_UNPROVEN;
 }
 
 enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
@@ -125,11 +125,11 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
     case LEAVE_NEVER:
         return REASON_STAY_NEVER;
     case LEAVE_ASKED:
-        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : REASON_STAY_NOT_ORDERED;
+        return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : REASON_STAY_NOT_ORDERED;
     case LEAVE_ALWAYS:
-        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : always_objection(facts, out_may_pass);
+        return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : always_objection(facts, out_may_pass);
     case LEAVE_PROVEN:
-        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : proven_objection(facts, out_may_pass);
+        return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : proven_objection(facts, out_may_pass);
     case LEAVE_UNKNOWN:
         break;
     }
@@ -157,11 +157,12 @@ static struct leave_decision remove_ours(const struct leave_facts *facts, enum r
 
 static bool has_learner_of_another_site(const struct leave_facts *facts)
 {
-    const struct seat_book owners = leave_seat_book(facts);
+    const struct member_owners owners = leave_member_owners(facts);
 
     for (size_t i = 0; facts->view != NULL && i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner && !member_id_equals(member->id, facts->ours) && !seat_is_ours(&owners, member))
+        if (member->is_learner && !member_id_equals(member->id, facts->ours) &&
+            !member_owner_is_our_set(&owners, member))
             return true;
     }
     return false;
@@ -172,7 +173,7 @@ static bool has_learner_of_another_site(const struct leave_facts *facts)
  */
 static bool waits_for_joiners(const struct leave_facts *facts)
 {
-    if (facts->asked == LEAVE_ASKED_ORDER || facts->proof != PROOF_SEAT_GIVEN_UP ||
+    if (facts->asked == LEAVE_ASKED_ADMIN || facts->proof != PROOF_WILL_NOT_RETURN ||
         facts->client_port_accepts == TRI_NO)
         return false;
     return (facts->set != NULL && stateful_set_wants_others(facts->set, facts->ordinal)) || facts->has_other_sites ||
@@ -189,8 +190,8 @@ static struct leave_decision last_voter(const struct leave_facts *facts)
 /* The whole cluster is being deleted with its data, so no member remains that would miss our vote. */
 static bool whole_cluster_ends(const struct leave_facts *facts)
 {
-    return facts->asked != LEAVE_ASKED_ORDER && facts->proof == PROOF_SEAT_GIVEN_UP && facts->set != NULL &&
-           stateful_set_ends(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER &&
+    return facts->asked != LEAVE_ASKED_ADMIN && facts->proof == PROOF_WILL_NOT_RETURN && facts->set != NULL &&
+           stateful_set_wants_no_pods(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER &&
            !facts->record->has_others && !facts->outsiders_voted && !facts->has_other_sites;
 }
 
@@ -266,7 +267,7 @@ struct leave_decision leave_decide(const struct leave_facts *facts)
     enum reason objection = leave_objection(facts, &may_pass);
 
     if (objection == REASON_UNKNOWN ||
-        ((facts->removal_is_open || facts->removal_was_acknowledged) && !is_listed(facts)))
+        ((facts->removal_may_have_applied || facts->removal_was_acknowledged) && !is_listed(facts)))
         return decide_removal(facts);
     return may_pass ? wait_or_stay(facts, objection) : decided(LEAVE_STAY, objection);
 }

@@ -4,9 +4,9 @@
 
 #include "usher/core/sidecar/leave_decision.h"
 
-struct seat_book leave_seat_book(const struct leave_facts *facts)
+struct member_owners leave_member_owners(const struct leave_facts *facts)
 {
-    return (struct seat_book){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
+    return (struct member_owners){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
 }
 
 /* --- the next leader ---------------------------------------------------------------------------------------------- */
@@ -35,22 +35,22 @@ static int64_t ordinal_of(const struct member *member)
 
 /* True if `a` is the better leader. Compares by preference, then favours members outside our set (which are likely to
  * stay), then low ordinals. */
-static bool is_better(const struct leave_facts *facts, const struct seat_book *owners, const struct member *a,
+static bool is_better(const struct leave_facts *facts, const struct member_owners *owners, const struct member *a,
                       const struct member *b)
 {
     size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
 
     if (rank_a != rank_b)
         return rank_a < rank_b;
-    if (seat_is_ours(owners, a) != seat_is_ours(owners, b))
-        return !seat_is_ours(owners, a);
+    if (member_owner_is_our_set(owners, a) != member_owner_is_our_set(owners, b))
+        return !member_owner_is_our_set(owners, a);
     return ordinal_of(a) < ordinal_of(b);
 }
 
 bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
 {
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(facts->view, facts->cluster, id);
-    const struct endpoint_view *leader = cluster_view_who_answers_as(facts->view, facts->cluster, facts->leader);
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(facts->view, facts->cluster, id);
+    const struct endpoint_view *leader = cluster_view_find_endpoint(facts->view, facts->cluster, facts->leader);
 
     if (endpoint == NULL || endpoint->state != ENDPOINT_SERVING)
         return false;
@@ -59,14 +59,14 @@ bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
 
 struct member_id leave_choose_leader(const struct leave_facts *facts)
 {
-    const struct seat_book owners = leave_seat_book(facts);
+    const struct member_owners owners = leave_member_owners(facts);
     const struct member *best = NULL;
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) ||
             !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id) ||
-            seat_is_left(&owners, member, NULL))
+            member_owner_is_scaled_down(&owners, member, NULL))
             continue;
         if (best == NULL || is_better(facts, &owners, member, best))
             best = member;
@@ -77,20 +77,20 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
 /* --- the set and the member list ---------------------------------------------------------------------------------- */
 bool leave_was_last_of_set(const struct leave_facts *facts)
 {
-    const struct seat_book owners = leave_seat_book(facts);
+    const struct member_owners owners = leave_member_owners(facts);
 
-    if (facts->set == NULL || !stateful_set_ends(facts->set) || facts->view == NULL ||
+    if (facts->set == NULL || !stateful_set_wants_no_pods(facts->set) || facts->view == NULL ||
         facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
         member_list_voter_count(&facts->view->list) == 0)
         return false;
     for (size_t i = 0; i < facts->view->list.count; i++)
         if (member_id_equals(facts->view->list.members[i].id, facts->ours) ||
-            seat_is_ours(&owners, &facts->view->list.members[i]))
+            member_owner_is_our_set(&owners, &facts->view->list.members[i]))
             return false;
     return true;
 }
 
-void leave_believe_voters(struct cluster_view *view, struct member_id ours)
+void leave_correct_learner_flags(struct cluster_view *view, struct member_id ours)
 {
     bool is_wrong = false;
 
@@ -99,7 +99,7 @@ void leave_believe_voters(struct cluster_view *view, struct member_id ours)
     for (int round = 0; round < 2; round++)
         for (size_t i = 0; i < view->list.count; i++) {
             struct member *member = &view->list.members[i];
-            const struct endpoint_view *own_status = cluster_view_who_answers_as(view, view->cluster, member->id);
+            const struct endpoint_view *own_status = cluster_view_find_endpoint(view, view->cluster, member->id);
             if (!cluster_view_may_vote(view, view->cluster, member))
                 continue;
             if (own_status != NULL && own_status->state == ENDPOINT_SERVING)

@@ -4,7 +4,7 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-bool stateful_set_ends(const struct stateful_set_facts *set)
+bool stateful_set_wants_no_pods(const struct stateful_set_facts *set)
 {
     return set->answer == API_NOT_FOUND || (set->answer == API_FOUND && (set->is_deleted || set->replicas == 0));
 }
@@ -16,7 +16,7 @@ bool stateful_set_wants_others(const struct stateful_set_facts *set, int64_t ord
     return set->replicas > 1 || set->start != ordinal;
 }
 
-enum tri stateful_set_gave_up(const struct stateful_set_facts *set, int64_t ordinal)
+enum tri stateful_set_excludes(const struct stateful_set_facts *set, int64_t ordinal)
 {
     if (set->answer != API_FOUND || set->is_deleted || set->replicas <= 0 || set->start < 0 || ordinal < 0)
         return TRI_UNKNOWN;
@@ -55,7 +55,7 @@ bool stateful_set_waits_for_us(const struct stateful_set_facts *set)
            set->created < set->replicas;
 }
 
-static bool has_record(const struct seat_book *owners)
+static bool has_record(const struct member_owners *owners)
 {
     return owners->record != NULL && owners->record->state == RECORD_CLUSTER;
 }
@@ -82,7 +82,7 @@ static const char *after_name(const char *set_name, const char *url)
     return host + 3 + length + 1;
 }
 
-static bool names_ordinal(const struct seat_book *owners, int64_t ordinal)
+static bool names_ordinal(const struct member_owners *owners, int64_t ordinal)
 {
     for (size_t i = 0; has_record(owners) && i < owners->record->slot_count; i++)
         if (member_id_is_known(owners->record->slots[i].id) &&
@@ -96,7 +96,7 @@ enum evidence { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
 
 /* Returns the ordinal in `theirs` if the rest of the URL equals `ours` and the required evidence exists, otherwise
  * -1. */
-static int64_t matching_ordinal(const struct seat_book *owners, const char *ours, const char *theirs,
+static int64_t matching_ordinal(const struct member_owners *owners, const char *ours, const char *theirs,
                                 enum evidence evidence)
 {
     const char *our_rest = after_name(owners->set->name, ours), *their_rest = after_name(owners->set->name, theirs);
@@ -117,7 +117,7 @@ static int64_t matching_ordinal(const struct seat_book *owners, const char *ours
                : -1;
 }
 
-static int64_t ordinal_of_url(const struct seat_book *owners, const char *url, enum evidence evidence)
+static int64_t ordinal_of_url(const struct member_owners *owners, const char *url, enum evidence evidence)
 {
     int64_t ordinal = -1;
 
@@ -128,7 +128,7 @@ static int64_t ordinal_of_url(const struct seat_book *owners, const char *url, e
     return ordinal;
 }
 
-static int64_t ordinal_by_url(const struct seat_book *owners, const struct member *member, enum evidence evidence)
+static int64_t ordinal_by_url(const struct member_owners *owners, const struct member *member, enum evidence evidence)
 {
     int64_t ordinal = -1;
 
@@ -137,28 +137,28 @@ static int64_t ordinal_by_url(const struct seat_book *owners, const struct membe
     return ordinal;
 }
 
-bool seat_is_ours(const struct seat_book *owners, const struct member *member)
+bool member_owner_is_our_set(const struct member_owners *owners, const struct member *member)
 {
     return (has_record(owners) && set_record_has_id(owners->record, member->id)) ||
            ordinal_by_url(owners, member, BY_RECORD_TOO) >= 0;
 }
 
-bool seat_may_be_ours(const struct seat_book *owners, const struct member *member)
+bool member_owner_may_be_our_set(const struct member_owners *owners, const struct member *member)
 {
-    return seat_is_ours(owners, member) || ordinal_by_url(owners, member, BY_ANY_NAME) >= 0;
+    return member_owner_is_our_set(owners, member) || ordinal_by_url(owners, member, BY_ANY_NAME) >= 0;
 }
 
-int64_t seat_ordinal_by_name(const struct seat_book *owners, const struct member *member)
+int64_t member_owner_ordinal_by_name(const struct member_owners *owners, const struct member *member)
 {
     return ordinal_by_url(owners, member, BY_ANY_NAME);
 }
 
 static bool is_unwanted(const struct stateful_set_facts *set, int64_t ordinal)
 {
-    return ordinal >= 0 && (stateful_set_ends(set) || stateful_set_gave_up(set, ordinal) == TRI_YES);
+    return ordinal >= 0 && (stateful_set_wants_no_pods(set) || stateful_set_excludes(set, ordinal) == TRI_YES);
 }
 
-bool seat_is_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal)
+bool member_owner_is_scaled_down(const struct member_owners *owners, const struct member *member, int64_t *out_ordinal)
 {
     int64_t ordinal = -1;
 
@@ -182,7 +182,8 @@ bool seat_is_left(const struct seat_book *owners, const struct member *member, i
     return true;
 }
 
-bool seat_may_be_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal)
+bool member_owner_may_be_scaled_down(const struct member_owners *owners, const struct member *member,
+                                     int64_t *out_ordinal)
 {
     int64_t ordinal = ordinal_by_url(owners, member, BY_ANY_NAME);
 
@@ -193,15 +194,15 @@ bool seat_may_be_left(const struct seat_book *owners, const struct member *membe
     return true;
 }
 
-static bool answers(const struct seat_book *owners, struct member_id id)
+static bool answers(const struct member_owners *owners, struct member_id id)
 {
-    return owners->view != NULL && cluster_view_who_answers_as(owners->view, owners->cluster, id) != NULL;
+    return owners->view != NULL && cluster_view_find_endpoint(owners->view, owners->cluster, id) != NULL;
 }
 
 /* True if the slot's pod came up without this voter's data: with an empty volume, or with a former member's data that
  * now runs there (a restored volume backup). If the slot never recorded a member, its volume may only have been empty
  * before it joined. While that pod is not wanted it cannot update the record, so it may still hold a voter. */
-static bool came_up_without(const struct seat_book *owners, int64_t ordinal, struct member_id voter)
+static bool came_up_without(const struct member_owners *owners, int64_t ordinal, struct member_id voter)
 {
     for (size_t i = 0; has_record(owners) && i < owners->record->slot_count; i++) {
         const struct record_slot *slot = &owners->record->slots[i];
@@ -214,7 +215,7 @@ static bool came_up_without(const struct seat_book *owners, int64_t ordinal, str
     return false;
 }
 
-static void insert_sorted(struct missing_seats *missing, int64_t ordinal)
+static void insert_sorted(struct missing_voters *missing, int64_t ordinal)
 {
     size_t at = missing->count++;
 
@@ -224,7 +225,7 @@ static void insert_sorted(struct missing_seats *missing, int64_t ordinal)
 }
 
 /* Extends the wanted range by the nearest missing ordinals: first the higher ones, then the lower ones. */
-static void extend_range(const struct stateful_set_facts *set, size_t needed, struct missing_seats *out)
+static void extend_range(const struct stateful_set_facts *set, size_t needed, struct missing_voters *out)
 {
     int64_t start = set->start, end = set->start + set->replicas;
 
@@ -244,8 +245,8 @@ static void extend_range(const struct stateful_set_facts *set, size_t needed, st
 
 /* Returns the ordinal of the pod that holds a voter, by the record or else by its URL; -1 if none of our set is
  * known. */
-static int64_t ordinal_of_voter(const struct seat_book *owners, const struct record_slot *slot, const char *peer_url,
-                                bool *out_is_guess)
+static int64_t ordinal_of_voter(const struct member_owners *owners, const struct record_slot *slot,
+                                const char *peer_url, bool *out_is_guess)
 {
     int64_t ordinal = slot != NULL ? stateful_set_ordinal(owners->set->name, slot->name)
                                    : ordinal_of_url(owners, peer_url, BY_RECORD_TOO);
@@ -253,14 +254,14 @@ static int64_t ordinal_of_voter(const struct seat_book *owners, const struct rec
     if (slot != NULL || ordinal >= 0)
         return ordinal;
     ordinal = ordinal_of_url(owners, peer_url, BY_ANY_NAME);
-    *out_is_guess |= ordinal >= 0 && stateful_set_gave_up(owners->set, ordinal) == TRI_YES;
+    *out_is_guess |= ordinal >= 0 && stateful_set_excludes(owners->set, ordinal) == TRI_YES;
     return ordinal;
 }
 
-bool seat_find_missing(const struct seat_book *owners, const struct member_id *voters,
-                       const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_seats *out)
+bool member_owner_find_missing(const struct member_owners *owners, const struct member_id *voters,
+                               const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_voters *out)
 {
-    struct missing_seats missing = {0};
+    struct missing_voters missing = {0};
     size_t wanted = 0, count = 0;
 
     if (owners->set == NULL || owners->set->answer != API_FOUND || owners->set->is_deleted ||

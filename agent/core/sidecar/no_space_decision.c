@@ -6,7 +6,7 @@
 /* Far enough below NEARLY_FULL_PERCENT that a defragmented file ends up below that limit. */
 enum { MOSTLY_IN_USE_PERCENT = 80 };
 
-bool quota_is_taken(int64_t bytes, int64_t quota_bytes, int percent)
+bool quota_usage_reaches(int64_t bytes, int64_t quota_bytes, int percent)
 {
     return bytes > 0 && quota_bytes > 0 && bytes / percent >= quota_bytes / 100;
 }
@@ -31,7 +31,7 @@ static struct no_space_decision objection(const struct no_space_facts *facts)
 
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
-        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+        const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
         if (endpoint == NULL || !snapshot_is_fit(facts->cluster, member))
             return decided(NO_SPACE_WAIT, REASON_ROOM_HELD_UP, member->id);
         if (facts->quota_bytes[i] <= 0 || endpoint->db_size_bytes <= 0 || endpoint->db_in_use_bytes <= 0)
@@ -47,9 +47,9 @@ static struct member_id first_over_quota(const struct no_space_facts *facts, boo
 
     for (size_t i = 0; i < view->list.count; i++) {
         const struct endpoint_view *endpoint =
-            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
-        if (quota_is_taken(is_in_use ? endpoint->db_in_use_bytes : endpoint->db_size_bytes, facts->quota_bytes[i],
-                           percent))
+            cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id);
+        if (quota_usage_reaches(is_in_use ? endpoint->db_in_use_bytes : endpoint->db_size_bytes, facts->quota_bytes[i],
+                                percent))
             return endpoint->member;
     }
     return (struct member_id){0};
@@ -74,10 +74,10 @@ struct no_space_decision no_space_decide(const struct no_space_facts *facts)
         return decided(NO_SPACE_DISARM, REASON_ROOM_MADE, full);
     if (member_id_is_known(lacks_space))
         return decided(NO_SPACE_WAIT, REASON_ROOM_IN_USE, lacks_space);
-    if (!member_id_is_known(full) || is_within(facts->since_shrink_ms, NO_SPACE_AGAIN_MS) ||
+    if (!member_id_is_known(full) || is_within(facts->since_defrag_ms, NO_SPACE_AGAIN_MS) ||
         is_within(facts->since_disarm_ms, NO_SPACE_AGAIN_MS))
         return decided(NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, full);
-    if (facts->snapshot_is_read || facts->led_ms < ROOM_LED_MS)
+    if (facts->snapshot_in_progress || facts->leader_for_ms < DEFRAG_MIN_LEADER_MS)
         return decision;
-    return decided(NO_SPACE_SHRINK, REASON_ROOM_SHRINKS, full);
+    return decided(NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, full);
 }

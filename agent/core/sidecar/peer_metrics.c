@@ -1,26 +1,26 @@
 #include "usher/core/sidecar/peer_metrics.h"
 
-void hear_begin(struct hear_watch *watch, struct member_id learner, int64_t now_ms)
+void peer_metrics_begin_watch(struct traffic_watch *watch, struct member_id learner, int64_t now_ms)
 {
-    *watch = (struct hear_watch){.learner = learner, .never_ran = true, .read_at_ms = now_ms};
+    *watch = (struct traffic_watch){.learner = learner, .never_ran = true, .read_at_ms = now_ms};
 }
 
-enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct member_id learner,
-                    const struct gauge_reading *reading, int64_t now_ms)
+enum tri peer_metrics_judge_traffic(struct traffic_watch *watch, struct member_id leader, struct member_id learner,
+                                    const struct peer_metrics *reading, int64_t now_ms)
 {
     bool is_continuous;
 
     if (!reading->was_read) {
-        *watch = (struct hear_watch){.learner = learner};
+        *watch = (struct traffic_watch){.learner = learner};
         return TRI_UNKNOWN;
     }
     if (!reading->has_received_bytes)
         return reading->shows_connected ? TRI_UNKNOWN : TRI_NO;
     is_continuous = member_id_equals(watch->learner, learner) &&
                     (member_id_equals(watch->leader, leader) || watch->never_ran) &&
-                    now_ms - watch->read_at_ms <= HEARD_GAP_MS && reading->received_bytes >= watch->bytes;
+                    now_ms - watch->read_at_ms <= TRAFFIC_GAP_MS && reading->received_bytes >= watch->bytes;
     if (!is_continuous) {
-        *watch = (struct hear_watch){.learner = learner, .leader = leader};
+        *watch = (struct traffic_watch){.learner = learner, .leader = leader};
     } else if (reading->received_bytes > watch->bytes) {
         watch->was_heard = true;
         watch->heard_at_ms = now_ms;
@@ -29,11 +29,11 @@ enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct me
     watch->never_ran = false;
     watch->bytes = reading->received_bytes;
     watch->read_at_ms = now_ms;
-    return watch->was_heard && now_ms - watch->heard_at_ms <= HEARD_FRESH_MS ? TRI_YES : TRI_NO;
+    return watch->was_heard && now_ms - watch->heard_at_ms <= TRAFFIC_FRESH_MS ? TRI_YES : TRI_NO;
 }
 
-bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct member_id id,
-                       const struct gauge_reading *reading)
+bool peer_metrics_had_no_traffic(const struct traffic_counters *before, uint64_t raft_term, struct member_id id,
+                                 const struct peer_metrics *reading)
 {
     if (!reading->was_read || before->raft_term != raft_term)
         return false;
@@ -43,7 +43,7 @@ bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct memb
     return false;
 }
 
-void ear_note(struct ear *counters, struct member_id id, const struct gauge_reading *reading)
+void peer_metrics_store(struct traffic_counters *counters, struct member_id id, const struct peer_metrics *reading)
 {
     if (!reading->was_read || counters->count >= MEMBERS_MAX)
         return;

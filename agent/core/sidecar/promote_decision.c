@@ -32,7 +32,7 @@ static void remember_disk(struct promote_progress *progress, const struct promot
 /* A poll in which the learner or the leader does not respond is no progress. */
 static void remember_progress(struct promote_progress *progress, const struct promote_facts *facts)
 {
-    bool is_caught_up = entries_to_go(facts) == 0 && facts->leader_hears != TRI_NO;
+    bool is_caught_up = entries_to_go(facts) == 0 && facts->leader_has_traffic != TRI_NO;
 
     if (!progress->has_begun) {
         progress->has_begun = true;
@@ -135,7 +135,7 @@ static struct promote_decision decide_as_learner(struct promote_progress *progre
     if (facts->samples_wanted == 0 || progress->in_sync_in_a_row < facts->samples_wanted)
         return decided(PROMOTE_WAIT, REASON_CATCHING_UP,
                        entries_to_go(facts) <= PROMOTE_NEAR_ENTRIES ? PROMOTE_NEAR_MS : PROMOTE_FAR_MS);
-    if (facts->leader_hears == TRI_NO)
+    if (facts->leader_has_traffic == TRI_NO)
         return decided(PROMOTE_WAIT, REASON_LEARNER_UNHEARD, PROMOTE_NEAR_MS);
     if (facts->is_reached != TRI_YES)
         return decided(PROMOTE_WAIT, REASON_LEARNER_UNREACHED, PROMOTE_NEAR_MS);

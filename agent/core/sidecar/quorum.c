@@ -9,7 +9,7 @@ void quorum_health_from_view(const struct cluster_view *view, struct quorum_heal
         return;
     for (size_t i = 0; i < view->list.count; i++) {
         const struct endpoint_view *endpoint =
-            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+            cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id);
         out->is_healthy[i] =
             endpoint != NULL && (endpoint->state == ENDPOINT_SERVING || endpoint->state == ENDPOINT_LEARNER);
     }

@@ -9,12 +9,12 @@ size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1
 
 static struct reached_up follow(const struct reached_watch *watch, const struct reached_voter *voter, int64_t now_ms)
 {
-    struct reached_up up = {voter->id, now_ms, voter->way_ms};
+    struct reached_up up = {voter->id, now_ms, voter->response_ms};
 
     for (size_t i = 0; i < watch->up_count; i++)
         if (member_id_equals(watch->up[i].id, voter->id)) {
             up.since_ms = watch->up[i].since_ms;
-            up.way_ms = watch->up[i].way_ms < up.way_ms ? watch->up[i].way_ms : up.way_ms;
+            up.response_ms = watch->up[i].response_ms < up.response_ms ? watch->up[i].response_ms : up.response_ms;
         }
     return up;
 }
@@ -22,8 +22,8 @@ static struct reached_up follow(const struct reached_watch *watch, const struct 
 /* True if the voter's own connection has outlasted a handshake, or its gauge has outlasted any pending dial. */
 static bool reaches(const struct reached_facts *facts, const struct reached_voter *voter, const struct reached_up *up)
 {
-    int64_t hangs_ms = DIAL_MS + ELECTION_ROUND_TRIPS * up->way_ms, steady_ms = REACHED_STEADY_MS;
-    int64_t handshake_ms = facts->is_plain ? 1 : REACHED_STEADY_MS + up->way_ms;
+    int64_t hangs_ms = DIAL_MS + ELECTION_ROUND_TRIPS * up->response_ms, steady_ms = REACHED_STEADY_MS;
+    int64_t handshake_ms = facts->is_plain ? 1 : REACHED_STEADY_MS + up->response_ms;
 
     if (voter->held_ms >= handshake_ms)
         return true;

@@ -10,7 +10,7 @@ static bool stops_after_us(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
 
-    if (leave->is_deadline_over || facts->set_ends || leave->pod_is_deleted == TRI_NO ||
+    if (leave->is_deadline_over || facts->set_wants_no_pods || leave->pod_is_deleted == TRI_NO ||
         !member_id_is_known(leave->ours))
         return false;
     return leave->asked == LEAVE_ASKED_HOOK || (leave->asked == LEAVE_ASKED_HTTP && leave->pod_is_deleted == TRI_YES);
@@ -80,10 +80,10 @@ static bool will_be_promoted(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
     const struct member *member = &leave->view->list.members[index];
-    const struct seat_book owners = leave_seat_book(leave);
+    const struct member_owners owners = leave_member_owners(leave);
 
     return member->is_learner && !member_id_equals(member->id, leave->ours) && can_return(facts, index) &&
-           !seat_is_left(&owners, member, NULL);
+           !member_owner_is_scaled_down(&owners, member, NULL);
 }
 
 static size_t count_coming_learners(const struct restart_facts *facts)

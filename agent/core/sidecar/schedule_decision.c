@@ -16,8 +16,8 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
-bool schedule_is_news(const struct taken_snapshot *reported, const struct taken_snapshot *known, struct cluster_id ours,
-                      int64_t every_ms, int64_t now_s)
+bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known,
+                       struct cluster_id ours, int64_t every_ms, int64_t now_s)
 {
     return is_credible(reported, every_ms, now_s) && !cluster_id_differs(reported->cluster, ours) &&
            (!is_credible(known, every_ms, now_s) || reported->at_s > known->at_s);
@@ -84,7 +84,7 @@ static int64_t backoff_ms(int64_t every_ms, unsigned failures)
 /* Caps the wait, because the situation may change: a member ahead of us fails, or the learner is promoted. */
 static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum reason reason)
 {
-    int64_t poll_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;
+    int64_t poll_ms = part_of(every_ms) < SCHEDULE_POLL_MS ? part_of(every_ms) : SCHEDULE_POLL_MS;
 
     return (struct schedule_decision){
         .action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < poll_ms ? left_ms : poll_ms};
@@ -104,7 +104,7 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     begins_ms += member_list_learner_count(list) > 0 ? part_of(facts->every_ms) : 0;
     if (facts->due_for_ms < begins_ms)
         return wait_for(begins_ms - facts->due_for_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
-    if (facts->another_takes)
+    if (facts->another_in_progress)
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
     if (facts->failures > 0 && facts->since_failure_ms < backoff_ms(facts->every_ms, facts->failures))
         return wait_for(backoff_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
@@ -112,4 +112,4 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
 }
 
-bool schedule_must_let_go(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= BLOCKED_MS; }
+bool schedule_must_abort(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= BLOCKED_MS; }

@@ -25,7 +25,7 @@ USHER_MUST_CHECK struct bolt_stream *bolt_stream_new(struct usher_error *err);
  * member/snap/db) are ignored. */
 void bolt_stream_add(struct bolt_stream *stream, const void *piece, size_t bytes);
 
-/* Call once, after the last piece. err is set unless the result is DATA_SOUND.
+/* Call once, after the last piece. err is set unless the result is DATA_INTACT.
  *   DATA_DAMAGED         "the database is corrupt: ..." or "the database is truncated: ...".
  *   DATA_HEALTH_UNKNOWN  It could not be verified within the memory limit (more than 2^24 pages, which is 64 GiB, or
  * millions of stale references). That is no evidence of damage: warn, and do not call the database verified. */

@@ -11,12 +11,13 @@
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 
 /*
- * Checks the location of the directories (G3), except for PLACE_WAL_ELSEWHERE (wal_header.h) and PLACE_WAL_IS_MOUNT.
- * With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's root mount
+ * Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
+ * DATA_DIR_WAL_IS_MOUNT. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
+ * root mount
  * (/proc/self/mountinfo).
  */
-enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail,
-                               size_t detail_bytes);
+enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
+                                            char *out_detail, size_t detail_bytes);
 /* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the
  * directory. */
 bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes);
@@ -43,8 +44,8 @@ USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *w
  * directory is kept or deleted with it. Archives without a WAL are deleted, and do not count. Archives of data that a
  * restore replaced (archives.h) are neither deleted nor counted.
  */
-USHER_MUST_CHECK bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned keep,
-                                             struct usher_error *err);
+USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep,
+                                              struct usher_error *err);
 
 /*
  * Deletes the temporary files of a bootstrap from a snapshot (core/join/trial_protocol.h). Must not be called while the

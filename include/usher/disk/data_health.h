@@ -35,7 +35,7 @@ enum tri data_holds_keys(const char *data_dir);
  * Reads the current and removed members, the applied index and any CORRUPT alarm from the database. *out is zeroed
  * unless all of it can be read.
  */
-void data_read_past(const char *data_dir, struct database_facts *out);
+void data_read_facts(const char *data_dir, struct database_facts *out);
 
 /* Returns the revision that etcd would serve from the snapshot or member/snap/db at `path`: the maximum of the newest
  * key's revision and the finished and scheduled compaction revisions. 1 for a database without keys; 0 if it cannot be

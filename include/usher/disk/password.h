@@ -15,6 +15,6 @@ USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, char ou
  * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt computation, about 60
  * ms.
  */
-enum tri password_fits_snapshot(const struct tls_settings *settings, const char *path);
+enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path);
 
 #endif

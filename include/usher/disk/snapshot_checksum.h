@@ -6,21 +6,21 @@
 
 #include "usher/util/error.h"
 
-enum { TRAILING_SUM_BYTES = 32 };
+enum { SNAPSHOT_CHECKSUM_BYTES = 32 };
 
-struct trailing_sum {
+struct snapshot_checksum {
     EVP_MD_CTX *sum; /* covers everything except `last` */
-    unsigned char last[TRAILING_SUM_BYTES];
+    unsigned char last[SNAPSHOT_CHECKSUM_BYTES];
     size_t last_bytes;
     uint64_t bytes; /* total added */
 };
 
-/* Call trailing_sum_done() afterwards, even on failure. That function also accepts a zeroed struct. */
-USHER_MUST_CHECK bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err);
-USHER_MUST_CHECK bool trailing_sum_add(struct trailing_sum *sum, const void *piece, size_t bytes,
-                                       struct usher_error *err);
+/* Call snapshot_checksum_done() afterwards, even on failure. That function also accepts a zeroed struct. */
+USHER_MUST_CHECK bool snapshot_checksum_init(struct snapshot_checksum *sum, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_checksum_add(struct snapshot_checksum *sum, const void *piece, size_t bytes,
+                                            struct usher_error *err);
 /* Call once, after the last chunk. Returns true if the checksum matches. */
-USHER_MUST_CHECK bool trailing_sum_is_right(struct trailing_sum *sum);
-void trailing_sum_done(struct trailing_sum *sum);
+USHER_MUST_CHECK bool snapshot_checksum_matches(struct snapshot_checksum *sum);
+void snapshot_checksum_done(struct snapshot_checksum *sum);
 
 #endif

@@ -8,7 +8,7 @@
 #include "usher/core/cluster/set_record.h"
 #include "usher/util/error.h"
 
-struct usher_file {
+struct state_file {
     char pod_namespace[NAME_BYTES], slot[NAME_BYTES]; /* the volume's owner; empty = not yet recorded */
     struct {
         struct cluster_id cluster;
@@ -27,19 +27,20 @@ struct usher_file {
     struct url_list registered;              /* this member's peer URLs in the member list, which its peers dial */
 };
 
-enum usher_file_state { USHER_FILE_UNKNOWN = 0, USHER_FILE_ABSENT, USHER_FILE_READ, USHER_FILE_UNREADABLE };
+enum state_file_result { STATE_FILE_UNKNOWN = 0, STATE_FILE_ABSENT, STATE_FILE_READ, STATE_FILE_UNREADABLE };
 
 /*
  * Ignores unknown JSON fields. A newer format version, or an incomplete pair of IDs, is UNREADABLE, never ABSENT. IDs
  * are hex strings.
  */
-USHER_MUST_CHECK enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out,
-                                                       struct usher_error *err);
+USHER_MUST_CHECK enum state_file_result state_file_read(const char *data_dir, struct state_file *out,
+                                                        struct usher_error *err);
 /* Checks whether the file could be written now. Leaves no file behind. */
-USHER_MUST_CHECK bool usher_file_can_write(const char *data_dir, struct usher_error *err);
+USHER_MUST_CHECK bool state_file_can_write(const char *data_dir, struct usher_error *err);
 /* Preserves an unreadable state file before it is replaced, under a new name that is returned in `out_kept`. */
-USHER_MUST_CHECK bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool state_file_preserve(const char *data_dir, char *out_kept, size_t kept_bytes,
+                                          struct usher_error *err);
 /* Also returns false, and writes nothing, if a member ID lacks its cluster ID. */
-USHER_MUST_CHECK bool usher_file_write(const char *data_dir, const struct usher_file *file, struct usher_error *err);
+USHER_MUST_CHECK bool state_file_write(const char *data_dir, const struct state_file *file, struct usher_error *err);
 
 #endif

@@ -8,7 +8,7 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-struct volume_taker {
+struct volume_sink {
     void *self;
     /*
      * Receives the next chunk; `left_bytes` of the database remain. The last chunk is the SHA-256 of all earlier ones.
@@ -21,7 +21,7 @@ struct volume_taker {
  * etcd may be running on the volume as long as it does not write, which is the case without a quorum. Returns false,
  * without delivering the checksum, if the database is corrupt or changed during the copy.
  */
-USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline,
+USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct volume_sink *taker, struct deadline deadline,
                                   struct usher_error *err);
 
 #endif

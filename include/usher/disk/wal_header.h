@@ -27,7 +27,7 @@ USHER_MUST_CHECK bool wal_header_parse(const uint8_t *bytes, size_t length_bytes
  * data_dir, excluding archives. Returns true with its path in `out_path`. Call it only for an empty data directory
  * (G3): next to valid data, such a WAL is a backup or belongs to another etcd.
  */
-bool wal_lies_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes);
+bool wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes);
 
 /*
  * Returns TRI_YES if etcd holds the flock on member/snap/db, or the launcher is restoring a snapshot there, and TRI_NO
@@ -35,6 +35,6 @@ bool wal_lies_elsewhere(const char *data_dir, const char *wal_dir, char *out_pat
  */
 enum tri wal_etcd_holds_lock(const char *data_dir);
 /* Returns true while the launcher is restoring a snapshot into this directory, which may take minutes. */
-bool wal_is_restored_now(const char *data_dir);
+bool wal_is_being_restored(const char *data_dir);
 
 #endif

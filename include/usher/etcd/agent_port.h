@@ -16,15 +16,15 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
 void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                  bool out_has[MEMBERS_MAX]);
 void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX]);
+                           struct reported_snapshot out[MEMBERS_MAX]);
 void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX]);
-void etcd_agents_ends(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                      struct told_end out[MEMBERS_MAX]);
+void etcd_agents_terminations(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX]);
 void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
-                         struct deadline deadline, struct told_volume *out);
+                         struct deadline deadline, struct volume_report *out);
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
-                     struct neighbour *out_neighbours);
+                     struct peer_agent *out_neighbours);
 
 /* Implements identify_agent() of struct world. */
 void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,

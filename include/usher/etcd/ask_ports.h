@@ -10,16 +10,16 @@
 #define PREFLIGHT_GREETING_KEY "etcd-usher-preflight" /* key in the JSON that a listening preflight returns */
 
 /* These functions implement struct world. */
-void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t count,
-                    const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers);
-void etcd_ask_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
-                    struct started_how *out);
+void etcd_probe_ports(struct etcd_client *client, const char *const *urls, size_t count,
+                      const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers);
+void etcd_read_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct member_settings *out);
 
-void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
-                           struct certificate_times *out);
+void etcd_read_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
+                            struct certificate_times *out);
 
 /* Parses the command line in a member's /debug/vars. Returns false, with *out untouched, if there is none. */
-bool etcd_read_command(const char *text, size_t bytes, struct started_how *out);
+bool etcd_read_command(const char *text, size_t bytes, struct member_settings *out);
 /*
  * Returns a lower bound of the offset between a server's clock and the local one. `date_s` is the server's time,
  * truncated to seconds, in a response that arrived at `now_ms` and took `took_ms`.

@@ -12,6 +12,6 @@
  * Classifies a view that has no member list. If all endpoints appear unreachable, failed DNS lookups and refused
  * connections are checked again. An endpoint whose failure is not confirmed becomes UNKNOWN, and its `problem` is set.
  */
-enum live_cluster doubt_absence(struct cluster_view *view, struct deadline deadline);
+enum live_cluster confirm_unreachable(struct cluster_view *view, struct deadline deadline);
 
 #endif

@@ -14,10 +14,10 @@ enum {
     LOGIN_ADDRESSES_MAX = 8,
     REPLY_BYTES = 1024 * 1024,
     METRICS_BYTES = 4 * 1024 * 1024,
-    FAIR_CHANCE_MS = 20,
-    KNOCK_CHANCE_MS = 5,
-    OWN_CHANCE_MS = 500, /* a learner responds slowly on a busy disk, and no other member can report its progress */
-    SILENCE_KEPT_MS = 1000,
+    OTHERS_GRACE_MS = 20,
+    CONNECT_GRACE_MS = 5,
+    LOCAL_GRACE_MS = 500, /* a learner responds slowly on a busy disk, and no other member can report its progress */
+    UNRESPONSIVE_MEMORY_MS = 1000,
     HELD_TOKENS_MAX = 16,
 };
 
@@ -58,10 +58,10 @@ struct etcd_client {
     struct cached_cluster cached;
     size_t voter_count; /* endpoints that served the last poll, and so can handle a login */
     char voters[LOGIN_ADDRESSES_MAX][URL_BYTES];
-    /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LISTS_BY_QUORUM); otherwise 0. */
+    /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LINEARIZABLE_LIST); otherwise 0. */
     struct member_id linearizable_member;
     /* a signal interrupts the call, with an unknown outcome; set for calls that may take minutes */
-    bool gives_way;
+    bool is_interruptible;
     size_t held_count, held_next; /* when full, the oldest entry is replaced */
     size_t dns_count, dns_next;   /* likewise */
     size_t silent_count;
@@ -87,7 +87,7 @@ USHER_MUST_CHECK bool etcd_client_init(struct etcd_client *client, const struct 
                                        struct usher_error *err);
 void etcd_client_done(struct etcd_client *client);
 
-USHER_MUST_CHECK bool etcd_client_look(struct etcd_client *client, const struct look_request *request,
+USHER_MUST_CHECK bool etcd_client_poll(struct etcd_client *client, const struct poll_request *request,
                                        struct deadline deadline, struct cluster_view *out_view,
                                        struct usher_error *err);
 /* Reads each member's status. For a learner that rejects the token it uses the metrics, which need no token. */
@@ -97,11 +97,12 @@ void etcd_client_statuses(struct etcd_client *client, const char *const *address
 USHER_MUST_CHECK bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
                                            struct cluster_id *out_cluster, struct member_id *out_from,
                                            struct member_list *out_list);
-void etcd_client_gauges(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
-                        struct deadline deadline, struct gauge_reading *out_readings);
-void etcd_client_hear(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
-                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                      struct gauge_reading *out_readings);
+void etcd_client_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
+                              struct member_id target, struct deadline deadline, struct peer_metrics *out_readings);
+void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
+                                            struct member_id target, struct deadline deadline,
+                                            struct etcd_status *out_statuses, bool *out_known,
+                                            struct peer_metrics *out_readings);
 /* What a response must contain to count as a success. */
 enum reply_kind {
     REPLY_HEADER = 0, /* a header with the cluster and member IDs */
@@ -132,9 +133,9 @@ const char *etcd_client_token(const struct etcd_client *client, const char *addr
  * Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
  * newer ones.
  */
-void etcd_client_token_taken(struct etcd_client *client, const char *address);
+void etcd_client_token_accepted(struct etcd_client *client, const char *address);
 /* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
-void etcd_client_token_given(struct etcd_client *client, const char *address, const char *token);
+void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
 /* Sets the cluster of the local member. A change, as after a restore, discards all tokens. */
 void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
 /* Records that this member rejected a call for an invalid or missing token. The next login tries it first. */

@@ -24,7 +24,7 @@ USHER_MUST_CHECK bool etcd_wire_is_object(const char *text, size_t bytes);
 USHER_MUST_CHECK bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out_header,
                                           struct member_list *out_list_or_null, struct usher_error *err);
 /* Recognizes the member list of `etcd grpc-proxy`, which contains the proxy itself, without an ID. */
-bool etcd_wire_is_proxys_list(const char *text, size_t bytes);
+bool etcd_wire_is_proxy_list(const char *text, size_t bytes);
 USHER_MUST_CHECK bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *out,
                                             struct usher_error *err);
 /* Parses the new member's ID from a member add response. */
@@ -76,11 +76,11 @@ bool etcd_wire_counts_peers(const char *text, size_t bytes);
 USHER_MUST_CHECK bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out);
 
 /* Parses the average round-trip time to each peer. Peers that have not been measured yet are omitted. */
-void etcd_wire_read_ways(const char *text, size_t bytes, struct member_ways *out);
+void etcd_wire_read_round_trips(const char *text, size_t bytes, struct member_round_trips *out);
 /* Parses the member's backend quota. Returns false if it is not reported or there is none. */
 bool etcd_wire_read_quota(const char *text, size_t bytes, int64_t *out_bytes);
 
 /* Parses the peer metrics about `target` from Prometheus text. */
-void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id target, struct gauge_reading *out);
+void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_id target, struct peer_metrics *out);
 
 #endif

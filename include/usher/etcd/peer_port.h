@@ -6,7 +6,8 @@
 #include "usher/etcd/etcd_client.h"
 
 /* Resolves all URLs in parallel. An entry has no address if its URL has no port, or DNS returned none in time. */
-void etcd_places(const char *const *urls, size_t count, struct deadline deadline, struct url_place *out_places);
+void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
+                       struct resolved_url *out_places);
 
 /*
  * Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another

@@ -4,7 +4,7 @@
 
 #include "usher/etcd/etcd_client.h"
 
-void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body,
-                     struct deadline deadline, struct plain_answer *out);
+void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+                            struct deadline deadline, struct plain_response *out);
 
 #endif

@@ -7,7 +7,7 @@
 #include "usher/core/cluster/reach.h"
 #include "usher/util/deadline.h"
 
-enum { REACH_URLS_MAX = 256, REACH_KNOCKS_MAX = 512 };
+enum { REACH_URLS_MAX = 256, REACH_PROBES_MAX = 512 };
 
 /*
  * Resolves each URL (scheme://HOST:PORT) and connects to all its addresses, in parallel. Sends nothing, and closes each

@@ -23,12 +23,12 @@ enum { HTTP_BATCH_MAX = 256, HTTP_URL_BYTES = 512 };
 struct http_tls {
     const char *ca_file, *cert_file, *key_file, *server_name;
     /* After a rotation, keep the last working files in memory, and try them if a server rejects the new ones. */
-    bool keeps_former;
+    bool keeps_previous;
     /*
      * Limit to TLS 1.2. With 1.3 a server rejects the client certificate after the handshake, and its alert may be lost
      * when it closes the connection.
      */
-    bool hears_refusals;
+    bool limits_to_tls12;
 };
 
 struct http_reply;
@@ -66,11 +66,11 @@ struct http_request {
      * For a write: reuse a connection that was active in the last two seconds, and still send at most once. If it dies
      * at that moment the outcome is unknown, whereas a new connection would have succeeded.
      */
-    bool takes_kept;
+    bool reuses_connection;
     const struct http_grpc *grpc; /* borrowed; NULL = no gRPC fallback */
     bool is_grpc_first;           /* start with gRPC; the caller handles any fallback to JSON */
     size_t max_body_bytes;
-    bool takes_gzip; /* accept a compressed body, if libcurl supports gzip */
+    bool accepts_gzip; /* accept a compressed body, if libcurl supports gzip */
     /*
      * Called after each chunk of the body. Returning true skips the rest, and completes the reply as ANSWERED. NULL =
      * read the whole body.
@@ -100,13 +100,13 @@ struct http_reply {
      * The failure says nothing about the server: the DNS lookup did not finish in time, or this machine had no socket
      * or memory for the attempt.
      */
-    bool nothing_learnt;
+    bool is_inconclusive;
     bool was_refused;    /* connection refused, as opposed to a timeout or "no route" */
     bool name_not_found; /* no such name, or the name server failed */
     bool was_cut_short;  /* interrupted before the deadline, so the missing response proves nothing */
     enum http_distrust distrust;
-    bool is_out_of_time; /* a certificate is expired or not yet valid; `problem` has the dates */
-    bool speaks_http2;   /* the server supports only HTTP/2 */
+    bool has_invalid_dates; /* a certificate is expired or not yet valid; `problem` has the dates */
+    bool speaks_http2;      /* the server supports only HTTP/2 */
     /*
      * the connection closed after the request, without a response: the server died, or uses another protocol over TLS
      */
@@ -138,7 +138,7 @@ bool http_client_speaks_grpc(const struct http_client *client, const char *url);
 /* Returns the validity period of the last certificate that this server presented; zeroed if there was none. */
 struct certificate_times http_client_certificate_times(const struct http_client *client, const char *url);
 /* Returns the number of servers that accept only the certificates from before the last rotation. */
-size_t http_client_former_hosts(const struct http_client *client);
+size_t http_client_previous_tls_hosts(const struct http_client *client);
 /*
  * Returns true if the client certificate and key have been unusable for 10 s, as with a new certificate and an old key.
  */
@@ -155,7 +155,7 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
 /* Moves the batch's deadline to `deadline`, if that is earlier. */
 void http_batch_end_by(struct http_batch *batch, struct deadline deadline);
 /* Returns true while the request with this tag waits for its TCP connection. May be called from a callback. */
-bool http_batch_knocks(const struct http_batch *batch, const void *tag);
+bool http_batch_is_connecting(const struct http_batch *batch, const void *tag);
 /*
  * Runs until all requests complete or the deadline passes, then frees the batch. Incomplete requests are reported as
  * UNKNOWN or NOT_SENT. With `can_be_interrupted`, it ends early when wake_fd becomes readable, and returns false if

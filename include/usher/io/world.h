@@ -33,7 +33,7 @@
  * skips our own addresses, including loopback, and unresolvable ones (which stay in the view as UNREACHABLE, with the
  * error).
  */
-struct look_request {
+struct poll_request {
     size_t address_count;
     struct {
         const char *text;
@@ -41,16 +41,16 @@ struct look_request {
         /*
          * It did not respond in the last poll. Once all others have responded, it gets only as long again as they took.
          */
-        bool was_silent;
+        bool was_unresponsive;
     } addresses[ENDPOINTS_MAX];
     /*
      * Return once one endpoint has served a linearizable read and the others have had a grace period (as long again as
      * the first took, at least 20 ms), so that a black-holed endpoint does not use up the deadline. If false, wait for
      * all endpoints, for callers that need every voter.
      */
-    bool first_barrier_is_enough;
+    bool first_linearizable_read_is_enough;
     /* Minimum grace period for the other endpoints, which may be distant; 0 = the default above. */
-    int64_t others_get_ms;
+    int64_t others_grace_ms;
     /*
      * Take the member list only from an endpoint of this cluster (0 = any cluster). Endpoints of other clusters still
      * appear in the view.
@@ -83,28 +83,28 @@ struct etcd_status { /* as reported by one member */
 };
 
 /* Receives a snapshot as it is streamed. */
-struct snapshot_taker {
+struct snapshot_sink {
     void *self;
     /* Receives the next chunk; `left_bytes` of the database remain. Returns false and sets err to abort. */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
 };
 
-struct told_volume; /* core/operate/rescue_decision.h */
+struct volume_report; /* core/operate/rescue_decision.h */
 
 enum snapshot_progress {
     SNAPSHOT_PROGRESS_UNKNOWN = 0, /* none was started, or its result was already returned */
-    SNAPSHOT_GOES_ON,
+    SNAPSHOT_RUNNING,
     SNAPSHOT_DONE,
     SNAPSHOT_FAILED,
 };
 
-struct told_snapshot {
+struct reported_snapshot {
     struct taken_snapshot last; /* the latest one that the agent knows of, from any member */
     bool is_taking;             /* that agent is taking a snapshot now */
 };
 
 /* A member's raw HTTP response. */
-struct plain_answer {
+struct plain_response {
     long status;              /* HTTP status; 0 = no complete response, and `text` has the error */
     struct bounded_text text; /* the caller releases it with bounded_text_done() */
     /* Optional, set by the caller of a GET: receives the body of a 200 response piece by piece, in place of `text`.
@@ -117,7 +117,7 @@ struct tls_files { /* file names for peer TLS; "" = none */
     const char *authority, *certificate, *key;
 };
 
-enum { RESTORE_WORDS_BYTES = 768 };
+enum { RESTORE_STATUS_BYTES = 768 };
 
 struct world {
     void *self;
@@ -127,8 +127,8 @@ struct world {
      * Polls the endpoints with parallel linearizable reads. Returns false only on a local failure (no memory, no
      * socket); the cluster state is then LIVE_UNKNOWN.
      */
-    USHER_MUST_CHECK bool (*look)(void *self, const struct look_request *request, struct deadline deadline,
-                                  struct cluster_view *out_view, struct usher_error *err);
+    USHER_MUST_CHECK bool (*poll_cluster)(void *self, const struct poll_request *request, struct deadline deadline,
+                                          struct cluster_view *out_view, struct usher_error *err);
     /* Status of several addresses in parallel. out_known[i] says whether out_statuses[i] was filled. */
     void (*statuses)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                      struct etcd_status *out_statuses, bool *out_known);
@@ -140,15 +140,15 @@ struct world {
                                       struct cluster_id *out_cluster, struct member_id *out_from,
                                       struct member_list *out_list);
     /* Reads the peer metrics about `target` from /metrics of each address, in parallel. */
-    void (*gauges)(void *self, const char *const *addresses, size_t count, struct member_id target,
-                   struct deadline deadline, struct gauge_reading *out_readings);
+    void (*read_peer_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings);
     /*
      * Reads statuses and peer metrics in one round trip. The first address is that of `target`, which has no peer
      * metrics about itself.
      */
-    void (*hear)(void *self, const char *const *addresses, size_t count, struct member_id target,
-                 struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                 struct gauge_reading *out_readings);
+    void (*read_statuses_and_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
+                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                                      struct peer_metrics *out_readings);
     /* Lists the connections to the local peer port, from this machine's TCP table. May be NULL. */
     void (*peer_callers)(void *self, struct tcp_callers *out);
     /* Each write goes to one address, without checking which etcd is there; `out` identifies its cluster. */
@@ -168,13 +168,13 @@ struct world {
     /* Probes the reachability of each client or peer URL, in parallel and without side effects. */
     void (*reach)(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach);
     /* Resolves each URL, in parallel. A name that does not resolve in time has no address. */
-    void (*places)(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                   struct url_place *out_places);
+    void (*resolve_urls)(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                         struct resolved_url *out_places);
     /*
      * Checks whether a peer dials this local peer URL. Listens on its port until the first connection or the deadline,
      * and closes it before returning. TRI_UNKNOWN if the port cannot be bound. May be NULL.
      */
-    enum tri (*is_called)(void *self, const char *peer_url, struct deadline deadline);
+    enum tri (*peer_port_is_dialed)(void *self, const char *peer_url, struct deadline deadline);
     /* True if an etcd responds at this peer URL and knows one of these members. Has no side effects. */
     bool (*knows_members)(void *self, const char *peer_url, const struct member_list *list, struct deadline deadline);
     /*
@@ -183,19 +183,19 @@ struct world {
     void (*agents)(void *self, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]);
     /* Queries the agent next to each client URL, in parallel, whether or not its etcd runs. May be NULL. */
     void (*neighbours)(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                       struct neighbour *out_neighbours);
+                       struct peer_agent *out_neighbours);
     /* Asks the agent next to this client URL. Answers from agents of cluster `ours` are ignored. NULL = agents are not
      * asked. */
     void (*identify_agent)(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
                            struct agent_identity *out);
     /* Proposes a no-op raft entry (an alarm list request to a voter), to unblock whatever waits for the next entry. */
-    void (*nudge)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
+    void (*propose_noop)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
     /*
      * Streams a snapshot, byte for byte what `etcdctl snapshot save` writes. For admin commands only. Aborts after 30 s
      * without data, or on a stop request. Returns true only if the checksum is correct; otherwise sets err, and the
      * received data is not a snapshot.
      */
-    USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_taker *taker,
+    USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *taker,
                                       struct deadline deadline, struct usher_error *err);
     /*
      * Hashes the keys at `revision`. The member reads all keys and applies no writes meanwhile, so never ask a quorum
@@ -215,7 +215,7 @@ struct world {
      * Makes all members update their count of free pages shortly afterwards. They do that on a write, so this grants a
      * lease without keys that expires by itself.
      */
-    void (*recount)(void *self, const char *address, struct deadline, struct etcd_answer *out);
+    void (*refresh_free_pages)(void *self, const char *address, struct deadline, struct etcd_answer *out);
     /* Defragments the member's database. The member serves no requests meanwhile. */
     void (*defragment)(void *self, const char *address, struct deadline, struct etcd_answer *out);
     /* Asks the agents beside these members for the free bytes on their data volumes, by index. Entries stay as they are
@@ -239,7 +239,7 @@ struct world {
      * idempotent.
      */
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
-                struct plain_answer *out);
+                struct plain_response *out);
     /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */
     enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
     /* Creates our user and enables authentication (etcd/auth_state.h). NULL only where auth_is_enabled is. */
@@ -253,8 +253,8 @@ struct world {
     void (*certificates)(void *self, const char *const *urls, size_t count, struct deadline deadline,
                          struct certificate_times *out);
     /* Reads each member's startup flags, in parallel. What a member does not report stays zeroed. May be NULL. */
-    void (*ask_flags)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                      struct started_how *out);
+    void (*read_member_flags)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                              struct member_settings *out);
 
     /* -- scheduled snapshots (agent/sidecar/snapshot.c); NULL = none are taken -- */
     /*
@@ -267,28 +267,28 @@ struct world {
      * Returns the progress without blocking. DONE fills `out`, and FAILED fills err with the child's last error; each
      * is returned once.
      */
-    enum snapshot_progress (*ask_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
+    enum snapshot_progress (*poll_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
     /* Tells the child to exit; its progress becomes FAILED shortly afterwards. */
     void (*end_snapshot)(void *self);
     /* Reads the snapshot status of each member's agent, by index; zeroed = no snapshot, or no response. */
-    void (*told_snapshots)(void *self, const struct member_list *list, struct deadline deadline,
-                           struct told_snapshot out[MEMBERS_MAX]);
+    void (*read_agent_snapshots)(void *self, const struct member_list *list, struct deadline deadline,
+                                 struct reported_snapshot out[MEMBERS_MAX]);
 
     /*
      * Reads the volume status of the agent next to each client URL, in parallel. Pass `out` zeroed; an entry stays
      * zeroed without a response. Each agent also reads the set record in its next iteration. May be NULL.
      */
-    void (*told_volumes)(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct told_volume *out);
+    void (*read_agent_volumes)(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                               struct volume_report *out);
 
     /* -- automatic defragmentation (defrag_schedule.c); NULL = it never runs -- */
     /*
      * Starts `etcd-usher shrink` as a child process, which exits with this process, or at the deadline. Only one runs
      * at a time.
      */
-    USHER_MUST_CHECK bool (*begin_shrink)(void *self, struct deadline deadline, struct usher_error *err);
+    USHER_MUST_CHECK bool (*begin_defrag)(void *self, struct deadline deadline, struct usher_error *err);
     /* Returns the result without blocking. TRI_UNKNOWN: running, or not started. TRI_NO: err has its last error. */
-    enum tri (*ask_shrink)(void *self, struct usher_error *err);
+    enum tri (*poll_defrag)(void *self, struct usher_error *err);
 
     /* Clears one alarm; etcd refuses writes until all are cleared. NULL = alarms are never cleared. */
     void (*disarm)(void *self, const char *address, struct alarm alarm, struct deadline, struct etcd_answer *out);
@@ -298,8 +298,8 @@ struct world {
      * Identifies what responds at each URL, in parallel. `files_or_null` replaces the client certificate and CA for
      * these requests, and must live as long as the world.
      */
-    void (*ask_ports)(void *self, const char *const *urls, size_t count, const struct tls_files *files_or_null,
-                      struct deadline deadline, struct port_answer *out_answers);
+    void (*probe_ports)(void *self, const char *const *urls, size_t count, const struct tls_files *files_or_null,
+                        struct deadline deadline, struct port_answer *out_answers);
     /*
      * Starts listening on this local peer URL, and responds to every request with `greeting` and nothing else. Binds
      * the address that the URL resolves to if that is local, else all addresses. Returns false if the port cannot be
@@ -308,7 +308,7 @@ struct world {
     USHER_MUST_CHECK bool (*hold_port)(void *self, const char *url, const char *greeting, bool *out_is_taken,
                                        struct usher_error *err);
     /* Returns the distinct addresses that have sent a request to that port since the last call. */
-    size_t (*callers)(void *self, char (*out_addresses)[PLACE_BYTES], size_t max);
+    size_t (*callers)(void *self, char (*out_addresses)[RESOLVED_ADDRESS_BYTES], size_t max);
 
     /*
      * Reads the flags of the local etcd from our pod's spec, or from the ETCD_* variables that we share with it. Pass
@@ -330,13 +330,13 @@ struct world {
      * provide that now. Only the bootstrap member calls this.
      */
     bool (*elder_volumes)(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                          struct elder_volumes *out);
+                          struct older_volumes *out);
     /*
      * Asks each member's agent whether its pod is terminating, in parallel and by index. For members whose pods the API
      * does not know. May be NULL.
      */
-    void (*told_ends)(void *self, const struct member_list *list, struct deadline deadline,
-                      struct told_end out[MEMBERS_MAX]);
+    void (*read_terminations)(void *self, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX]);
     /* Records an event on our pod; best effort, 1 s at most. */
     void (*event)(void *self, bool is_warning, const char *reason, const char *message);
 
@@ -344,7 +344,7 @@ struct world {
      * Sets whether a signal or a wakeup interrupts API calls, including those of the set record's store. An interrupted
      * call ends as if at its deadline, so the outcome of a write is unknown. Initially off.
      */
-    void (*api_gives_way)(void *self, bool gives_way);
+    void (*set_api_interruptible)(void *self, bool is_interruptible);
 
     /*
      * Downloads the snapshot in --restore-from to `path`, where it appears only once it is complete and verified. The
@@ -352,7 +352,7 @@ struct world {
      * progress. A failed download is retried after a delay. Never returns READY: check for the file instead. If NULL,
      * nothing is downloaded and no cluster is bootstrapped.
      */
-    enum restore_state (*fetch)(void *self, const char *path, char out_text[RESTORE_WORDS_BYTES]);
+    enum restore_state (*fetch)(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES]);
 
     /*
      * Checks the integrity of the data by reading it as etcd would, while no etcd has it open (disk/data_health.h). If

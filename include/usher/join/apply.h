@@ -31,16 +31,16 @@ USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision
  * For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted
  * learner. Best effort; returns true if no such member is left.
  */
-bool apply_take_back(struct usher *usher, struct deadline deadline, struct usher_error *err);
+bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
 /* Writes usher->notes to usher.json, with our slot and namespace filled in. */
-USHER_MUST_CHECK bool apply_notes(struct usher *usher, struct usher_error *err);
+USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
 
 /*
  * Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->notes. Does not write
  * the file.
  */
-void apply_note_members(struct usher *usher, struct member_id ours);
+void apply_state_set_members(struct usher *usher, struct member_id ours);
 
 /*
  * ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
@@ -54,7 +54,7 @@ USHER_MUST_CHECK bool apply_record_adopt(struct usher *usher, struct cluster_id 
  * Marks the set as migrated away, when its last member leaves a cluster that continues elsewhere. An empty volume in
  * this set then needs an operator's approval. Reads the record, and makes one compare-and-swap attempt.
  */
-USHER_MUST_CHECK bool apply_record_moved(struct usher *usher, struct deadline deadline, struct usher_error *err);
+USHER_MUST_CHECK bool apply_record_migrated(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
 /*
  * Stores the last successful snapshot in the record, which the caller has just read. Makes one compare-and-swap

@@ -16,12 +16,13 @@ USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline dea
  * Bootstraps a cluster: saves our nonce durably on the volume, claims the set record by compare-and-swap, then writes
  * the plan. Returns false if the record has another claim or a cluster ID, which the next observation shows.
  */
-USHER_MUST_CHECK bool apply_found(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
+USHER_MUST_CHECK bool apply_bootstrap(struct usher *usher, const struct join_decision *decision,
+                                      struct usher_error *err);
 /*
  * Lets the launcher run a bootstrap plan again, which it otherwise does only once. Call it only right after a decision
  * has confirmed that plan.
  */
-USHER_MUST_CHECK bool apply_found_again(struct usher *usher, struct usher_error *err);
+USHER_MUST_CHECK bool apply_rearm_bootstrap(struct usher *usher, struct usher_error *err);
 /* Applies a forget= permit: removes the permit and clears the record in one compare-and-swap. */
 USHER_MUST_CHECK bool apply_forget(struct usher *usher, const struct permit *permit, struct usher_error *err);
 /* Removes a permit from its source: the record (by compare-and-swap) or the file usher-permit. */

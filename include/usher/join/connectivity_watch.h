@@ -9,7 +9,8 @@
  * Reads the peer metrics of the view's voters, except `target`, once and in parallel, and returns the verdict so far.
  * Without a member list or memory, returns UNKNOWN and leaves the watch unchanged.
  */
-enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world,
-                                    const struct cluster_view *view, struct member_id target, struct deadline deadline);
+enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch, const struct world *world,
+                                               const struct cluster_view *view, struct member_id target,
+                                               struct deadline deadline);
 
 #endif

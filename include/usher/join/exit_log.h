@@ -7,19 +7,19 @@
 
 #include "usher/settings/settings.h"
 
-enum { LAST_WORDS_BYTES = 768 };
+enum { EXIT_LOG_BYTES = 768 };
 
 /* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. */
-void last_words_read_line(const char *line, char out[LAST_WORDS_BYTES]);
+void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES]);
 /*
  * Reads the last error of the etcd that exited last; "" if unknown. The launcher captures it only if the previous etcd
  * never served.
  */
-void last_words_of_etcd(const struct settings *settings, char out[LAST_WORDS_BYTES]);
+void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES]);
 /*
  * Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
  * captured afresh.
  */
-void last_words_forget(const struct settings *settings);
+void exit_log_clear(const struct settings *settings);
 
 #endif

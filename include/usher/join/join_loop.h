@@ -7,7 +7,7 @@
 
 #include "usher/join/usher.h"
 
-struct join_turn {
+struct join_iteration {
     struct join_decision decision;
     bool is_finished; /* a plan was written (START, START_JOINING, FOUND), or KEEP, HOLD_REMOVED */
     bool is_refused;
@@ -18,7 +18,8 @@ struct join_turn {
  * Runs one iteration, and leaves its message in usher->message. Returns false and sets err on a local failure; a retry
  * may help.
  */
-USHER_MUST_CHECK bool join_turn(struct usher *usher, struct join_turn *out_iteration, struct usher_error *err);
+USHER_MUST_CHECK bool join_iteration(struct usher *usher, struct join_iteration *out_iteration,
+                                     struct usher_error *err);
 
 /*
  * Iterates until the join is finished or refused, a stop is requested, or the deadline passes. Logs each new wait, and

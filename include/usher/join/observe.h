@@ -1,6 +1,6 @@
 /*
  * Collects the facts for the join decision from the disk, the plan directory, the set record and etcd. It decides
- * nothing, and what cannot be read stays unknown. Polling etcd is limited to LOOK_MS, or to LOOK_WITH_DATA_MS if there
+ * nothing, and what cannot be read stays unknown. Polling etcd is limited to LOOK_MS, or to POLL_WITH_DATA_MS if there
  * is data without the left mark (I10).
  */
 #ifndef USHER_JOIN_OBSERVE_H
@@ -10,15 +10,15 @@
 #include "usher/join/usher.h"
 
 enum {
-    LOOK_WITH_DATA_MS = 3000,
+    POLL_WITH_DATA_MS = 3000,
     LOOK_MS = 5000,
-    AWAITED_LOOK_MS = 200, /* long enough to see that an endpoint is up */
+    AWAITED_POLL_MS = 200, /* long enough to see that an endpoint is up */
     RECORD_READ_MS = 1000,
-    GAUGE_READ_MS = 1000,
+    PEER_METRICS_READ_MS = 1000,
     API_READ_MS = 1000,
     CLAIMS_READ_MS = 10 * 1000, /* one sequential call for each pod of the set, once in a cluster's lifetime */
-    HEALTH_LOOK_MS = 1000,
-    WAYS_MS = 1000,
+    HEALTH_POLL_MS = 1000,
+    REACHABILITY_MS = 1000,
     REFUSAL_KEPT_MS = 60 * 1000 /* then the add is retried: --max-learners may have changed */
 };
 
@@ -35,7 +35,7 @@ void observe_log(struct usher *usher);
 /* Fills facts.has_v2_keys, if the local etcd version would fail on v2 keys. */
 void observe_v2_keys(struct usher *usher);
 /* Fills facts.founding, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
-void observe_founding(struct usher *usher);
+void observe_bootstrap(struct usher *usher);
 /*
  * Fills facts.restore, if the facts so far say that this pod bootstraps from a snapshot. Starts the download and
  * reports its progress (observe_restore.c).
@@ -44,7 +44,7 @@ void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
 void observe_quota(struct usher *usher);
 /* Fills facts.ways, if the facts so far lead to ADD (observe_reachability.c). */
-void observe_ways(struct usher *usher);
+void observe_reachability(struct usher *usher);
 /* The first part of that, run unconditionally: probes the reachability of each peer URL. */
 void observe_reach(struct usher *usher, struct deadline deadline);
 /* Fills facts.etcd_starts, if the other facts say that this pod is about to be added (observe_trial.c). */
@@ -57,11 +57,11 @@ void observe_sync(struct usher *usher);
  */
 void observe_here(struct usher *usher);
 /* True if one of `urls` resolves to the same address as one of our peer URLs. */
-bool observe_leads_here(const struct usher *usher, const struct url_list *urls, struct deadline deadline);
+bool observe_resolves_to_us(const struct usher *usher, const struct url_list *urls, struct deadline deadline);
 /* Finds the member whose peer URL resolves to the same address as ours. `except` is our own entry, if any. */
 struct url_holder observe_url_holder(const struct usher *usher, struct member_id except, struct deadline deadline);
 /* Polls into usher->view. On a local failure, returns false and clears the view, so that stale results are not used. */
-USHER_MUST_CHECK bool observe_look(struct usher *usher, const struct look_request *request, struct deadline deadline,
+USHER_MUST_CHECK bool observe_poll(struct usher *usher, const struct poll_request *request, struct deadline deadline,
                                    struct usher_error *err);
 /* Polls all known endpoints: --endpoints and the last seen client URLs. */
 void observe_cluster(struct usher *usher, struct deadline deadline);
@@ -70,8 +70,8 @@ void observe_cluster(struct usher *usher, struct deadline deadline);
  * Add addresses to a poll request. The first function adds one, unless it is empty or a duplicate. The second adds
  * --endpoints, and the last seen client URLs from usher.json and the set record.
  */
-void observe_add_address(struct look_request *request, const char *text, bool is_remembered);
-void observe_add_known_addresses(const struct usher *usher, struct look_request *request);
+void observe_add_address(struct poll_request *request, const char *text, bool is_remembered);
+void observe_add_known_addresses(const struct usher *usher, struct poll_request *request);
 
 /* Determines which listed members are healthy, for the quorum rule. Queries those that the poll missed, in parallel. */
 void observe_health(const struct usher *usher, struct quorum_health *out);
@@ -79,6 +79,6 @@ void observe_health(const struct usher *usher, struct quorum_health *out);
  * Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
  * (observe_peer_traffic.c).
  */
-void observe_heard(const struct usher *usher, struct quorum_health *health);
+void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
 
 #endif

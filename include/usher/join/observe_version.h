@@ -11,11 +11,11 @@
  */
 #define ETCD_VERSION_FILE "etcd-version"
 
-enum { VERSIONS_LOOK_MS = 1000, VERSIONS_KEPT_MS = 10 * 1000, LOG_READ_MS = 1000 };
+enum { VERSIONS_POLL_MS = 1000, VERSIONS_CACHED_MS = 10 * 1000, LOG_READ_MS = 1000 };
 
 /*
  * Call this after each poll. Caches the reported versions, and copies the known ones into the view's member list. With
- * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_KEPT_MS. With data it
+ * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_CACHED_MS. With data it
  * sends no requests.
  */
 void observe_member_versions(struct usher *usher);

@@ -13,7 +13,7 @@ struct asked_volumes {
     size_t count;
     const char
         *urls[ASKED_VOLUMES_MAX]; /* borrowed from the usher's view and record: valid until either is read again */
-    struct told_volume volumes[ASKED_VOLUMES_MAX];
+    struct volume_report volumes[ASKED_VOLUMES_MAX];
 };
 
 /* -- observe_restore.c -- */

@@ -12,7 +12,7 @@
 
 /* Counters since the start, for metrics. */
 struct usher_counters {
-    uint64_t looks, look_failures, adds, removals, promotions, leader_moves, url_updates, archives, record_writes,
+    uint64_t looks, poll_failures, adds, removals, promotions, leader_moves, url_updates, archives, record_writes,
         waits;
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
@@ -39,18 +39,18 @@ struct usher {
     /* -- last observation -- */
     struct cluster_view view;
     /* The view's list is etcd's response to our own change; the next observation uses it instead of polling. */
-    bool list_is_told;
+    bool list_is_from_own_change;
     struct set_record record, edited; /* as read; as it will be written */
     int64_t record_read_at_ms;        /* -1 = stale: read it again before use */
     /* in this iteration, existing data starts by then, without waiting for responses (I10) */
     struct deadline start_by;
-    struct usher_file notes; /* usher.json */
-    enum usher_file_state notes_state;
+    struct state_file state_file; /* usher.json */
+    enum state_file_result state_file_status;
     struct join_facts facts; /* points into the view, the record and the member state above */
     struct permit_list file_permits;
-    struct gauge_watch gauge;
+    struct connectivity_watch gauge;
     char place_detail[PATH_BYTES];
-    struct usher_error wal_problem, record_problem, notes_problem;
+    struct usher_error wal_problem, record_problem, state_file_problem;
 
     /* -- timers and the current wait -- */
     enum reason waiting_for; /* reason of the current wait; UNKNOWN = not waiting */
@@ -60,14 +60,14 @@ struct usher {
     enum reason last_logged;        /* the last decision that was logged; UNKNOWN after a wait */
     bool last_logged_had_permit;    /* that message named a permit that would help */
     int64_t record_unread_since_ms; /* -1 = the last read succeeded, or none was tried */
-    int64_t looking_since_ms;       /* start of the state that J3 and J14 time; -1 = none */
+    int64_t observing_since_ms;     /* start of the state that J3 and J14 time; -1 = none */
     int64_t our_removal_at_ms;      /* our last REMOVE of our own entry; -1 = none */
-    int64_t ways_asked_since_ms; /* start of consecutive polls that probed the peer URLs; -1 = the last one did not */
-    int64_t trial_since_ms;      /* start of the wait for the launcher's trial result; -1 = not waiting */
-    bool has_launcher;           /* the pod's spec starts etcd through the launcher */
-    char etcd_words[768];        /* why the local etcd cannot start */
-    char restore_words[RESTORE_WORDS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
-    char advice[RESTORE_ADVICE_BYTES];       /* restore_advice.c */
+    int64_t probing_since_ms; /* start of consecutive polls that probed the peer URLs; -1 = the last one did not */
+    int64_t trial_since_ms;   /* start of the wait for the launcher's trial result; -1 = not waiting */
+    bool has_launcher;        /* the pod's spec starts etcd through the launcher */
+    char etcd_error[768];     /* why the local etcd cannot start */
+    char restore_status[RESTORE_STATUS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
+    char advice[RESTORE_ADVICE_BYTES];         /* restore_advice.c */
     int64_t advice_again_at_ms;
     struct learner_watch other_learner;
     struct version_watch versions;
@@ -76,7 +76,7 @@ struct usher {
     int64_t learners_refused_at_ms;
     bool is_unhealthy; /* etcd refused our last ADD because a voter is unavailable */
     char away[768];    /* describes the unavailable voters; "" = not checked yet */
-    int64_t away_at_ms;
+    int64_t unavailable_checked_at_ms;
     unsigned attempts; /* consecutive refusals by etcd, for the backoff */
 
     /* -- this run -- */
@@ -111,8 +111,8 @@ void usher_warn(const struct usher *usher, enum reason reason, const char *event
 /* Updates other_learner after a poll. `ours` is ignored. */
 void usher_watch_learner(struct usher *usher, struct member_id ours);
 /*
- * Returns for how long the consecutive probes of whom_is_gone() have found no listener at that learner's peer URLs; 0
- * if something listens, or there was no recent probe.
+ * Returns for how long the consecutive probes of wait_details_gone_learner() have found no listener at that learner's
+ * peer URLs; 0 if something listens, or there was no recent probe.
  */
 int64_t usher_learner_gone_ms(const struct usher *usher);
 /*

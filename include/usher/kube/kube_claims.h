@@ -13,8 +13,8 @@
  * Returns true with an empty result if this pod has no claim, or an older Role forbids reading claims. Returns false,
  * with `out` untouched, if the API gives no usable response.
  */
-USHER_MUST_CHECK bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
+USHER_MUST_CHECK bool kube_older_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
                                          const struct stateful_set_facts *set, struct deadline deadline,
-                                         struct elder_volumes *out, struct usher_error *err);
+                                         struct older_volumes *out, struct usher_error *err);
 
 #endif

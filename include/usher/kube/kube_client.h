@@ -19,7 +19,7 @@ struct kube_client {
     char base[HTTP_URL_BYTES]; /* https://host:port */
     char ca_file[PATH_BYTES], token_file[PATH_BYTES];
     char namespace[NAME_BYTES];
-    bool gives_way; /* set by the caller: a call ends early, as at its deadline, when wake_fd becomes readable */
+    bool is_interruptible; /* set by the caller: a call ends early, as at its deadline, when wake_fd becomes readable */
 };
 
 struct kube_reply {
@@ -36,8 +36,8 @@ struct kube_reply {
 };
 
 /*
- * For `wake_fd` (-1 = none) see gives_way, which is initially false. Returns false if the in-cluster configuration is
- * incomplete; err says what is missing.
+ * For `wake_fd` (-1 = none) see is_interruptible, which is initially false. Returns false if the in-cluster
+ * configuration is incomplete; err says what is missing.
  */
 USHER_MUST_CHECK bool kube_client_init(struct kube_client *client, const struct settings *settings, int wake_fd,
                                        struct usher_error *err);
@@ -59,6 +59,6 @@ USHER_MUST_CHECK bool kube_call(struct kube_client *client, const char *method, 
                                 struct deadline deadline, struct kube_reply *reply, struct usher_error *err);
 
 /* Exposed for tests. Returns true if this body of a 404 is a Status that names the object at `path`. */
-bool kube_says_missing(const json_t *body, const char *path);
+bool kube_status_is_not_found(const json_t *body, const char *path);
 
 #endif

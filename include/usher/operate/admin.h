@@ -8,24 +8,24 @@
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/usher.h"
 
-enum { ORDER_TEXT_BYTES = 1024 };
+enum { ADMIN_TEXT_BYTES = 1024 };
 
-struct order {
+struct admin_command {
     const struct settings *settings; /* its positional arguments name the command's targets */
     const struct world *world;
     struct usher usher;       /* its view is from the last poll of all members */
     struct leave_facts facts; /* from that poll: the input for leadership and removal decisions */
     size_t whom_count;        /* the members that the arguments name; an ID need not be in the member list */
-    struct member_id whom[ORDER_WORDS_MAX];
+    struct member_id whom[ADMIN_ARGUMENTS_MAX];
     bool was_checked;            /* all targets were resolved, and the command's check passed */
     bool is_retry;               /* this step is a retry, and is not announced again */
     char refusal[PROBLEM_BYTES]; /* etcd's or libcurl's error for the last step; "" = it succeeded */
     struct deadline deadline;    /* --timeout; never = no limit while there is progress */
-    enum reason waiting_for;     /* these three belong to order_linger() */
+    enum reason waiting_for;     /* these three belong to admin_note_waiting() */
     int64_t waiting_since_ms;
     bool has_reported_network;
-    struct shrink_progress defrag;
-    struct order_decision decision; /* the last one of order_run() */
+    struct defrag_progress defrag;
+    struct admin_decision decision; /* the last one of admin_run() */
     void *state;                    /* the running command's private state */
     bool skips_unresponsive;        /* the next poll does not wait for members that did not respond to the last one */
     size_t known_count;             /* client URLs from the last member list */
@@ -34,86 +34,88 @@ struct order {
     void (*say)(void *self, const char *line);
     /* Asks the user to confirm, and returns true for yes. NULL without a terminal. */
     bool (*ask)(void *self, const char *question);
-    void *say_self; /* context of both callbacks */
+    void *callback_self; /* context of both callbacks */
 };
 
 /* The callbacks that implement an admin command. */
-struct order_kind {
+struct admin_ops {
     const char *done_prefix; /* printed before the final message; NULL = none */
     bool resolves_members;   /* its arguments name members, which are resolved in the first member list */
     /* Called once with the first member list, before any change. It may add target members. If it returns false, the
      * command ends with err. NULL = no check. */
-    bool (*check)(struct order *admin, struct usher_error *err);
-    void (*observe)(struct order *admin); /* reads further facts after each poll of the members; NULL = none */
-    struct order_decision (*decide)(const struct order *admin);
-    /* Prints and executes any step except ORDER_MOVE_LEADER, and returns true on success. With --dry-run it updates the
+    bool (*check)(struct admin_command *admin, struct usher_error *err);
+    void (*observe)(struct admin_command *admin); /* reads further facts after each poll of the members; NULL = none */
+    struct admin_decision (*decide)(const struct admin_command *admin);
+    /* Prints and executes any step except ADMIN_MOVE_LEADER, and returns true on success. With --dry-run it updates the
      * last poll's result as if the step had succeeded. NULL = no such steps. */
-    bool (*take)(struct order *admin, const struct order_decision *decision);
+    bool (*take)(struct admin_command *admin, const struct admin_decision *decision);
     /* Replaces the decide-and-execute loop, for a command that has its own control flow. */
-    enum usher_exit (*run)(struct order *admin, struct usher_error *err);
+    enum usher_exit (*run)(struct admin_command *admin, struct usher_error *err);
 };
 
 /* Initializes the command's state. Allocate it with calloc: it must be zeroed, and is as large as struct usher. All
  * other arguments are borrowed. */
-void order_init(struct order *admin, const struct settings *settings, const struct world *world,
+void admin_init(struct admin_command *admin, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
 
 /* Makes a linearizable read and gets the status of every member, into usher.view and facts. An unresponsive member
  * delays this by at most 2 s, unless admin->skips_unresponsive is set. A failed poll shows no quorum. */
-void order_look(struct order *admin);
+void admin_poll(struct admin_command *admin);
 
-/* Runs the command until it is done, is refused, or reaches --timeout (if that is 0: ORDER_PATIENCE_MS without
+/* Runs the command until it is done, is refused, or reaches --timeout (if that is 0: ADMIN_PROGRESS_TIMEOUT_MS without
  * progress). With --dry-run each step is printed and assumed to succeed, and nothing is changed. On failure err has the
  * message for the user. */
-enum usher_exit order_run(struct order *admin, const struct order_kind *kind, struct usher_error *err);
+enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *kind, struct usher_error *err);
 
-enum { ORDER_PATIENCE_MS = 60 * 1000 };
+enum { ADMIN_PROGRESS_TIMEOUT_MS = 60 * 1000 };
 
 /* For read-only commands: polls until `decide` returns anything but a wait, or the deadline expires. Returns the last
  * decision. */
-struct order_decision order_await(struct order *admin, struct order_decision (*decide)(struct order *admin, void *self),
-                                  void *self, struct deadline by);
+struct admin_decision admin_await(struct admin_command *admin,
+                                  struct admin_decision (*decide)(struct admin_command *admin, void *self), void *self,
+                                  struct deadline by);
 /* Writes the decision's message, target and remedy into err. Returns `exit`, or USHER_EXIT_FAILED after an
  * interrupt. */
-enum usher_exit order_explain(const struct order *admin, const struct order_decision *decision, enum usher_exit exit,
-                              struct usher_error *err);
+enum usher_exit admin_explain(const struct admin_command *admin, const struct admin_decision *decision,
+                              enum usher_exit exit, struct usher_error *err);
 /* Resolves an argument to a member, and adds it to admin->whom. On failure err lists the candidates. */
-USHER_MUST_CHECK bool order_find_whom(struct order *admin, const char *argument, struct usher_error *err);
+USHER_MUST_CHECK bool admin_resolve_member(struct admin_command *admin, const char *argument, struct usher_error *err);
 
 /* Finds which of the unresponsive members are dead; a missing response alone is no proof (docs/design.md, Dead
  * members). A member is dead if the peer metrics of a quorum of voters show it as disconnected twice. Both arrays are
  * indexed like the last member list, and the output must be zeroed. Takes 2 s if any member is unresponsive. */
-void order_find_dead(const struct order *admin, const bool is_unresponsive[MEMBERS_MAX], bool out_is_dead[MEMBERS_MAX]);
+void admin_find_dead(const struct admin_command *admin, const bool is_unresponsive[MEMBERS_MAX],
+                     bool out_is_dead[MEMBERS_MAX]);
 
 /* Prints a line with the unreachable URL for each disconnected pair of members, as of the last poll. Returns false if
  * none is known. Reads the voters' peer metrics once per member. */
-bool order_say_network(const struct order *admin);
+bool admin_print_connectivity(const struct admin_command *admin);
 /* Records that the command is waiting for `reason`. After 20 s it prints the disconnected members and a remedy,
  * once. */
-void order_linger(struct order *admin, enum reason reason);
+void admin_note_waiting(struct admin_command *admin, enum reason reason);
 
 /* Formats a member as "etcd-1 (2ac9077694729db1, http://etcd-1.west:2379)", and returns `out`. */
-const char *order_describe(const struct order *admin, struct member_id id, char out[ORDER_TEXT_BYTES]);
+const char *admin_describe_member(const struct admin_command *admin, struct member_id id, char out[ADMIN_TEXT_BYTES]);
 /* Describes the polled endpoints and why none served a linearizable read; "" if one did. */
-void order_describe_silence(const struct order *admin, char out[ORDER_TEXT_BYTES]);
+void admin_describe_endpoints(const struct admin_command *admin, char out[ADMIN_TEXT_BYTES]);
 /* For --dry-run: makes this member the leader in the last poll's result. */
-void order_pretend_leader(struct order *admin, struct member_id to);
+void admin_simulate_leader(struct admin_command *admin, struct member_id to);
 /* For --dry-run: removes this member from the last poll's member list, if it is there. */
-void order_pretend_gone(struct order *admin, struct member_id id);
-void order_say(const struct order *admin, const char *format, ...) USHER_PRINTF(2, 3);
+void admin_simulate_removal(struct admin_command *admin, struct member_id id);
+void admin_print(const struct admin_command *admin, const char *format, ...) USHER_PRINTF(2, 3);
 /* Returns true if the call succeeded. Otherwise prints its error, unless that repeats the previous one. */
-bool order_took(struct order *admin, const struct etcd_answer *answer);
+bool admin_step_succeeded(struct admin_command *admin, const struct etcd_answer *answer);
 /* Removes the member through another voter. True if it is gone, also if it was already. */
-bool order_remove(struct order *admin, struct member_id id);
+bool admin_remove_member(struct admin_command *admin, struct member_id id);
 
-extern const struct order_kind order_handover;  /* `etcd-usher transfer-leader [MEMBER]` */
-extern const struct order_kind order_retire;    /* `etcd-usher remove-member MEMBER...` or `--other-side` */
-extern const struct order_kind order_replace;   /* `etcd-usher replace POD` */
-extern const struct order_kind order_snapshot;  /* `etcd-usher snapshot FILE [MEMBER]` */
-extern const struct order_kind order_rescue;    /* `etcd-usher rescue` */
-extern const struct order_kind order_restore;   /* `etcd-usher restore [SNAPSHOT]` */
-extern const struct order_kind order_verify;    /* `etcd-usher verify` */
-extern const struct order_kind order_import_v2; /* `etcd-usher import-v2` */
-extern const struct order_kind order_shrink;    /* `etcd-usher defrag` */
+extern const struct admin_ops admin_transfer_leader_ops; /* `etcd-usher transfer-leader [MEMBER]` */
+extern const struct admin_ops admin_remove_member_ops;   /* `etcd-usher remove-member MEMBER...` or `--other-side` */
+extern const struct admin_ops admin_replace_ops;         /* `etcd-usher replace POD` */
+extern const struct admin_ops admin_snapshot_ops;        /* `etcd-usher snapshot FILE [MEMBER]` */
+extern const struct admin_ops admin_rescue_ops;          /* `etcd-usher rescue` */
+extern const struct admin_ops admin_restore_ops;         /* `etcd-usher restore [SNAPSHOT]` */
+extern const struct admin_ops admin_verify_ops;          /* `etcd-usher verify` */
+extern const struct admin_ops admin_import_v2_ops;       /* `etcd-usher import-v2` */
+extern const struct admin_ops admin_defrag_ops;          /* `etcd-usher defrag` */
 
 #endif

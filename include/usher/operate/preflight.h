@@ -11,12 +11,12 @@
 enum { CALLERS_MAX = 32, FINDING_TEXT_BYTES = 4096, REPORT_BYTES = 256 * 1024 };
 
 struct preflight {
-    struct order order; /* polls every member; its usher has the facts that `init` would see */
+    struct admin_command order; /* polls every member; its usher has the facts that `init` would see */
     struct preflight_facts facts;
     struct reach_facts reach; /* for --reach */
     /* The response that our listener sends; the one that was received instead. */
     char greeting[PROBLEM_BYTES], own_port_text[PROBLEM_BYTES];
-    char callers[CALLERS_MAX][PLACE_BYTES];
+    char callers[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
     size_t finding_count;
     struct finding findings[FINDINGS_MAX];
 };

@@ -23,7 +23,7 @@ enum {
 struct control;
 
 struct control_parts { /* borrowed */
-    struct snapshot_board *board;
+    struct status_board *board;
     struct leave_request *leave;
     const char *version;
     int64_t leave_limit_ms; /* as http_server's prestop_limit_ms */

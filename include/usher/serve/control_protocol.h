@@ -23,7 +23,7 @@
 #define USHER_SERVE_CONTROL_PROTOCOL_H
 
 #define CONTROL_SOCKET_NAME "control.sock"
-#define CONTROL_LEAVE_ORDER "leave asked"
+#define CONTROL_LEAVE_ADMIN "leave asked"
 #define CONTROL_LEAVE_HOOK "leave evaluate exec-hook"
 #define CONTROL_STATUS "status"
 #define CONTROL_PROGRESS "progress "

@@ -29,7 +29,7 @@ enum {
 struct http_server;
 
 struct http_server_parts { /* all borrowed; they must outlive the server */
-    struct snapshot_board *board;
+    struct status_board *board;
     struct leave_request *leave;
     const char *version;
     int64_t prestop_limit_ms; /* /prestop is answered after this time even without a result from the loop */

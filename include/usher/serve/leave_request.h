@@ -57,7 +57,7 @@ void leave_request_clear_notice(struct leave_request *request);
  * the requests that are pending now.
  */
 bool leave_request_pending(struct leave_request *request, enum leave_asked *out_how);
-void leave_request_say(struct leave_request *request, const char *text);
+void leave_request_report(struct leave_request *request, const char *text);
 void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,
                         bool is_final);
 

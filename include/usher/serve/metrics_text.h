@@ -17,7 +17,7 @@ struct http_counters {
 };
 
 /* Appends the metrics to `out_text`. Returns false if that exceeds its maximum size, or if out of memory. */
-USHER_MUST_CHECK bool metrics_text_write(const struct snapshot *published, const struct http_counters *http,
+USHER_MUST_CHECK bool metrics_text_write(const struct published_status *published, const struct http_counters *http,
                                          const char *version, int64_t now_ms, struct bounded_text *out_text);
 
 #endif

@@ -38,21 +38,21 @@ enum {
     ROUND_KEPT_MS = 15 * 1000,
 };
 
-enum snapshot_membership {
-    SNAPSHOT_MEMBERSHIP_UNKNOWN = 0,
-    SNAPSHOT_NOT_LISTED,
-    SNAPSHOT_LEARNER,
-    SNAPSHOT_VOTER,
+enum published_membership {
+    PUBLISHED_MEMBERSHIP_UNKNOWN = 0,
+    PUBLISHED_NOT_LISTED,
+    PUBLISHED_LEARNER,
+    PUBLISHED_VOTER,
 };
 
 /* Monotonic counters since the start of the process. */
-struct snapshot_counters {
+struct published_counters {
     uint64_t turns, promotions, removals, adds, url_updates, leader_moves, archives, record_writes, waits, errors;
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
 
 /* A learner's progress. */
-struct snapshot_learner {
+struct published_learner {
     bool is_known;
     bool is_measured; /* the next three fields hold the last measurement */
     double fraction;  /* 0 to 1 */
@@ -65,9 +65,9 @@ struct snapshot_learner {
 };
 
 /* The state of scheduled etcd snapshots (backups). */
-struct snapshot_schedule {
+struct published_schedule {
     int64_t every_ms; /* 0 = off */
-    char to[PLACE_TEXT_BYTES];
+    char to[LOCATION_TEXT_BYTES];
     struct taken_snapshot last;         /* the newest known successful snapshot, by any member */
     bool is_taking, is_late;            /* this sidecar is taking one; the last is older than twice the interval */
     uint64_t taken, failures;           /* by our own sidecar, since it started */
@@ -75,7 +75,7 @@ struct snapshot_schedule {
     char failure[PUBLISHED_TEXT_BYTES]; /* the message, until a snapshot succeeds; "" = none */
 };
 
-struct snapshot_member {
+struct published_member {
     struct member_id id;
     char name[NAME_BYTES];
     bool is_learner, is_started, is_leader;
@@ -95,19 +95,19 @@ struct snapshot_member {
 
     /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;
-    uint64_t lag;                    /* entries that another member had applied, and this one had not */
-    uint64_t connections;            /* from remote clients */
-    struct snapshot_learner learner; /* as reported by its own sidecar */
-    bool snapshot_failed;            /* likewise: it failed to take the last snapshot that was due */
-    enum tri reaches[MEMBERS_MAX];   /* whether it reaches each member's peer URL, indexed like `members` */
+    uint64_t lag;                     /* entries that another member had applied, and this one had not */
+    uint64_t connections;             /* from remote clients */
+    struct published_learner learner; /* as reported by its own sidecar */
+    bool snapshot_failed;             /* likewise: it failed to take the last snapshot that was due */
+    enum tri reaches[MEMBERS_MAX];    /* whether it reaches each member's peer URL, indexed like `members` */
 };
 
-struct snapshot {
+struct published_status {
     /* -- identity -- */
     char name[NAME_BYTES], slot[NAME_BYTES];
     struct member_id member;
     struct cluster_id cluster;
-    enum snapshot_membership membership; /* from the last linearizable member list */
+    enum published_membership membership; /* from the last linearizable member list */
     bool is_leader;
     bool wants_to_lead;         /* --leader-side=ours */
     struct tcp_ports ports;     /* of our etcd */
@@ -121,7 +121,7 @@ struct snapshot {
 
     /* -- input of the probes (its now_ms is set at the time of the request) -- */
     struct health_facts health;
-    int64_t published_at_ms; /* set by snapshot_board_publish() */
+    int64_t published_at_ms; /* set by status_board_publish() */
     int64_t started_at_ms;
 
     /* -- plan and decisions -- */
@@ -136,11 +136,11 @@ struct snapshot {
     /* -- the cluster, from the last linearizable member list -- */
     int64_t list_read_at_ms; /* -1 = never */
     size_t member_count;
-    struct snapshot_member members[MEMBERS_MAX];
+    struct published_member members[MEMBERS_MAX];
 
     int64_t asked_at_ms; /* time of the last round; -1 = never */
 
-    struct snapshot_learner learner; /* while our member is a learner */
+    struct published_learner learner; /* while our member is a learner */
 
     /* -- another member that is a learner, and so blocks the next join -- */
     struct {
@@ -157,9 +157,9 @@ struct snapshot {
     bool is_stopping; /* SIGTERM was received */
     bool is_leaving;  /* a leave request is being evaluated */
     char leave_text[PUBLISHED_TEXT_BYTES];
-    struct pod_end end; /* our pod's termination, for the members of other sets */
+    struct pod_termination end; /* our pod's termination, for the members of other sets */
 
-    struct snapshot_schedule schedule;
+    struct published_schedule schedule;
     struct last_data last_data; /* of our volume, while there is no quorum */
 
     struct other_cluster other_cluster;
@@ -181,50 +181,51 @@ struct snapshot {
     size_t warning_count;
     char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_TEXT_BYTES];
 
-    struct snapshot_counters counters;
+    struct published_counters counters;
 };
 
 /* Sets all timestamps to "never", and everything else to unknown. */
-void snapshot_init(struct snapshot *published);
+void published_status_init(struct published_status *published);
 /* Appends a warning. Long text is truncated, and warnings beyond PUBLISHED_WARNINGS_MAX are dropped. */
-void snapshot_add_warning(struct snapshot *published, const char *format, ...) USHER_PRINTF(2, 3);
+void published_status_add_warning(struct published_status *published, const char *format, ...) USHER_PRINTF(2, 3);
 
 /* Counts voters, learners and healthy voters. A voter whose health is unknown does not count as healthy. */
-void published_status_count_members(const struct snapshot *published, size_t *out_voters, size_t *out_learners,
+void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
                                     size_t *out_healthy_voters);
 
 const char *
-published_membership_name(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
+published_membership_name(enum published_membership membership); /* "voter", "learner", "not-listed", "unknown" */
 
 /* Holds the latest status, for one writer and any number of readers. The lock is held only for a copy. */
-struct snapshot_board;
+struct status_board;
 
-USHER_MUST_CHECK bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *err);
-void snapshot_board_free(struct snapshot_board *board); /* accepts NULL */
-/* Publishes a copy of the status. Sets its published_at_ms to now, and also health.loop_turned_at_ms if that is -1. */
-void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *published);
+USHER_MUST_CHECK bool status_board_new(struct status_board **out_board, struct usher_error *err);
+void status_board_free(struct status_board *board); /* accepts NULL */
+/* Publishes a copy of the status. Sets its published_at_ms to now, and also health.last_iteration_at_ms if that is -1.
+ */
+void status_board_publish(struct status_board *board, const struct published_status *published);
 /* Returns the version of the latest status, without locking; 0 = none yet. */
-uint64_t status_board_version(const struct snapshot_board *board);
+uint64_t status_board_version(const struct status_board *board);
 /* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
-uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_published);
+uint64_t status_board_read(struct status_board *board, struct published_status *out_published);
 
 /*
  * Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
  * what is done.
  */
-void status_board_prompt(struct snapshot_board *board);
+void status_board_prompt(struct status_board *board);
 /* True if that was asked since the last call. */
-bool snapshot_board_take_prompt(struct snapshot_board *board);
+bool status_board_take_prompt(struct status_board *board);
 
 /* -- rounds: polls of all members, made only while a client is viewing the status of the whole cluster -- */
 /* Requests a round by making the descriptor below readable, at most once per ROUND_EVERY_MS. Other calls are no-ops. */
-void snapshot_board_look(struct snapshot_board *board);
+void status_board_request_round(struct status_board *board);
 /* Returns an eventfd, which the thread that runs the rounds polls, and clears by reading. */
-int snapshot_board_look_fd(const struct snapshot_board *board);
+int status_board_round_fd(const struct status_board *board);
 /*
  * Stores the result of a round: a status that was read before it, with details added to its members. For ROUND_KEPT_MS,
  * reads merge those details into the latest status.
  */
-void snapshot_board_take_round(struct snapshot_board *board, const struct snapshot *round);
+void status_board_store_round(struct status_board *board, const struct published_status *round);
 
 #endif

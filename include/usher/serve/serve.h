@@ -13,7 +13,7 @@ struct serve_parts {      /* borrowed; `board` and `leave` must outlive the thre
     const char *listen;   /* --listen; "" = no HTTP */
     const char *plan_dir; /* "" = no control socket */
     const char *version;
-    struct snapshot_board *board;
+    struct status_board *board;
     struct leave_request *leave;
     int64_t leave_limit_ms; /* longest wait for a leave result: --leave-timeout plus a few seconds */
 };

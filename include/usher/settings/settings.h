@@ -16,7 +16,7 @@
 #include "usher/util/error.h"
 #include "usher/util/log.h"
 
-enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ORDER_WORDS_MAX = 32 };
+enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ADMIN_ARGUMENTS_MAX = 32 };
 
 /* The format that --output selects. */
 enum status_output {
@@ -89,7 +89,7 @@ struct settings {
     char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
     enum leave_policy leave;        /* default: proven in Kubernetes, else asked */
     int64_t leave_timeout_ms;       /* default 25 s */
-    bool leaves_by_grace;           /* --leave-timeout is not set, so the pod's grace period applies if it is known */
+    bool uses_grace_period;         /* --leave-timeout is not set, so the pod's grace period applies if it is known */
     unsigned keep_archives;         /* default 1 */
     unsigned promote_samples;       /* default 2 */
     bool promotes_orphans;          /* --promote-orphans=own, the default */
@@ -128,7 +128,7 @@ struct settings {
     char gone[MEMBERS_MAX][NAME_BYTES]; /* rescue --gone: names or hex IDs */
     unsigned snapshot_keep;             /* 0 = all */
     int64_t snapshot_every_ms;          /* 0 = off */
-    struct day_span shrink_at;          /* both 0 = off */
+    struct day_span defrag_at;          /* both 0 = off */
     char snapshot_to[PATH_BYTES];       /* backup location of scheduled snapshots, unparsed */
     struct s3_settings s3;
     struct restore_settings restore;
@@ -140,7 +140,7 @@ struct settings {
     int64_t listen_for_ms;                   /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
     char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
-    const char *words[ORDER_WORDS_MAX];
+    const char *words[ADMIN_ARGUMENTS_MAX];
     int argument_count; /* the whole command line, for settings_environment(); borrowed */
     char *const *arguments;
 };
@@ -151,10 +151,10 @@ enum settings_command {
     SETTINGS_FOR_SIDECAR,
     SETTINGS_FOR_LEAVE,
     SETTINGS_FOR_STATUS,
-    SETTINGS_FOR_HANDOVER,
-    SETTINGS_FOR_RETIRE,
-    SETTINGS_FOR_SHRINK,
-    SETTINGS_FOR_MOVE,
+    SETTINGS_FOR_TRANSFER_LEADER,
+    SETTINGS_FOR_REMOVE_MEMBER,
+    SETTINGS_FOR_DEFRAG,
+    SETTINGS_FOR_MIGRATE,
     SETTINGS_FOR_SNAPSHOT,
     SETTINGS_FOR_VERIFY,
     SETTINGS_FOR_ARCHIVES,

@@ -29,7 +29,7 @@ struct own_etcd {
 
 struct sidecar;
 
-struct turn {
+struct iteration {
     /*
      * Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is the result of this
      * iteration's poll.
@@ -46,7 +46,7 @@ struct turn {
     bool is_corrupt;                 /* our etcd last reported a CORRUPT alarm */
     struct member_id corrupt_member; /* the member that the alarm names; 0 = none in particular */
     enum reason access; /* Why a running cluster has denied us access for two iterations; UNKNOWN = it has not. */
-    struct standing standing;
+    struct member_state standing;
 
     /* -- the start plan in --plan-dir -- */
     enum plan_state plan;
@@ -60,7 +60,7 @@ struct turn {
     int64_t leave_limit_ms; /* --leave-timeout, or what the grace period allows */
 
     /* -- timestamps (monotonic; -1 = never) -- */
-    int64_t started_at_ms, turned_at_ms, port_accepted_at_ms, quorum_read_at_ms, list_read_at_ms;
+    int64_t started_at_ms, iterated_at_ms, port_accepted_at_ms, quorum_read_at_ms, list_read_at_ms;
     int64_t three_voters_at_ms;     /* when the member list last had three or more voters */
     int64_t etcd_expected_since_ms; /* since when the plan says `start` */
     int64_t stopping_since_ms;
@@ -74,6 +74,6 @@ struct turn {
  * Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
  * of etcd may then be updated from that list.
  */
-bool iteration_is_listed(const struct turn *turn);
+bool iteration_is_listed(const struct iteration *iteration);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-struct standing {
+struct member_state {
     bool removal_was_asked; /* by this agent: a member list without our member means that it has left */
     bool has_left;          /* removed by this agent's own leave */
     bool was_removed;       /* removed by anything else */
@@ -16,27 +16,27 @@ struct standing {
     bool start_is_settled; /* the plan says `existing`, and the nonce is marked as used */
     bool is_recorded;      /* the set record has our cluster, or there is no set record */
     bool other_cluster_is_recorded;
-    bool pod_ends; /* our pod is terminating, as the Kubernetes API reported during a leave request */
+    bool pod_is_terminating; /* our pod is terminating, as the Kubernetes API reported during a leave request */
 };
 
-enum standing_change {
-    STANDING_UNCHANGED = 0,
-    STANDING_REMOVAL_ASKED, /* etcd accepted our removal, or may have */
-    STANDING_REMOVAL_OVER,  /* it did not: our member is still listed */
-    STANDING_LEFT,
-    STANDING_REMOVED,        /* while this pod was running */
-    STANDING_REMOVED_BEFORE, /* before this pod's etcd was seen in the member list */
-    STANDING_JOINS,          /* a new join decision supersedes the removal */
-    STANDING_FOUNDS,         /* bootstraps a cluster that is not recorded yet, even if an earlier one was */
-    STANDING_START_SETTLED,
-    STANDING_START_OPEN, /* etcd is down or on hold: its next start is treated like the first */
-    STANDING_RECORDED,
-    STANDING_OTHER_RECORDED, /* the set record has another cluster */
-    STANDING_OTHER_GONE,
-    STANDING_POD_ENDS,
-    STANDING_POD_STAYS,
+enum member_state_change {
+    MEMBER_STATE_UNCHANGED = 0,
+    MEMBER_STATE_REMOVAL_ASKED, /* etcd accepted our removal, or may have */
+    MEMBER_STATE_REMOVAL_OVER,  /* it did not: our member is still listed */
+    MEMBER_STATE_LEFT,
+    MEMBER_STATE_REMOVED,        /* while this pod was running */
+    MEMBER_STATE_REMOVED_BEFORE, /* before this pod's etcd was seen in the member list */
+    MEMBER_STATE_JOINS,          /* a new join decision supersedes the removal */
+    MEMBER_STATE_BOOTSTRAPS,     /* bootstraps a cluster that is not recorded yet, even if an earlier one was */
+    MEMBER_STATE_START_SETTLED,
+    MEMBER_STATE_START_OPEN, /* etcd is down or on hold: its next start is treated like the first */
+    MEMBER_STATE_RECORDED,
+    MEMBER_STATE_OTHER_RECORDED, /* the set record has another cluster */
+    MEMBER_STATE_OTHER_GONE,
+    MEMBER_STATE_POD_TERMINATES,
+    MEMBER_STATE_POD_STAYS,
 };
 
-void standing_change(struct standing *standing, enum standing_change change);
+void member_state_change(struct member_state *standing, enum member_state_change change);
 
 #endif

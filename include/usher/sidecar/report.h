@@ -33,11 +33,11 @@ struct report {
     int64_t peers_asked_at_ms; /* -1 = never */
 
     /* -- urls.c -- */
-    enum reason urls_lead_nowhere; /* why our new peer URLs are unusable (a typo, for example); UNKNOWN = no problem */
-    bool has_moved;                /* there is no quorum, and the other members still use our former peer URLs */
+    enum reason peer_url_problem; /* why our new peer URLs are unusable (a typo, for example); UNKNOWN = no problem */
+    bool has_moved;               /* there is no quorum, and the other members still use our former peer URLs */
 
     /* -- clusters.c -- */
-    bool may_found_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */
+    bool may_bootstrap_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */
 
     /* -- split_brain.c -- */
     struct other_cluster other_cluster;
@@ -55,8 +55,8 @@ struct report {
     const char *auth_warning; /* "" or NULL = none */
 
     /* -- certificates.c -- */
-    int64_t certificate_until_s;  /* earliest known expiry, in Unix seconds; 0 = unknown */
-    const char *certificate_ends; /* a warning once a certificate is due for renewal, else "" or NULL */
+    int64_t certificate_until_s;     /* earliest known expiry, in Unix seconds; 0 = unknown */
+    const char *certificate_warning; /* a warning once a certificate is due for renewal, else "" or NULL */
 
     struct snapshots_report snapshots; /* snapshot.c */
     const struct last_data *last_data; /* last_data.c; NULL or zeroed unless the quorum has been lost for a while */
@@ -68,8 +68,8 @@ struct report {
     const char *restore_advice; /* restore.c: during an outage, the best source and its command; else "" or NULL */
 
     /* -- leave.c -- */
-    enum reason leave;  /* reason of the last leave decision */
-    struct pod_end end; /* our pod's termination */
+    enum reason leave;          /* reason of the last leave decision */
+    struct pod_termination end; /* our pod's termination */
 };
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * The sidecar's main loop: poll, run the tasks, publish the status, wait. It runs on one thread. The HTTP server and
- * the control socket see only the published status, and submit leave requests through `struct leave_door`. See task.h
- * for tasks, and iteration.h for their input.
+ * the control socket see only the published status, and submit leave requests through `struct leave_channel`. See
+ * task.h for tasks, and iteration.h for their input.
  */
 #ifndef USHER_SIDECAR_SIDECAR_H
 #define USHER_SIDECAR_SIDECAR_H
@@ -9,7 +9,7 @@
 #include "usher/sidecar/task.h"
 
 /* Carries leave requests to the loop, and their results back. command/sidecar.c implements it on top of serve/. */
-struct leave_door {
+struct leave_channel {
     void *self;
     /* Returns true if a request is pending, and sets *out_how to the strongest kind. Called before each poll. */
     bool (*is_asked)(void *self, enum leave_asked *out_how);
@@ -36,11 +36,11 @@ struct poll_state {
     int64_t seeds_again_at_ms;    /* when an unreadable set record is next read for its client URLs */
 };
 
-enum { DUTIES_MAX = 32 };
+enum { SIDECAR_TASKS_MAX = 32 };
 
 struct sidecar {
     struct usher usher;
-    struct turn turn;
+    struct iteration iteration;
     struct report report; /* filled by the tasks after each iteration */
     struct reported_decision last;
     int64_t again_in_ms; /* delay until the next iteration; 0 = no task has requested one */
@@ -48,7 +48,7 @@ struct sidecar {
     int64_t rerun_at_ms; /* when it does; 0 = no such task */
     bool was_serving;    /* our member was a voter with a quorum in the last iteration */
 
-    struct leave_door door;
+    struct leave_channel door;
     void (*publish)(void *self, const struct sidecar *sidecar);
     void *publish_self;
     bool (*take_poke)(void *self); /* clears the wake-up flag; called at the start of each iteration */
@@ -57,8 +57,8 @@ struct sidecar {
     void *take_poke_self; /* argument of both callbacks */
 
     struct poll_state look;
-    void *memory[DUTIES_MAX]; /* per-task state, indexed like the table in loop.c */
-    bool looks_wide[DUTIES_MAX];
+    void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like the table in loop.c */
+    bool polls_all[SIDECAR_TASKS_MAX];
     size_t task_index; /* index of the running task */
     size_t next_task;  /* where the next iteration resumes the time-boxed tasks */
 };
@@ -68,7 +68,7 @@ struct sidecar {
  * sidecar_done() in either case.
  */
 USHER_MUST_CHECK bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
-                                   const struct record_store *store_or_null, const struct leave_door *door,
+                                   const struct record_store *store_or_null, const struct leave_channel *door,
                                    struct usher_error *err);
 void sidecar_done(struct sidecar *sidecar);
 
@@ -82,8 +82,8 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
  * Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view
  * (agent/sidecar/poll.c).
  */
-void sidecar_look(struct sidecar *sidecar);
+void sidecar_poll(struct sidecar *sidecar);
 /* Reads our member's identity from the volume, without any network request. */
-void sidecar_remember(struct sidecar *sidecar);
+void sidecar_read_identity(struct sidecar *sidecar);
 
 #endif

@@ -11,19 +11,19 @@ enum { STORE_PATH_BYTES = 1025 /* the longest S3 object key */, STORE_BUCKET_BYT
 
 enum store_kind { STORE_UNKNOWN = 0, STORE_FILE, STORE_S3 };
 
-struct store_place {
+struct store_location {
     enum store_kind kind;
-    bool is_one;                     /* names a single snapshot, not a folder */
+    bool is_single;                  /* names a single snapshot, not a folder */
     char bucket[STORE_BUCKET_BYTES]; /* S3 only */
     /* S3: the key or prefix, without a leading or trailing slash; "" = the whole bucket. File: an absolute path. */
     char path[STORE_PATH_BYTES];
 };
 
 /* Returns true if `text` is intended as a location, even a malformed one. Any other text is a plain file name. */
-bool store_place_is_meant(const char *text);
+bool store_location_is_intended(const char *text);
 /* Parses a location. On failure, err describes the mistake and has the exit code USHER_EXIT_USAGE. */
-USHER_MUST_CHECK bool store_place_parse(const char *text, struct store_place *out, struct usher_error *err);
-void store_place_write(const struct store_place *location, char out_text[STORE_TEXT_BYTES]);
+USHER_MUST_CHECK bool store_location_parse(const char *text, struct store_location *out, struct usher_error *err);
+void store_location_format(const struct store_location *location, char out_text[STORE_TEXT_BYTES]);
 
 enum { SNAPSHOT_NAME_BYTES = 80 };
 

@@ -34,32 +34,32 @@ struct store_limits {
 USHER_MUST_CHECK bool store_open(const char *text, const struct settings *settings, char *const environment[],
                                  struct store **out_store, struct usher_error *err);
 void store_close(struct store *store); /* erases the secrets from memory; accepts NULL */
-const struct store_place *store_place(const struct store *store);
+const struct store_location *store_location(const struct store *store);
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 /* Starts writing a snapshot of exactly `bytes` bytes; S3 needs the size in advance. The file name is generated from
  * `name`, whose cluster and time must be set, unless the location names a single snapshot. An existing snapshot of that
- * name is preserved, and the write fails, at the latest in store_write_keep(). */
+ * name is preserved, and the write fails, at the latest in store_write_commit(). */
 USHER_MUST_CHECK bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes,
                                         const struct store_limits *limits, struct usher_error *err);
 /* Appends data. Blocks until the data has been written, sent or buffered, so the caller may reuse `data`. */
 USHER_MUST_CHECK bool store_write_add(struct store *store, const void *data, size_t bytes, struct usher_error *err);
 /* Commits the snapshot, which is invisible to readers until then. Call it after all data has been added and its
  * checksum has been verified. */
-USHER_MUST_CHECK bool store_write_keep(struct store *store, struct usher_error *err);
+USHER_MUST_CHECK bool store_write_commit(struct store *store, struct usher_error *err);
 /* After a failed write, returns true if the caller should write the snapshot again from its first byte, with a later
  * time in its name. That is the case if the name was taken, if the server needs another kind of upload, or if a
  * streamed upload failed transiently; in the last case this call sleeps for the back-off. Call it once per failure. */
 bool store_write_may_restart(struct store *store);
 /* Ends a write, and discards any uncommitted data. Call it after every store_write_begin(), even one that failed. */
-void store_write_drop(struct store *store);
+void store_write_end(struct store *store);
 /* Returns the location of the snapshot that is being written or was written last, such as
  * "s3://BUCKET/PREFIX/etcd-...db". Before the first write, returns the store's own location. */
 const char *store_written(const struct store *store);
 /* In a directory, deletes the snapshots that snapshot_retention_decide() selects, and no other file. Does nothing in a
  * bucket. */
-USHER_MUST_CHECK bool store_tidy(struct store *store, const struct snapshot_retention *retention,
-                                 struct usher_error *err);
+USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_retention *retention,
+                                  struct usher_error *err);
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 /* Finds the snapshot that the location names, or else the newest one in it, judged by file name. Also fails if there is
@@ -68,7 +68,7 @@ USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_
                                         char out_text[STORE_TEXT_BYTES], struct usher_error *err);
 /* Saves the snapshot that store_find_newest() would select. `path` becomes a verified standard snapshot (the database
  * followed by its SHA-256), whatever the source's format, or is left unchanged. Fails rather than leave less than
- * WHOLE_FILE_SPARE_BYTES free on the volume. Afterwards, store_fetched() returns the source's location. */
+ * ATOMIC_FILE_SPARE_BYTES free on the volume. Afterwards, store_fetched() returns the source's location. */
 USHER_MUST_CHECK bool store_fetch(struct store *store, const struct store_limits *limits, const char *path,
                                   struct usher_error *err);
 /* Like store_fetch(), but only verifies the snapshot. Returns the size and the checksum of the file that store_fetch()

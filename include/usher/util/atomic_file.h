@@ -1,8 +1,8 @@
 /* Writes a file of any size atomically: an existing file at the path stays until the new one is complete, and is then
  * replaced in one step.
  * Until then the new file has no name (O_TMPFILE), so not even SIGKILL leaves a partial file. On file systems without
- * unnamed files (NFS), it is created beside `path` as WHOLE_FILE_PART plus six letters. That file is removed on every
- * normal exit; after a SIGKILL, the next whole_file_begin() in that directory removes it. */
+ * unnamed files (NFS), it is created beside `path` as ATOMIC_FILE_TEMP_PREFIX plus six letters. That file is removed on
+ * every normal exit; after a SIGKILL, the next atomic_file_begin() in that directory removes it. */
 #ifndef USHER_UTIL_ATOMIC_FILE_H
 #define USHER_UTIL_ATOMIC_FILE_H
 
@@ -11,9 +11,9 @@
 
 #include "usher/util/error.h"
 
-#define WHOLE_FILE_PART "etcd-usher-part-"
+#define ATOMIC_FILE_TEMP_PREFIX "etcd-usher-part-"
 
-struct whole_file {
+struct atomic_file {
     int fd, directory; /* -1 = none */
     const char *path;  /* borrowed */
     char temporary[4096];
@@ -23,18 +23,19 @@ struct whole_file {
 /* Creates the file with mode 0600. Also fails if `path` exists and is not a regular file, so that a device or directory
  * is never replaced. Ignores SIGXFSZ from then on: exceeding the file size limit is a write error, like a full disk,
  * and does not kill the process. */
-USHER_MUST_CHECK bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err);
-/* Checks that `bytes` more fit on the file system and leave WHOLE_FILE_SPARE_BYTES free. */
-USHER_MUST_CHECK bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct usher_error *err);
-USHER_MUST_CHECK bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool atomic_file_begin(struct atomic_file *file, const char *path, struct usher_error *err);
+/* Checks that `bytes` more fit on the file system and leave ATOMIC_FILE_SPARE_BYTES free. */
+USHER_MUST_CHECK bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes,
+                                        struct usher_error *err);
 /* Syncs the complete file to disk and gives it its final name. */
-USHER_MUST_CHECK bool whole_file_keep(struct whole_file *file, struct usher_error *err);
-/* Like whole_file_keep(), but fails instead of replacing a file that exists at the path. */
-USHER_MUST_CHECK bool whole_file_keep_new(struct whole_file *file, struct usher_error *err);
-/* Closes the file, and discards it unless it was committed. Always call it, even if whole_file_begin() failed. */
-void whole_file_drop(struct whole_file *file);
+USHER_MUST_CHECK bool atomic_file_commit(struct atomic_file *file, struct usher_error *err);
+/* Like atomic_file_commit(), but fails instead of replacing a file that exists at the path. */
+USHER_MUST_CHECK bool atomic_file_commit_new(struct atomic_file *file, struct usher_error *err);
+/* Closes the file, and discards it unless it was committed. Always call it, even if atomic_file_begin() failed. */
+void atomic_file_close(struct atomic_file *file);
 
 /* An etcd on the same file system needs this much for its next WAL segment, and exits without it. */
-enum { WHOLE_FILE_SPARE_BYTES = 64 * 1024 * 1024 };
+enum { ATOMIC_FILE_SPARE_BYTES = 64 * 1024 * 1024 };
 
 #endif

@@ -12,8 +12,8 @@ enum { CERTIFICATE_DATES_BYTES = 192 };
 USHER_MUST_CHECK bool certificate_times_read(const X509 *certificate, struct certificate_times *out);
 /* Returns true if the certificate is valid now. Otherwise `out` says when it expired or becomes valid, and gives the
  * local time, because the clock may be wrong. */
-bool certificate_is_in_time(const struct certificate_times *times, const char *subject,
-                            char out[CERTIFICATE_DATES_BYTES]);
+bool certificate_is_valid_now(const struct certificate_times *times, const char *subject,
+                              char out[CERTIFICATE_DATES_BYTES]);
 /* Formats a Unix time as "2026-12-31 23:59 UTC". */
 void certificate_write_time(int64_t time_s, char out[32]);
 

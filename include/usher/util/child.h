@@ -9,8 +9,8 @@
 #include "usher/util/error.h"
 
 enum {
-    CHILD_WORDS_BYTES = 8 * 1024,
-    CHILD_ENDS_MS = 5000, /* from SIGTERM to SIGKILL */
+    CHILD_OUTPUT_BYTES = 8 * 1024,
+    CHILD_KILL_AFTER_MS = 5000, /* from SIGTERM to SIGKILL */
 };
 
 struct child {
@@ -20,8 +20,8 @@ struct child {
     bool was_told; /* SIGTERM was sent */
     int status;    /* from waitpid(), once the child has exited */
     size_t output_bytes, errors_bytes;
-    char output[CHILD_WORDS_BYTES]; /* the start of its standard output */
-    char errors[CHILD_WORDS_BYTES]; /* the end of its standard error */
+    char output[CHILD_OUTPUT_BYTES]; /* the start of its standard output */
+    char errors[CHILD_OUTPUT_BYTES]; /* the end of its standard error */
 };
 
 /* Starts `path` at low priority, searching PATH if it has no slash. The argument and environment arrays end with NULL.
@@ -38,10 +38,10 @@ USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char
                                      struct deadline deadline, struct usher_error *err);
 /* Collects output without blocking. Returns true if the child has exited and all its output was read, or if there is no
  * child. */
-bool child_has_ended(struct child *child);
-bool child_did_well(const struct child *child); /* it exited normally with status 0 */
-void child_tell_to_end(struct child *child);
-/* Terminates the child and waits for it, with SIGKILL after CHILD_ENDS_MS. Safe on a zeroed or exited child. */
+bool child_has_exited(struct child *child);
+bool child_succeeded(const struct child *child); /* it exited normally with status 0 */
+void child_terminate(struct child *child);
+/* Terminates the child and waits for it, with SIGKILL after CHILD_KILL_AFTER_MS. Safe on a zeroed or exited child. */
 void child_done(struct child *child);
 
 #endif

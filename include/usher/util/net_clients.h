@@ -14,17 +14,17 @@ void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *ou
 
 /* For each read the kernel walks all connections of the machine. That takes milliseconds, during which no probe is
  * answered, so the result is cached. */
-enum { NET_CLIENTS_KEPT_MS = 1000 };
+enum { NET_CLIENTS_CACHE_MS = 1000 };
 
-struct net_clients_kept { /* zeroed = empty */
+struct net_clients_cache { /* zeroed = empty */
     struct tcp_clients clients;
     struct tcp_ports ports;
     int64_t until_ms;
 };
 
 /* Refreshes `kept->clients` with net_clients_read(), unless the cached result is for the same ports and younger than
- * NET_CLIENTS_KEPT_MS. Use it where any remote client can trigger a read. */
-void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports,
-                       int64_t now_ms);
+ * NET_CLIENTS_CACHE_MS. Use it where any remote client can trigger a read. */
+void net_clients_refresh(struct net_clients_cache *kept, const char *net_dir, const struct tcp_ports *ports,
+                         int64_t now_ms);
 
 #endif

@@ -15,10 +15,10 @@ enum api_answer {
     API_NOT_FOUND, /* 404 from the API server itself */
 };
 
-enum volume_life {
+enum volume_lifetime {
     VOLUME_UNKNOWN = 0,
-    VOLUME_LASTS,         /* a PersistentVolumeClaim, a hostPath, or anything else that outlives the pod */
-    VOLUME_GOES_WITH_POD, /* emptyDir, or a generic ephemeral volume */
+    VOLUME_PERSISTENT, /* a PersistentVolumeClaim, a hostPath, or anything else that outlives the pod */
+    VOLUME_EPHEMERAL,  /* emptyDir, or a generic ephemeral volume */
 };
 
 struct pod_facts {
@@ -33,7 +33,7 @@ struct pod_facts {
     int64_t grace_ms;                          /* the termination grace period in the pod's spec; 0 = unknown */
     char set_name[NAME_BYTES], set_uid[UID_BYTES]; /* the StatefulSet that controls it; "" = none */
     int64_t ordinal;                               /* from the pod-index label, else from the name; -1 = none */
-    enum volume_life data_volume, wal_volume;      /* the volumes of the data and WAL directories */
+    enum volume_lifetime data_volume, wal_volume;  /* the volumes of the data and WAL directories */
     char data_claim[NAME_BYTES]; /* the PersistentVolumeClaim of the data directory; "" = none, or unknown */
     bool is_forbidden;           /* API_UNKNOWN because the API server denied access (401, 403) */
     int64_t again_in_ms;         /* with API_UNKNOWN: the API server's Retry-After; 0 = none */
@@ -55,7 +55,7 @@ struct stateful_set_facts {
 
 /* The other desired pods of our StatefulSet whose volumes are older than ours. Those volumes were in use before, and
  * may hold a cluster's data. */
-struct elder_volumes {
+struct older_volumes {
     size_t count;
     int64_t ordinals[MEMBERS_MAX];
 };

@@ -75,8 +75,8 @@ struct cluster_view {
 
 /* Returns the endpoint that responded as member `id` of `cluster` (0 = any cluster). Returns NULL if none did, which
  * does not prove that the member is dead. */
-const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_view *view, struct cluster_id cluster,
-                                                        struct member_id id);
+const struct endpoint_view *cluster_view_find_endpoint(const struct cluster_view *view, struct cluster_id cluster,
+                                                       struct member_id id);
 
 /* Returns true if a member that is listed as a learner may really be a voter: etcd 3.6 and later can list voters that
  * 3.5 promoted as learners. A member is certainly a learner only if it reports so itself, or has never started. */
@@ -93,7 +93,7 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
 
 /* Returns true if any endpoint responded or accepted a connection. Endpoints in ENDPOINT_UNKNOWN do not count, although
  * they alone can cause LIVE_NO_QUORUM. */
-bool cluster_view_anybody_lives(const struct cluster_view *view);
+bool cluster_view_any_reachable(const struct cluster_view *view);
 
 /* True if the cluster with the quorum is known to come from a snapshot. Each revision takes a Raft entry, and a restore
  * keeps the revision but starts a new log: only then is the revision above the Raft index. False means unknown, since
@@ -104,7 +104,7 @@ bool cluster_view_was_restored(const struct cluster_view *view);
 uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_id cluster);
 
 /* Returns true if DNS reports that the host name of a configured endpoint does not exist. */
-bool cluster_view_lacks_name(const struct cluster_view *view);
+bool cluster_view_has_unresolved_name(const struct cluster_view *view);
 
 /* Returns reason_remedy(reason), unless no endpoint responds and a configured host name does not exist. The advice is
  * then about DNS, since the members' health is not the cause. */

@@ -5,7 +5,7 @@
 
 enum data_health {
     DATA_HEALTH_UNKNOWN = 0, /* not fully read: timeout, no permission, I/O error, or in use by etcd */
-    DATA_SOUND,              /* every WAL record and every database page is valid */
+    DATA_INTACT,             /* every WAL record and every database page is valid */
     DATA_DAMAGED,            /* etcd exits on this data at every start */
 };
 

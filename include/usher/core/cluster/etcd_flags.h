@@ -8,7 +8,7 @@
 
 enum { FLAG_VALUE_BYTES = 256 };
 #define ETCD_CONFIG_NAME "etcd.json"
-#define ETCD_USUAL_QUOTA_BYTES (INT64_C(2) * 1024 * 1024 * 1024)
+#define ETCD_DEFAULT_QUOTA_BYTES (INT64_C(2) * 1024 * 1024 * 1024)
 
 enum etcd_flag {
     /* Members should agree on these. */
@@ -24,7 +24,7 @@ enum etcd_flag {
     FLAG_QUOTA = FLAGS_SHARED,
     FLAG_PEER_CERTIFICATE,
     FLAG_PEER_KEY,
-    FLAG_PEER_AUTHORITY,
+    FLAG_PEER_CA,
     FLAG_SERVER_CERTIFICATE,
     FLAGS
 };
@@ -36,17 +36,17 @@ struct etcd_flags {
     char value[FLAGS][FLAG_VALUE_BYTES]; /* "" = not given */
 };
 
-const char *etcd_flag_name(enum etcd_flag flag);  /* "heartbeat-interval" */
-const char *etcd_flag_usual(enum etcd_flag flag); /* etcd's default; "" = none */
+const char *etcd_flag_name(enum etcd_flag flag);    /* "heartbeat-interval" */
+const char *etcd_flag_default(enum etcd_flag flag); /* etcd's default; "" = none */
 
 /* Parses one command-line argument. `next_or_null` is the following argument (NULL after the last), which is the value
  * in "--flag value". Unknown arguments are ignored, and overlong values are truncated. */
-void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *next_or_null);
+void etcd_flags_parse_argument(struct etcd_flags *flags, const char *word, const char *next_or_null);
 /* Parses an environment entry: "ETCD_HEARTBEAT_INTERVAL=150" sets --heartbeat-interval=150. Call it before parsing the
  * command line, because a flag overrides its variable. */
-void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable);
+void etcd_flags_parse_variable(struct etcd_flags *flags, const char *variable);
 /* Parses a whole command line whose arguments are separated by spaces or tabs. */
-void etcd_flags_take_text(struct etcd_flags *flags, const char *text);
+void etcd_flags_parse_command_line(struct etcd_flags *flags, const char *text);
 /* Returns the effective value: the one given, or the default if all settings were seen. Returns "" if unknown. */
 const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag);
 /* Returns the effective value as a number, or `otherwise` if it is unknown or not a number. */
@@ -57,8 +57,8 @@ int64_t etcd_flags_quota(const struct etcd_flags *flags);
 /* Return true if this argument (`next_or_null` as above) or variable makes etcd bootstrap or discover a cluster
  * regardless of the start plan, or start no member at all. The launcher refuses to run such an etcd, so no member may
  * be added for it. As in etcd, an empty or false value has no effect. */
-bool etcd_flag_misleads(const char *word, const char *next_or_null);
-bool etcd_variable_misleads(const char *variable);
+bool etcd_flag_overrides_plan(const char *word, const char *next_or_null);
+bool etcd_variable_overrides_plan(const char *variable);
 /* Returns true if `path` is the config file in `plan_dir`. With a config file, etcd ignores all flags and variables. */
 bool etcd_config_is_planned(const char *path, const char *plan_dir);
 /* Returns true if both values are known and differ. */

@@ -7,7 +7,7 @@
 
 /* The round-trip times that the member measures to its peers' URLs: network only, without disk latency. Each is an
  * average since the member started, and is too low in the first minutes. Removed members may be included. */
-struct member_ways {
+struct member_round_trips {
     size_t count;
     struct {
         struct member_id to;
@@ -15,12 +15,12 @@ struct member_ways {
     } of[MEMBERS_MAX];
 };
 
-struct started_how {
+struct member_settings {
     int64_t quota_bytes; /* 0 = not known */
     struct etcd_flags flags;
     /* The executable's path is that of Bitnami's image, so the image's scripts started it, not our launcher. */
-    bool is_of_bitnami;
-    struct member_ways ways;
+    bool is_bitnami;
+    struct member_round_trips ways;
 };
 
 #endif

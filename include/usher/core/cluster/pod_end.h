@@ -8,16 +8,16 @@
 
 #include "usher/core/cluster/api_facts.h"
 
-struct pod_end {
+struct pod_termination {
     bool is_ending;
     char set_uid[UID_BYTES]; /* its StatefulSet's UID, which is globally unique */
     int64_t ordinal;
 };
 
 /* One agent's report. `was_heard` is false if it did not respond. */
-struct told_end {
+struct termination_report {
     bool was_heard;
-    struct pod_end end;
+    struct pod_termination end;
     bool wants_to_lead; /* --leader-side=ours */
 };
 

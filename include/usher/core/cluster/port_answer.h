@@ -7,20 +7,21 @@
 
 #include "usher/core/cluster/cluster_view.h"
 
-enum port_word {
-    PORT_UNKNOWN = 0,  /* not probed, or a local error prevented the probe */
-    PORT_SILENT,       /* no connection, or no response on it */
-    PORT_OTHER,        /* any other response, such as from a proxy, or from a TLS port probed with plain HTTP */
-    PORT_ETCD,         /* it reports an etcd version */
-    PORT_PREFLIGHT,    /* `etcd-usher preflight`; `text` has its greeting */
-    PORT_WE_DISTRUST,  /* its certificate is not signed by our CA, or does not cover the URL's host */
-    PORT_DISTRUSTS_US, /* it requires a client certificate, and ours is missing or rejected */
+enum port_result {
+    PORT_UNKNOWN = 0,      /* not probed, or a local error prevented the probe */
+    PORT_SILENT,           /* no connection, or no response on it */
+    PORT_OTHER,            /* any other response, such as from a proxy, or from a TLS port probed with plain HTTP */
+    PORT_ETCD,             /* it reports an etcd version */
+    PORT_PREFLIGHT,        /* `etcd-usher preflight`; `text` has its greeting */
+    PORT_SERVER_UNTRUSTED, /* its certificate is not signed by our CA, or does not cover the URL's host */
+    PORT_CLIENT_REJECTED,  /* it requires a client certificate, and ours is missing or rejected */
 };
 
 struct port_answer {
-    enum port_word word;
-    int64_t took_ms;      /* the response time; on a reused connection this is the round-trip time */
-    int64_t clock_off_ms; /* the remote clock is ahead by at least this much (negative: behind); 0 = no skew detected */
+    enum port_result word;
+    int64_t took_ms; /* the response time; on a reused connection this is the round-trip time */
+    int64_t
+        clock_skew_ms; /* the remote clock is ahead by at least this much (negative: behind); 0 = no skew detected */
     char text[PROBLEM_BYTES]; /* the greeting, or the network error */
 };
 

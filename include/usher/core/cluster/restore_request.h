@@ -34,7 +34,7 @@ struct restore_request {
     char slot[NAME_BYTES]; /* the pod that holds the snapshot and bootstraps; "" = this set joins a cluster restored at
                               another site */
     struct cluster_id replaces;
-    char location[PLACE_TEXT_BYTES]; /* where the snapshot came from: s3://..., file:/..., "stdin" or "volume:POD" */
+    char location[LOCATION_TEXT_BYTES]; /* where the snapshot came from: s3://..., file:/..., "stdin" or "volume:POD" */
     char sha256[SHA256_TEXT_BYTES];
     uint64_t revision;     /* of the snapshot */
     uint64_t min_revision; /* the new cluster starts at this revision or higher; never decreases from one request to the

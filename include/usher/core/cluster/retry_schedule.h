@@ -8,7 +8,7 @@
 enum retry_class {
     RETRY_UNKNOWN = 0, /* treated as GENERAL */
     RETRY_READ_AGAIN,  /* unknown outcome, or an error that calls for a new member list: retry quickly, then back off */
-    RETRY_TURN,        /* another learner is joining, and etcd allows one at a time */
+    RETRY_LEARNER_LIMIT, /* another learner is joining, and etcd allows one at a time */
     /* etcd requires every voter to have been connected for 5 s; requests are cheap, so poll often */
     RETRY_FIVE_SECONDS,
     RETRY_SAME_SECOND, /* the member ID collides with one generated in the same second: wait for the next second */

@@ -47,7 +47,7 @@ struct set_record {
     struct permit_list permits;
     /* The set's last member has left a cluster that continues elsewhere. An empty volume needs an operator's approval
      * to join it. */
-    bool has_moved_away;
+    bool has_migrated_away;
     bool has_others; /* The last member list had members without a slot here: those of another set, or machines. */
     /* The last successful scheduled snapshot. It has no effect on membership, so an unreadable entry counts as no
      * snapshot. */
@@ -57,7 +57,7 @@ struct set_record {
 };
 
 /* Derives `state` from the contents (EMPTY, CLAIMED or CLUSTER). */
-void set_record_settle(struct set_record *record);
+void set_record_update_state(struct set_record *record);
 /* Returns the slot's member ID. Returns 0 if the slot is absent, or if another slot has the same ID, which makes the
  * owner ambiguous. */
 struct member_id set_record_slot(const struct set_record *record, const char *slot_name);
@@ -90,8 +90,8 @@ bool set_record_claim(struct set_record *record, const char *slot_name, const ch
 /* ADOPT: records the cluster ID, our slot, the endpoints, and which members have left. Returns false without a change
  * if the record names another cluster.
  * A member has only one slot, so other slots with its ID are deleted. A full record reuses the entry of a member that
- * has left. Clears has_moved_away, and drops a permit to forget this running cluster, which would otherwise fire in the
- * next outage. Given a member list from a quorum, it also drops a permit to restore the cluster. */
+ * has left. Clears has_migrated_away, and drops a permit to forget this running cluster, which would otherwise fire in
+ * the next outage. Given a member list from a quorum, it also drops a permit to restore the cluster. */
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null);
 /* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and the permit, and remembers the ID under
@@ -100,7 +100,7 @@ bool set_record_forget(struct set_record *record);
 /* Like set_record_forget(), but for a restore: also lists the cluster as replaced, and drops the restore permit. */
 bool set_record_replace(struct set_record *record);
 /* Records that all slots have left, and that the cluster continues elsewhere. */
-bool set_record_note_moved(struct set_record *record);
+bool set_record_note_migrated(struct set_record *record);
 /* Records that this slot's pod started with an empty volume. */
 bool set_record_note_empty(struct set_record *record, const char *slot_name);
 bool set_record_note_snapshot(struct set_record *record, const struct taken_snapshot *snapshot);

@@ -6,7 +6,7 @@
 #include "usher/core/cluster/ids.h"
 
 /* An S3 object key has at most 1024 bytes, and a bucket name 63. */
-enum { SHA256_TEXT_BYTES = 65, PLACE_TEXT_BYTES = 1152 };
+enum { SHA256_TEXT_BYTES = 65, LOCATION_TEXT_BYTES = 1152 };
 
 struct taken_snapshot {
     int64_t at_s; /* Unix time, by the clock of the agent that took it; 0 = no snapshot */
@@ -14,7 +14,7 @@ struct taken_snapshot {
     struct cluster_id cluster; /* 0 = not reported */
     struct member_id member;   /* the member that it was read from */
     char sha256[SHA256_TEXT_BYTES];
-    char place[PLACE_TEXT_BYTES];
+    char place[LOCATION_TEXT_BYTES];
 };
 
 #endif

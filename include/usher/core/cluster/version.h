@@ -5,11 +5,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum { VERSION_PATCH_UNKNOWN = 0 }; /* patch_and_one is the patch number plus 1; 0 = only "3.6" was given */
+enum { VERSION_PATCH_UNKNOWN = 0 }; /* patch_plus_one is the patch number plus 1; 0 = only "3.6" was given */
 
 struct etcd_version { /* zeroed = not known */
     unsigned major, minor;
-    unsigned patch_and_one;
+    unsigned patch_plus_one;
 };
 
 /* Parses "3.6.17", "v3.6.17", "3.6", "3.6.17-debian-12-r0", "quay.io/coreos/etcd:v3.6.17@sha256:..." or "etcd Version:
@@ -20,28 +20,28 @@ bool version_is_known(struct etcd_version version);
 void version_text(struct etcd_version version, char *out, size_t out_bytes);
 
 /* Version-dependent behaviour of etcd. The table in version.c and docs/upgrades.md give the releases. */
-enum etcd_skill {
-    ETCD_MOVES_LEADER,     /* transfers leadership on request */
-    ETCD_HASHES_KEYS,      /* returns a hash of all keys at a revision */
-    ETCD_HAS_LEARNERS,     /* a new member copies the data before it votes; older versions add it as a voter */
-    ETCD_TELLS_APPLIED,    /* its status has two Raft indexes; older versions report only one, the applied index */
-    ETCD_COUNTS_PEERS,     /* its metrics show which peers are connected */
-    ETCD_TELLS_DOWNGRADE,  /* its status shows whether `etcdctl downgrade enable` is in effect */
-    ETCD_NEEDS_V3,         /* exits on v2 API requests in its log */
-    ETCD_NEEDS_V3_MEMBERS, /* exits even on the v2 requests with which 3.5 published its members */
-    ETCD_TELLS_ROLES,      /* propagates voter status so that 3.6 and later read it correctly (etcd issue 19557) */
+enum etcd_feature {
+    ETCD_TRANSFERS_LEADER,  /* transfers leadership on request */
+    ETCD_HASHES_KEYS,       /* returns a hash of all keys at a revision */
+    ETCD_HAS_LEARNERS,      /* a new member copies the data before it votes; older versions add it as a voter */
+    ETCD_REPORTS_APPLIED,   /* its status has two Raft indexes; older versions report only one, the applied index */
+    ETCD_HAS_PEER_METRICS,  /* its metrics show which peers are connected */
+    ETCD_REPORTS_DOWNGRADE, /* its status shows whether `etcdctl downgrade enable` is in effect */
+    ETCD_NEEDS_V3,          /* exits on v2 API requests in its log */
+    ETCD_NEEDS_V3_MEMBERS,  /* exits even on the v2 requests with which 3.5 published its members */
+    ETCD_PROPAGATES_ROLES,  /* propagates voter status so that 3.6 and later read it correctly (etcd issue 19557) */
     /* accepts a member add while a voter is down, if the connected voters are a quorum of the enlarged cluster (etcd PR
      * 21667) */
     ETCD_ADDS_BY_QUORUM,
-    ETCD_READY_FOR_NEXT,   /* etcd's upgrade guides require it on every member before the next minor version */
-    ETCD_RAISES_REVISIONS, /* its etcdutl restores a snapshot with --bump-revision */
+    ETCD_READY_FOR_NEXT, /* etcd's upgrade guides require it on every member before the next minor version */
+    ETCD_BUMPS_REVISION, /* its etcdutl restores a snapshot with --bump-revision */
     /* Its member list is linearizable and needs a valid token, so no separate read has to precede it. */
-    ETCD_LISTS_BY_QUORUM,
+    ETCD_LINEARIZABLE_LIST,
     /* A transaction that reads a compacted revision has the same result on all members (etcd issue 18667). */
-    ETCD_READS_ALIKE,
+    ETCD_CONSISTENT_TXN_READS,
 };
 /* Returns false for an unknown version. If only the patch number is unknown, assumes the newest patch release. */
-bool etcd_has(struct etcd_version version, enum etcd_skill feature);
+bool etcd_has(struct etcd_version version, enum etcd_feature feature);
 
 /* Why versions cannot run in one cluster, according to etcd's upgrade guides and its behaviour when they do. */
 enum version_conflict {

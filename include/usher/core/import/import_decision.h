@@ -30,11 +30,11 @@ enum import_action import_decide(const struct import_facts *facts);
 
 /* True if so many of the `brought` imported keys were deleted that the v2 store is probably being cleared, rather than
  * used by a client. */
-bool import_is_clearance(size_t deletions, size_t brought);
+bool import_is_mass_deletion(size_t deletions, size_t brought);
 
-/* Checks that all members are in sync before the import reads anything. Returns ORDER_WAIT while a member is
+/* Checks that all members are in sync before the import reads anything. Returns ADMIN_WAIT while a member is
  * unresponsive, or more than one Raft entry behind *index. The first call, with *index 0, sets it to the highest index
  * of any member. The target is fixed because, under writes, no two members ever report the same index. */
-struct order_decision import_awaits(const struct cluster_view *view, uint64_t *index);
+struct admin_decision import_awaits(const struct cluster_view *view, uint64_t *index);
 
 #endif

@@ -8,20 +8,20 @@
 #include "usher/core/cluster/member_list.h"
 
 /* The report of another machine's agent, whether or not its etcd is running. */
-enum neighbour_word {
-    NEIGHBOUR_UNKNOWN = 0, /* it accepted the connection but gave no usable response: a cluster may exist */
-    NEIGHBOUR_ABSENT,      /* no agent listens there */
-    NEIGHBOUR_NO_CLUSTER,  /* it knows of no cluster; older agents report no more than this */
+enum peer_agent_state {
+    PEER_AGENT_UNKNOWN = 0, /* it accepted the connection but gave no usable response: a cluster may exist */
+    PEER_AGENT_ABSENT,      /* no agent listens there */
+    PEER_AGENT_NO_CLUSTER,  /* it knows of no cluster; older agents report no more than this */
     /* Its volume is empty too, and its etcd has exactly the queried URL. Behind a load balancer any agent may respond,
      * including our own. */
-    NEIGHBOUR_EMPTY,
-    NEIGHBOUR_OF_CLUSTER, /* its volume holds a member of `cluster` */
+    PEER_AGENT_EMPTY,
+    PEER_AGENT_HAS_CLUSTER, /* its volume holds a member of `cluster` */
 };
 
 enum { READER_BYTES = 17, READERS_BYTES = 2048 };
 
-struct neighbour {
-    enum neighbour_word word;
+struct peer_agent {
+    enum peer_agent_state word;
     struct cluster_id cluster;
     char client_url[URL_BYTES];              /* of its etcd */
     char name[NAME_BYTES], slot[NAME_BYTES]; /* as it reports them; "" = not reported */
@@ -34,18 +34,19 @@ struct neighbour {
 /* The signatures stored with the set record. Each agent that may bootstrap adds its own, so agents that share a record
  * find each other's. Signatures are per process, so a copy of the file names no running agent. */
 struct record_readers {
-    bool know_ours; /* ours was written in an earlier poll, so the others may have seen it */
+    bool ours_is_published; /* ours was written in an earlier poll, so the others may have seen it */
     char ids[READERS_BYTES];
 };
 
-struct founding_facts {
+struct bootstrap_facts {
     /* A cluster that does not respond, but is on another agent's volume; 0 = none known. */
     struct cluster_id remembered;
     /* An endpoint whose agent accepted our connection and may know of a cluster, but has not responded; "" = none. */
     char silent[URL_BYTES];
-    char founder[URL_BYTES]; /* outside Kubernetes: an earlier entry of --endpoints that may bootstrap; "" = none */
-    bool has_elder;          /* another pod's volume is older than ours, and its contents have not been reported */
-    int64_t elder;           /* that pod's ordinal */
+    char
+        bootstrapper[URL_BYTES]; /* outside Kubernetes: an earlier entry of --endpoints that may bootstrap; "" = none */
+    bool has_older_volume;       /* another pod's volume is older than ours, and its contents have not been reported */
+    int64_t elder;               /* that pod's ordinal */
     /* An endpoint whose agent would also bootstrap: each of us is first in its own --endpoints, and once:NAME matches
      * both, or we read different set records. */
     char rival[URL_BYTES];

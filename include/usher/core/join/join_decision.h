@@ -72,9 +72,9 @@ bool join_cluster_is_older(const struct join_facts *facts);
 
 /* Returns the size in bytes of the database that a new member will receive: the leader's or, if the leader did not
  * respond, the largest reported. Returns -1 if unknown. */
-int64_t join_size_to_come(const struct cluster_view *view);
+int64_t join_expected_db_bytes(const struct cluster_view *view);
 /* Returns the bytes that our volume has free for the database, after allowing for the WAL. Returns -1 if unknown. */
-int64_t join_room_for_database(const struct join_facts *facts);
+int64_t join_free_bytes_for_db(const struct join_facts *facts);
 
 /* Returns true if our etcd could stop the cluster's writes by having a quota below the database size. That is not so if
  * there is no quorum without us, or a NOSPACE alarm has already stopped them. */
@@ -93,17 +93,17 @@ bool join_bootstraps_restore(const struct join_facts *facts);
 bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision);
 
 /* The bootstrap rules (J16). Called by join_decide(), and exported for tests. */
-struct join_decision founding_decide(const struct join_facts *facts);
+struct join_decision bootstrap_decide(const struct join_facts *facts);
 /* Returns true if the set record and the settings allow this agent to claim the bootstrap. Queries no other agent. */
-bool founding_may_claim(const struct join_facts *facts);
+bool bootstrap_may_claim(const struct join_facts *facts);
 
-/* JOIN_LOOK_MS is how long J3 and J14 poll before they refuse. JOIN_AFTER_REMOVAL_MS delays an ADD after a removal,
- * because etcd derives member IDs from the time in seconds. JOIN_LEARNER_GONE_MS is how long an unstarted learner may
- * block others while nothing listens at its URL; its etcd image may have to be pulled. JOIN_MACHINE_GONE_MS is how long
- * a machine may take to restart. */
+/* JOIN_POLL_WINDOW_MS is how long J3 and J14 poll before they refuse. JOIN_AFTER_REMOVAL_MS delays an ADD after a
+ * removal, because etcd derives member IDs from the time in seconds. JOIN_LEARNER_GONE_MS is how long an unstarted
+ * learner may block others while nothing listens at its URL; its etcd image may have to be pulled. JOIN_MACHINE_GONE_MS
+ * is how long a machine may take to restart. */
 enum {
-    JOIN_LOOK_MS = 10 * 1000,
-    JOIN_CALL_MS = 60 * 1000, /* a single voter dials the second one ten times a second */
+    JOIN_POLL_WINDOW_MS = 10 * 1000,
+    JOIN_DIAL_WAIT_MS = 60 * 1000, /* a single voter dials the second one ten times a second */
     JOIN_AFTER_REMOVAL_MS = 1100,
     JOIN_LEARNER_GONE_MS = 5 * 60 * 1000,
     JOIN_MACHINE_GONE_MS = 5 * 60 * 1000,

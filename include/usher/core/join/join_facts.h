@@ -27,11 +27,11 @@ struct wal_facts {
 };
 
 /* The newest etcd version that can replay the requests in our WAL since its last snapshot. Older versions can too. */
-enum log_language {
-    LOG_UNKNOWN = 0, /* not read */
-    LOG_FOR_ALL,
-    LOG_UP_TO_3_6, /* 3.5 published its members with v2 API requests */
-    LOG_UP_TO_3_5, /* a client used the v2 API */
+enum wal_compat {
+    WAL_COMPAT_UNKNOWN = 0, /* not read */
+    WAL_COMPAT_ALL,
+    WAL_COMPAT_UP_TO_3_6, /* 3.5 published its members with v2 API requests */
+    WAL_COMPAT_UP_TO_3_5, /* a client used the v2 API */
 };
 
 enum { KNOWN_MEMBERS_MAX = 64 };
@@ -46,19 +46,19 @@ struct database_facts {
     struct member_id corrupt; /* the member named by the last CORRUPT alarm; 0 = none */
 };
 
-enum data_place {
-    PLACE_UNKNOWN = 0,
-    PLACE_GOOD,
-    PLACE_MISSING,       /* the data directory or its parent does not exist */
-    PLACE_NOT_MOUNTED,   /* in Kubernetes: not on a mounted volume */
-    PLACE_WAL_ELSEWHERE, /* it is empty, and there is a *.wal one level above or below it */
-    PLACE_WAL_IS_MOUNT,  /* there is no WAL yet, and the WAL directory is a mount point */
+enum data_dir_state {
+    DATA_DIR_UNKNOWN = 0,
+    DATA_DIR_GOOD,
+    DATA_DIR_MISSING,       /* the data directory or its parent does not exist */
+    DATA_DIR_NOT_MOUNTED,   /* in Kubernetes: not on a mounted volume */
+    DATA_DIR_WAL_ELSEWHERE, /* it is empty, and there is a *.wal one level above or below it */
+    DATA_DIR_WAL_IS_MOUNT,  /* there is no WAL yet, and the WAL directory is a mount point */
 };
 
 /* The member state that is stored on this volume, in usher.json. */
 struct volume_facts {
     enum tri is_readable;      /* TRI_NO: the file exists but is unreadable, so a bootstrap or ADD must wait */
-    enum tri is_another_slots; /* TRI_YES: the stored slot name is that of another pod or machine */
+    enum tri is_of_other_slot; /* TRI_YES: the stored slot name is that of another pod or machine */
     char owner_slot[NAME_BYTES];
     struct { /* the left mark: a linearizable list showed this member as removed, so its data is stale */
         struct cluster_id cluster;
@@ -80,7 +80,7 @@ enum bootstrap_mode { BOOTSTRAP_UNKNOWN = 0, BOOTSTRAP_NEVER, BOOTSTRAP_RECORD, 
  * snapshot or reports why not. It never bootstraps without it. */
 enum restore_state {
     RESTORE_UNKNOWN = 0, /* not checked yet */
-    RESTORE_COMES,       /* it is being fetched */
+    RESTORE_FETCHING,    /* it is being fetched */
     RESTORE_FAILED,      /* the download failed, and will be retried */
     RESTORE_TOO_NEW,     /* our etcd is too old for it */
     RESTORE_READY,       /* it is on our volume, and intact */
@@ -116,15 +116,15 @@ struct join_settings {
 };
 
 /* Whether the voters' peer metrics show a member as connected (etcd_network_active_peers{Remote=ID}). */
-enum gauge_verdict {
-    GAUGE_UNKNOWN = 0, /* not read, or fewer than a quorum of the voters could be read twice */
-    GAUGE_CONNECTED,   /* a voter showed it as connected in the last read */
-    GAUGE_DOWN,        /* 0 or absent on a quorum of voters, in two reads 2 s apart */
+enum peer_connectivity {
+    CONNECTIVITY_UNKNOWN = 0,  /* not read, or fewer than a quorum of the voters could be read twice */
+    CONNECTIVITY_CONNECTED,    /* a voter showed it as connected in the last read */
+    CONNECTIVITY_DISCONNECTED, /* 0 or absent on a quorum of voters, in two reads 2 s apart */
 };
 
 /* The reachability, from here, of the peer URLs that our etcd would be given. Probed only if all other checks allow an
  * ADD. Zeroed = not probed, which raises no objection. */
-struct way_facts {
+struct reachability_facts {
     bool is_asked;
     int64_t asked_for_ms;                             /* time since the first of the consecutive probes */
     enum reach ours[MEMBER_URLS_MAX];                 /* settings.peer_urls */
@@ -133,14 +133,14 @@ struct way_facts {
 };
 
 struct join_facts {
-    enum tri remains_hold_keys; /* WAL_REMAINS: member/snap/db has keys or other cluster state */
-    enum tri etcd_lives_here;   /* G1: lock held, or the local port accepts */
-    bool has_plan;              /* the plan directory has a start plan from this pod's lifetime */
-    bool pod_turned_removed;    /* G2: the member was removed while the pod with this UID ran */
-    enum data_place data_place; /* G3 */
+    enum tri remains_hold_keys;         /* WAL_REMAINS: member/snap/db has keys or other cluster state */
+    enum tri etcd_runs_here;            /* G1: lock held, or the local port accepts */
+    bool has_plan;                      /* the plan directory has a start plan from this pod's lifetime */
+    bool pod_turned_removed;            /* G2: the member was removed while the pod with this UID ran */
+    enum data_dir_state data_dir_state; /* G3 */
     struct wal_facts wal;
     struct database_facts database; /* WAL_IDS */
-    enum log_language log;          /* WAL_IDS, for an etcd of 3.6 or newer */
+    enum wal_compat log;            /* WAL_IDS, for an etcd of 3.6 or newer */
     enum tri has_v2_keys; /* the members have v2 keys; queried only before etcd 3.6 or later is added to 3.5 members */
     struct volume_facts volume;
     const struct cluster_view *view; /* NULL = not polled yet */
@@ -154,14 +154,14 @@ struct join_facts {
     const struct set_record *record; /* NULL = not read yet */
     int64_t record_unread_ms;        /* how long the record has been unreadable; 0 = readable, or the first attempt */
     struct permit_list file_permits;
-    /* A permit start= confirms that this data is ours, and may become leader. Only join_ask_permits() sets it, in a
+    /* A permit start= confirms that this data is ours, and may become leader. Only join_apply_permits() sets it, in a
      * copy of the facts. */
     bool is_start_permitted;
     bool has_api; /* a Kubernetes API is available */
     /* A pod of our StatefulSet has been ready since this process started polling, so a cluster is running or just
      * was. */
     bool set_was_ready;
-    struct founding_facts founding;
+    struct bootstrap_facts bootstrap;
     enum restore_state restore;
     struct snapshot_file snapshot; /* to bootstrap from; this and the next two are read only where this member would */
     enum restore_tool restore_tool;
@@ -177,24 +177,25 @@ struct join_facts {
     /* During a restore: a pod is still terminating, and its etcd keeps running if its node is partitioned. Also true if
      * this is unknown. */
     bool others_may_run;
-    struct stateful_set_facts set;    /* our StatefulSet; read only if an empty volume could bootstrap */
-    char etcd_version[VERSION_BYTES]; /* that this pod will run: "3.6.17", "3.6" or "" = not known */
-    char downgrade_to[VERSION_BYTES]; /* the downgrade target that members of 3.6 or later report; "" = none */
-    enum gauge_verdict our_gauge;     /* for our entry's ID (J3, J13) */
-    bool our_id_is_heard;  /* the leader keeps receiving bytes from that ID, so an etcd runs with it (gauge_hears) */
-    int64_t looked_for_ms; /* time since the first poll that found this state, for the 10 s of J3 and J14 */
+    struct stateful_set_facts set;           /* our StatefulSet; read only if an empty volume could bootstrap */
+    char etcd_version[VERSION_BYTES];        /* that this pod will run: "3.6.17", "3.6" or "" = not known */
+    char downgrade_to[VERSION_BYTES];        /* the downgrade target that members of 3.6 or later report; "" = none */
+    enum peer_connectivity our_connectivity; /* for our entry's ID (J3, J13) */
+    bool our_id_has_traffic;                 /* the leader keeps receiving bytes from that ID, so an etcd runs with it
+                                                (peer_connectivity_has_traffic) */
+    int64_t polled_for_ms;        /* time since the first poll that found this state, for the 10 s of J3 and J14 */
     int64_t since_our_removal_ms; /* since our last REMOVE of this run; -1 = none. ADD waits until > 1 s */
     size_t learners_refused; /* the number of listed learners when etcd rejected our ADD; 0 = no recent rejection */
     int64_t learner_gone_ms; /* how long nothing has listened at the listed learner's URL; 0 = not the case */
-    enum gauge_verdict learner_gauge; /* for that learner, once it has been down for long enough */
-    int64_t free_bytes;               /* on the data volume; -1 unknown */
-    int64_t quota_bytes;              /* of the etcd that will run here (etcd_flags_quota); 0 = not known */
-    bool has_wal_dir;                 /* the WAL has a separate directory */
-    bool etcd_is_tried;               /* the launcher was asked for a trial start, and has not reported the result */
-    bool sync_is_asked;               /* voters_in_sync is valid; set only if we would be added as a voter */
-    size_t voters_in_sync;            /* voters that respond and have caught up */
-    enum tri etcd_starts;             /* the result of the trial start; unknown if none was possible */
-    struct way_facts ways;
+    enum peer_connectivity learner_connectivity; /* for that learner, once it has been down for long enough */
+    int64_t free_bytes;                          /* on the data volume; -1 unknown */
+    int64_t quota_bytes;                         /* of the etcd that will run here (etcd_flags_quota); 0 = not known */
+    bool has_wal_dir;                            /* the WAL has a separate directory */
+    bool etcd_is_tried;    /* the launcher was asked for a trial start, and has not reported the result */
+    bool sync_is_asked;    /* voters_in_sync is valid; set only if we would be added as a voter */
+    size_t voters_in_sync; /* voters that respond and have caught up */
+    enum tri etcd_starts;  /* the result of the trial start; unknown if none was possible */
+    struct reachability_facts ways;
     struct join_settings settings;
 };
 

@@ -41,6 +41,6 @@ void permit_list_parse(struct permit_list *list, const char *text, enum permit_s
 /* Finds a permit by ID (0 never matches) or by literal name (NULL and "" never match). Returns NULL if there is
  * none. */
 const struct permit *permit_find(const struct permit_list *list, enum permit_kind kind, uint64_t id, const char *name);
-const char *permit_word(enum permit_kind kind); /* "archive" ... */
+const char *permit_kind_name(enum permit_kind kind); /* "archive" ... */
 
 #endif

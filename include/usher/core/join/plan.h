@@ -56,6 +56,6 @@ struct plan {
 };
 
 /* "start", "hold", "removed", "refused"; "unknown" for anything else. */
-const char *plan_state_word(enum plan_state state);
+const char *plan_state_name(enum plan_state state);
 
 #endif

@@ -7,24 +7,24 @@
 
 #include "usher/core/cluster/member_list.h"
 
-enum { PLACE_ADDRESSES_MAX = 16, PLACE_BYTES = 80 };
+enum { RESOLVED_ADDRESSES_MAX = 16, RESOLVED_ADDRESS_BYTES = 80 };
 
 /* A resolved URL: every address of its host, with the port. */
-struct url_place {
-    size_t count;                                   /* 0 = not known */
-    char address[PLACE_ADDRESSES_MAX][PLACE_BYTES]; /* "10.0.0.1:2380", "[fd00::1]:2380" */
+struct resolved_url {
+    size_t count;                                                 /* 0 = not known */
+    char address[RESOLVED_ADDRESSES_MAX][RESOLVED_ADDRESS_BYTES]; /* "10.0.0.1:2380", "[fd00::1]:2380" */
 };
 
 struct url_holder {
-    bool is_held;              /* false = no other member is known to be there */
-    struct member_id member;   /* 0 = an unidentified member of this cluster */
-    char url[URL_BYTES];       /* our URL that resolves to it */
-    char address[PLACE_BYTES]; /* the shared address; empty = unknown */
+    bool is_held;                         /* false = no other member is known to be there */
+    struct member_id member;              /* 0 = an unidentified member of this cluster */
+    char url[URL_BYTES];                  /* our URL that resolves to it */
+    char address[RESOLVED_ADDRESS_BYTES]; /* the shared address; empty = unknown */
 };
 
 /* Returns true if a URL of `a` and one of `b` resolve to the same address. This equates IP addresses, short and full
  * names, letter case and IPv6 spellings. 127.0.0.1 and [::1] never match, because they differ on each host. */
-bool url_places_meet(const struct url_place *a, size_t a_count, const struct url_place *b, size_t b_count);
+bool resolved_urls_overlap(const struct resolved_url *a, size_t a_count, const struct resolved_url *b, size_t b_count);
 
 /* The members whose peer URLs resolve to the same address as one of ours. `places` is as below. */
 struct members_here {
@@ -33,12 +33,12 @@ struct members_here {
 };
 
 struct members_here url_find_here(const struct url_list *urls, const struct member_list *list,
-                                  const struct url_place *places);
+                                  const struct resolved_url *places);
 
 /* Finds the first of `urls` that resolves to a listed member other than `except` (our own entry, if any): to an address
  * and port of its peer URL, or to localhost, where each member would reach itself. `places` has one element for each of
  * `urls`, followed by one for each peer URL of the list, in order. */
 struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
-                                  const struct url_place *places, struct member_id except);
+                                  const struct resolved_url *places, struct member_id except);
 
 #endif

@@ -10,7 +10,7 @@ enum { TCP_CALLERS_MAX = 128 };
 struct tcp_caller {
     uint8_t address[TCP_ADDRESS_BYTES]; /* as in tcp_clients.h */
     uint16_t port;                      /* the remote port, which distinguishes connections */
-    int64_t since_ms;                   /* by tcp_callers_follow() */
+    int64_t since_ms;                   /* by tcp_callers_update() */
 };
 
 struct tcp_callers { /* zeroed = no connections */
@@ -19,9 +19,9 @@ struct tcp_callers { /* zeroed = no connections */
 };
 
 /* Parses the complete lines in `text` and returns their length in bytes, so that a file can be read in chunks. */
-size_t tcp_callers_take(struct tcp_callers *callers, uint16_t port, const char *text, size_t bytes);
+size_t tcp_callers_parse(struct tcp_callers *callers, uint16_t port, const char *text, size_t bytes);
 /* Replaces `known` with `now`. Existing connections keep their start time, and new ones start at `now_ms`. */
-void tcp_callers_follow(struct tcp_callers *known, const struct tcp_callers *now, int64_t now_ms);
+void tcp_callers_update(struct tcp_callers *known, const struct tcp_callers *now, int64_t now_ms);
 /* Returns the age of the oldest connection from `address`, or -1 if there is none. */
 int64_t tcp_callers_held_ms(const struct tcp_callers *known, const uint8_t address[TCP_ADDRESS_BYTES], int64_t now_ms);
 

@@ -29,8 +29,8 @@ struct tcp_ports {
 
 /* Parses the complete lines in `text` and returns their length in bytes, so that a file can be read in chunks. Lines
  * that describe no connection are skipped. */
-size_t tcp_clients_take(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes);
+size_t tcp_clients_parse(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes);
 /* Call after the last chunk. Removes the members, and sorts the clients by descending number of connections. */
-void tcp_clients_settle(struct tcp_clients *clients);
+void tcp_clients_finish(struct tcp_clients *clients);
 
 #endif

@@ -6,37 +6,37 @@
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/reasons/reason.h"
 
-enum order_action {
-    ORDER_UNKNOWN = 0, /* no action */
-    ORDER_DONE,
-    ORDER_WAIT,        /* poll again, until the deadline */
-    ORDER_REFUSE,      /* waiting cannot help: an operator must decide */
-    ORDER_MOVE_LEADER, /* transfer the leadership to `target` */
-    ORDER_REMOVE,      /* remove `target` from the member list */
-    ORDER_READ,        /* read the whole database of `target` */
-    ORDER_LEAVE_ALONE, /* skip `target`, and report that */
-    ORDER_COMPACT,     /* discard the key history */
-    ORDER_RECOUNT,     /* make every member update its database size in use */
-    ORDER_DEFRAGMENT,  /* defragment `target` */
-    ORDER_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
+enum admin_action {
+    ADMIN_UNKNOWN = 0, /* no action */
+    ADMIN_DONE,
+    ADMIN_WAIT,        /* poll again, until the deadline */
+    ADMIN_REFUSE,      /* waiting cannot help: an operator must decide */
+    ADMIN_MOVE_LEADER, /* transfer the leadership to `target` */
+    ADMIN_REMOVE,      /* remove `target` from the member list */
+    ADMIN_READ,        /* read the whole database of `target` */
+    ADMIN_SKIP,        /* skip `target`, and report that */
+    ADMIN_COMPACT,     /* discard the key history */
+    ADMIN_RECOUNT,     /* make every member update its database size in use */
+    ADMIN_DEFRAGMENT,  /* defragment `target` */
+    ADMIN_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
 };
 
-struct order_decision {
-    enum order_action action;
+struct admin_decision {
+    enum admin_action action;
     enum reason reason;
     struct member_id target;
 };
 
-/* Checks what every admin command needs: a quorum, a leader and write permission. ORDER_UNKNOWN = no objection. */
-struct order_decision order_objection(const struct cluster_view *view);
+/* Checks what every admin command needs: a quorum, a leader and write permission. ADMIN_UNKNOWN = no objection. */
+struct admin_decision admin_objection(const struct cluster_view *view);
 /* Returns a leadership transfer to `to` with `reason`, or a refusal that names the leader if its etcd is too old. */
-struct order_decision order_move_leader(const struct cluster_view *view, enum reason reason, struct member_id to);
+struct admin_decision admin_transfer_leader(const struct cluster_view *view, enum reason reason, struct member_id to);
 
 /* Resolves a command-line argument to a member. It may be a hex ID, a name, a client or peer URL, or the host of such a
  * URL: both sites of a migration may have an "etcd-0", but only one has "etcd-0.west.example". An ID or a URL takes
  * precedence over a name. Returns the number of matches, and writes *out_id if there is exactly one. */
-size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id);
+size_t admin_find_member(const struct member_list *list, const char *word, struct member_id *out_id);
 /* True if `word` is the member's name, one of its URLs, or the host of one. */
-bool order_word_fits(const struct member *member, const char *word);
+bool admin_member_matches(const struct member *member, const char *word);
 
 #endif

@@ -7,7 +7,7 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 /* What this run has done so far. Zeroed = nothing. */
-struct shrink_progress {
+struct defrag_progress {
     bool history_is_settled; /* every voter has compacted and freed the pages, or compaction was reported as skipped */
     /* The sizes in use are current. etcd reports them as of the last write but one, which may be long ago in an idle
      * cluster. */
@@ -18,27 +18,27 @@ struct shrink_progress {
     unsigned tries;                     /* attempts for `open` */
 };
 
-struct shrink_facts {
+struct defrag_facts {
     const struct leave_facts *seen; /* only view, health, cluster, leader, record and preferences are used */
     bool drops_history;             /* compact all revisions except the last `keep` */
     uint64_t keep;
-    const struct shrink_progress *progress;
+    const struct defrag_progress *progress;
     const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */
     bool holds_lock;           /* taken before `seen` was polled */
 };
 
 /* Returns the next step. The caller must record LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT in the progress, and poll
  * again. The target of a WAIT is the member that it waits for. */
-struct order_decision shrink_decide(const struct shrink_facts *facts);
+struct admin_decision defrag_decide(const struct defrag_facts *facts);
 
 /* The free space that a defragmentation needs: a copy of the data in use, and etcd's next WAL segment. 0 = unknown. */
-int64_t shrink_needs_bytes(const struct endpoint_view *endpoint);
+int64_t defrag_needs_bytes(const struct endpoint_view *endpoint);
 /* Returns whether the volume of the member at `index` has that much free space. */
-enum tri shrink_has_space(const struct shrink_facts *facts, size_t index);
+enum tri defrag_has_space(const struct defrag_facts *facts, size_t index);
 
 /* Returns the revision to compact to, or 0 if there is nothing to compact. */
-uint64_t shrink_compacts_to(const struct shrink_facts *facts);
+uint64_t defrag_compacts_to(const struct defrag_facts *facts);
 
-enum { SHRINK_TRIES_MAX = 2 };
+enum { DEFRAG_TRIES_MAX = 2 };
 
 #endif

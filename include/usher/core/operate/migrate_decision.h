@@ -9,17 +9,17 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 /* The StatefulSet of one site; -1 = unknown. */
-struct move_side {
+struct migrate_site {
     int64_t replicas; /* its current spec.replicas */
     int64_t whole;    /* its full size: before the migration for the source, after it for the target */
     bool has_agent;   /* its pods remove and add their members themselves */
 };
 
-struct move_facts {
+struct migrate_facts {
     const struct leave_facts *seen;  /* view (with every member queried), health and leader */
     const struct set_record *record; /* of the set in which this command runs; identifies its members */
     bool we_are_source;              /* that set is the source, as in a rollback */
-    struct move_side source, target;
+    struct migrate_site source, target;
     /* The source's pods that are ready, or that its StatefulSet wants and will recreate, as "NAME/ADDRESS,..."; NULL =
      * unknown. The member of such a pod is never removed as dead. */
     const char *kept_pods;
@@ -30,34 +30,34 @@ struct move_facts {
     bool clients_have_moved;
 };
 
-enum move_step {
-    MOVE_UNKNOWN = 0,
-    MOVE_DONE,
-    MOVE_WAIT,         /* poll again; see `reason` */
-    MOVE_REFUSE,       /* an operator must decide */
-    MOVE_PREPARE,      /* nothing has changed yet: run preflight, take a snapshot, defragment */
-    MOVE_SCALE_TARGET, /* to `number` */
-    MOVE_HANDOVER,     /* transfer the leadership to `member` */
-    MOVE_CLIENTS,      /* both sites serve: switch the clients from the source to the target */
-    MOVE_RETIRE,       /* remove `member`, whose pod does not remove it */
-    MOVE_SCALE_SOURCE, /* to `number` */
+enum migrate_step {
+    MIGRATE_UNKNOWN = 0,
+    MIGRATE_DONE,
+    MIGRATE_WAIT,            /* poll again; see `reason` */
+    MIGRATE_REFUSE,          /* an operator must decide */
+    MIGRATE_PREPARE,         /* nothing has changed yet: run preflight, take a snapshot, defragment */
+    MIGRATE_SCALE_TARGET,    /* to `number` */
+    MIGRATE_TRANSFER_LEADER, /* transfer the leadership to `member` */
+    MIGRATE_CLIENTS,         /* both sites serve: switch the clients from the source to the target */
+    MIGRATE_REMOVE_MEMBER,   /* remove `member`, whose pod does not remove it */
+    MIGRATE_SCALE_SOURCE,    /* to `number` */
 };
 
-struct move_decision {
-    enum move_step step;
+struct migrate_decision {
+    enum migrate_step step;
     enum reason reason;
     struct member_id member;
     int64_t number;
 };
 
-struct move_decision move_decide(const struct move_facts *facts);
+struct migrate_decision migrate_decide(const struct migrate_facts *facts);
 
 /* The number of listed members at each site, for progress reports. */
-struct move_counts {
+struct migrate_counts {
     size_t source, target_voters, target_learners;
 };
-struct move_counts move_count(const struct move_facts *facts);
+struct migrate_counts migrate_count(const struct migrate_facts *facts);
 
-const char *move_step_name(enum move_step step); /* such as "scale-target"; parsed by the kubectl plugin */
+const char *migrate_step_name(enum migrate_step step); /* such as "scale-target"; parsed by the kubectl plugin */
 
 #endif

@@ -39,10 +39,10 @@ struct finding {
 
 /* Facts about a member in addition to the view, by index in the view's list. */
 struct preflight_member {
-    enum port_word peer;   /* what responds at its peer URLs, from here */
+    enum port_result peer; /* what responds at its peer URLs, from here */
     int64_t round_trip_ms; /* rounded up; 0 = not measured */
-    int64_t clock_off_ms;  /* as in struct port_answer */
-    struct started_how how;
+    int64_t clock_skew_ms; /* as in struct port_answer */
+    struct member_settings how;
     bool has_agent; /* an etcd-usher agent manages it */
 };
 
@@ -57,7 +57,7 @@ enum own_port {
 
 /* The certificates of this pod's etcd, as far as its flags are known. */
 enum certificate_use { CERTIFICATE_PEER = 0, CERTIFICATE_SERVER, CERTIFICATES };
-enum certificate_state { CERTIFICATE_NOT_TOLD = 0, CERTIFICATE_UNREADABLE, CERTIFICATE_READ };
+enum certificate_state { CERTIFICATE_NOT_GIVEN = 0, CERTIFICATE_UNREADABLE, CERTIFICATE_READ };
 struct certificate_facts {
     enum certificate_state state;
     int64_t left_s;      /* until it expires; also 0 if it is not yet valid */
@@ -90,7 +90,7 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
 struct reach_facts {
     size_t count;
     enum reach reach[PREFLIGHT_URLS_MAX];
-    enum port_word word[PREFLIGHT_URLS_MAX];
+    enum port_result word[PREFLIGHT_URLS_MAX];
 };
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
 
@@ -120,7 +120,8 @@ struct preflight_timing preflight_timing_for(int64_t round_trip_ms);
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag);
 /* True if the timeouts in use are too short for the round-trip time. */
 bool preflight_timing_is_short(const struct preflight_facts *facts);
-bool preflight_hears(const struct preflight_facts *facts, size_t member); /* its etcd responded at a client URL */
+bool preflight_member_responds(const struct preflight_facts *facts,
+                               size_t member); /* its etcd responded at a client URL */
 bool preflight_was_given(const struct preflight_facts *facts, const char *address);
 /* True if the endpoint was given in --endpoints, but no member is there. */
 bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpoint_view *endpoint);

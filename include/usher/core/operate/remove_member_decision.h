@@ -8,32 +8,33 @@
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/leave_decision.h"
 
-struct retire_facts {
+struct remove_member_facts {
     const struct cluster_view *view; /* must have a member list */
-    struct seat_book book;           /* of this pod's own set; its record is never NULL */
+    struct member_owners book;       /* of this pod's own set; its record is never NULL */
     struct member_id ours;           /* this pod's own member; 0 = not known */
-    bool by_side;                    /* selected by --other-side, not named individually */
+    bool by_site;                    /* selected by --other-side, not named individually */
     /* By index in the view's list. */
     bool has_agent[MEMBERS_MAX]; /* its agent responds */
     bool is_dead[MEMBERS_MAX];   /* it does not respond, and the peer metrics of a quorum show it as disconnected */
 };
 
-/* True if the member is known to be of this pod's set. False does not prove the opposite: see retire_objection(). */
-bool retire_is_ours(const struct retire_facts *facts, size_t index);
+/* True if the member is known to be of this pod's set. False does not prove the opposite: see
+ * remove_member_objection(). */
+bool remove_member_is_ours(const struct remove_member_facts *facts, size_t index);
 
 /* Returns why the member must not be removed, regardless of the cluster's health; REASON_UNKNOWN = no objection. A
  * member that was not named individually must be proven not to be ours. */
-enum reason retire_objection(const struct retire_facts *facts, size_t index);
+enum reason remove_member_objection(const struct remove_member_facts *facts, size_t index);
 
 /* Returns the next step for those of `targets` that are still listed, so an interrupted run can resume with the same
  * IDs. Uses only view, health, cluster, leader, record and preferences of `facts`. */
-struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *targets,
-                                    size_t target_count);
+struct admin_decision remove_member_decide(const struct leave_facts *facts, const struct member_id *targets,
+                                           size_t target_count);
 
 /* The number of voters after `target` is removed, and how many of them may then fail. */
-struct retire_rest {
+struct remaining_voters {
     size_t voters, may_fail;
 };
-struct retire_rest retire_rest_without(const struct leave_facts *facts, struct member_id target);
+struct remaining_voters remove_member_remaining_voters(const struct leave_facts *facts, struct member_id target);
 
 #endif

@@ -1,6 +1,6 @@
 /* May the member of a pod be removed, so that the pod joins again as a new member (docs/design.md, Replacing a member)?
  *
- * ORDER_DONE is the proof that the pod has no member, on which the caller may delete the pod and its volume. Pure. */
+ * ADMIN_DONE is the proof that the pod has no member, on which the caller may delete the pod and its volume. Pure. */
 #ifndef USHER_CORE_REPLACE_DECISION_H
 #define USHER_CORE_REPLACE_DECISION_H
 
@@ -20,6 +20,6 @@ struct replace_facts {
 const struct member *replace_member_of(const struct leave_facts *cluster, const char *pod);
 
 /* DONE, WAIT, REFUSE, LOCK, MOVE_LEADER or REMOVE. The target of a refusal is the member that it is about. */
-struct order_decision replace_decide(const struct replace_facts *facts);
+struct admin_decision replace_decide(const struct replace_facts *facts);
 
 #endif

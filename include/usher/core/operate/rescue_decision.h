@@ -10,7 +10,7 @@
 #include "usher/core/operate/admin_decision.h"
 
 /* What an agent reports about its volume. */
-struct told_volume {
+struct volume_report {
     char url[URL_BYTES]; /* the client URL on whose host the agent was queried */
     struct cluster_id cluster;
     struct member_id member; /* the owner of the data; 0 = none, or no response */
@@ -29,7 +29,7 @@ struct told_volume {
     struct last_data data;
 };
 
-enum volume_fate {
+enum volume_status {
     VOLUME_SILENT = 0, /* no agent reports on it: it may return, with newer data */
     VOLUME_UNREAD,     /* its agent reports no applied index: not yet, never (an older release), or it is damaged */
     VOLUME_HERE,
@@ -44,25 +44,25 @@ struct rescue_facts {
     /* The member list of the newest volume, followed by all other members that the record or a volume names, marked as
      * learners. */
     struct member_list list;
-    size_t listed_count;                 /* how many entries come from the newest volume */
-    enum volume_fate fates[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
-    bool is_given_up[MEMBERS_MAX];       /* an operator declared that its etcd will never serve again (--gone) */
+    size_t listed_count;                   /* how many entries come from the newest volume */
+    enum volume_status fates[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
+    bool is_given_up[MEMBERS_MAX];         /* an operator declared that its etcd will never serve again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
 };
 
 /* True if a restore of that agent's set has replaced the cluster `old`. */
-bool told_volume_replaced(const struct told_volume *volume, struct cluster_id old);
+bool volume_report_replaced(const struct volume_report *volume, struct cluster_id old);
 /* True if, besides, the restored cluster is recorded and has a quorum. */
-bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old);
+bool volume_report_succeeds(const struct volume_report *volume, struct cluster_id old);
 
 /* Fills all but `live` and `is_given_up`. Data of another cluster than the record's does not count. */
-void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record,
+void rescue_gather(const struct volume_report *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out);
 
-/* ORDER_READ: `target` has the newest surviving data. ORDER_REFUSE: a quorum or its volumes still exist, or `target`
+/* ADMIN_READ: `target` has the newest surviving data. ADMIN_REFUSE: a quorum or its volumes still exist, or `target`
  * may have newer data. A member named by --gone is not awaited and counts towards no quorum, but the data on its volume
  * is still considered. */
-struct order_decision rescue_decide(const struct rescue_facts *facts);
+struct admin_decision rescue_decide(const struct rescue_facts *facts);
 
 #endif

@@ -52,7 +52,7 @@ struct restore_facts {
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
     uint64_t live_revision; /* of the recorded cluster, if it has a quorum; else 0 */
-    bool is_patience_over;  /* agents that have not reported their volume by now will not */
+    bool is_wait_over;      /* agents that have not reported their volume by now will not */
     struct rescue_facts volumes;
     struct restore_members members;
     struct restore_sources sources;

@@ -35,7 +35,7 @@ struct restore_members {
 struct agent_answers {
     size_t count;
     const char *const *urls;
-    const struct told_volume *volumes;
+    const struct volume_report *volumes;
     /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
     const bool *is_our_pod;
 };

@@ -8,10 +8,10 @@ enum { RESTORE_SOURCES_MAX = MEMBERS_MAX + 8 };
 
 struct restore_source {
     bool is_volume;
-    char name[PLACE_TEXT_BYTES]; /* a volume's pod or URL, or a snapshot's location */
-    struct cluster_id cluster;   /* 0 = unknown, as for a snapshot that another tool named */
-    uint64_t revision;           /* for a snapshot that was not read, a lower bound */
-    int64_t at_s;                /* when it was taken, or last had a quorum, in seconds since 1970; 0 = unknown */
+    char name[LOCATION_TEXT_BYTES]; /* a volume's pod or URL, or a snapshot's location */
+    struct cluster_id cluster;      /* 0 = unknown, as for a snapshot that another tool named */
+    uint64_t revision;              /* for a snapshot that was not read, a lower bound */
+    int64_t at_s;                   /* when it was taken, or last had a quorum, in seconds since 1970; 0 = unknown */
 };
 
 struct restore_sources {

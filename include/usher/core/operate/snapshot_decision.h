@@ -13,9 +13,9 @@ struct snapshot_request {
     struct member_id damaged[MEMBERS_MAX];
 };
 
-/* Returns ORDER_READ from `from` or, if that is 0, from the voter with the highest applied index. The leader is chosen
+/* Returns ADMIN_READ from `from` or, if that is 0, from the voter with the highest applied index. The leader is chosen
  * only if no other voter qualifies. Without a quorum, only an explicitly named member is read. */
-struct order_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request);
+struct admin_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request);
 /* May it be taken during a CORRUPT alarm? The alarm can name the wrong member, so only a deliberate copy is allowed:
  * from a named member, to a named file or object. */
 bool snapshot_overrides_alarm(const struct snapshot_request *request);

@@ -7,6 +7,6 @@
 
 /* `to` is the new leader. If it is 0, the leadership moves from `facts->ours` to any voter that is healthy and caught
  * up. Uses only view, health, cluster, leader, record and preferences of `facts`. */
-struct order_decision handover_decide(const struct leave_facts *facts, struct member_id to);
+struct admin_decision transfer_leader_decide(const struct leave_facts *facts, struct member_id to);
 
 #endif

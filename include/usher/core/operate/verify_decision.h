@@ -16,13 +16,13 @@ struct verify_facts {
     struct key_hash keys[MEMBERS_MAX];
 };
 
-/* Returns ORDER_WAIT for a condition that may be transient, before any member has to hash its keys. `target` is the
- * member concerned. ORDER_UNKNOWN = nothing to wait for. */
-struct order_decision verify_awaits(const struct verify_facts *facts);
+/* Returns ADMIN_WAIT for a condition that may be transient, before any member has to hash its keys. `target` is the
+ * member concerned. ADMIN_UNKNOWN = nothing to wait for. */
+struct admin_decision verify_awaits(const struct verify_facts *facts);
 
-/* ORDER_DONE: all voters hold the same data. ORDER_REFUSE: they differ. ORDER_WAIT: as above. ORDER_UNKNOWN: they could
+/* ADMIN_DONE: all voters hold the same data. ADMIN_REFUSE: they differ. ADMIN_WAIT: as above. ADMIN_UNKNOWN: they could
  * not be compared. Learners are skipped, because etcd rejects the request. */
-struct order_decision verify_decide(const struct verify_facts *facts);
+struct admin_decision verify_decide(const struct verify_facts *facts);
 
 /* True if both lists have the same members, with the same peer URLs and roles. */
 bool verify_lists_agree(const struct member_list *a, const struct member_list *b);

@@ -48,23 +48,23 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_GUARD(X)                                                                                             \
     USHER_REASONS_JOIN(X)                                                                                              \
     USHER_REASONS_VERSIONS(X)                                                                                          \
-    USHER_REASONS_FOUNDING(X)                                                                                          \
+    USHER_REASONS_BOOTSTRAP(X)                                                                                         \
     USHER_REASONS_RESTORE(X)                                                                                           \
     USHER_REASONS_PROMOTE(X)                                                                                           \
     USHER_REASONS_LEAVE(X)                                                                                             \
     USHER_REASONS_RESTART(X)                                                                                           \
-    USHER_REASONS_SEATS(X)                                                                                             \
+    USHER_REASONS_DEAD_MEMBERS(X)                                                                                      \
     USHER_REASONS_ACCESS(X)                                                                                            \
     USHER_REASONS_HEALTH(X)                                                                                            \
     USHER_REASONS_REPORT(X)                                                                                            \
-    USHER_REASONS_ORDER(X)                                                                                             \
-    USHER_REASONS_RETIRE(X)                                                                                            \
+    USHER_REASONS_ADMIN(X)                                                                                             \
+    USHER_REASONS_REMOVE_MEMBER(X)                                                                                     \
     USHER_REASONS_REPLACE(X)                                                                                           \
-    USHER_REASONS_ROOM(X)                                                                                              \
-    USHER_REASONS_SHRINK(X)                                                                                            \
-    USHER_REASONS_MOVE(X)                                                                                              \
+    USHER_REASONS_QUOTA(X)                                                                                             \
+    USHER_REASONS_DEFRAG(X)                                                                                            \
+    USHER_REASONS_MIGRATE(X)                                                                                           \
     USHER_REASONS_RETIRED(X)                                                                                           \
-    USHER_REASONS_KEEP(X)                                                                                              \
+    USHER_REASONS_SNAPSHOT(X)                                                                                          \
     USHER_REASONS_STORE(X)                                                                                             \
     USHER_REASONS_SCHEDULE(X)                                                                                          \
     USHER_REASONS_IMPORT(X)                                                                                            \

@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_ADMIN_H
 #define USHER_CORE_REASON_ADMIN_H
 
-#define USHER_REASONS_ORDER(X)                                                                                         \
+#define USHER_REASONS_ADMIN(X)                                                                                         \
     X(900, ORDER_NO_QUORUM, "order-no-quorum", "Orders", "no quorum is reachable, so nothing was changed",             \
       "start the voters that are down, or set --endpoints to URLs that reach them")                                    \
     X(901, ORDER_NO_LEADER, "order-no-leader", "Orders",                                                               \

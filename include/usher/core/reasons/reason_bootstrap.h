@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_BOOTSTRAP_H
 #define USHER_CORE_REASON_BOOTSTRAP_H
 
-#define USHER_REASONS_FOUNDING(X)                                                                                      \
+#define USHER_REASONS_BOOTSTRAP(X)                                                                                     \
     X(200, WAIT_FOR_CLUSTER, "wait-for-cluster", "J16",                                                                \
       "no member responds, and this pod is not allowed to bootstrap a cluster",                                        \
       "start the existing members, or correct --endpoints. Only if no cluster has ever existed, choose the bootstrap " \

@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_DEAD_MEMBERS_H
 #define USHER_CORE_REASON_DEAD_MEMBERS_H
 
-#define USHER_REASONS_SEATS(X)                                                                                         \
+#define USHER_REASONS_DEAD_MEMBERS(X)                                                                                  \
     X(500, GHOST_WAIT, "ghost-wait", "Dead members",                                                                   \
       "an unreachable member was scaled down, and will be removed some time after its pod is gone", "nothing")         \
     X(501, GHOST_QUORUM, "ghost-quorum", "Quorum rule",                                                                \

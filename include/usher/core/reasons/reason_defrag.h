@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_DEFRAG_H
 #define USHER_CORE_REASON_DEFRAG_H
 
-#define USHER_REASONS_SHRINK(X)                                                                                        \
+#define USHER_REASONS_DEFRAG(X)                                                                                        \
     X(930, SHRINK_DONE, "shrink-done", "Orders",                                                                       \
       "defragmentation is complete: the database files are no larger than they have to be", "nothing")                 \
     X(931, SHRINK_DONE_ALARM, "shrink-done-alarm", "Orders",                                                           \

@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_MIGRATE_H
 #define USHER_CORE_REASON_MIGRATE_H
 
-#define USHER_REASONS_MOVE(X)                                                                                          \
+#define USHER_REASONS_MIGRATE(X)                                                                                       \
     X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", "nothing")    \
     X(981, MOVE_PREPARE, "move-prepare", "Move",                                                                       \
       "preparing the migration: run the checks, take a snapshot, and defragment", "nothing")                           \

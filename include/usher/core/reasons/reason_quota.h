@@ -2,19 +2,19 @@
 #ifndef USHER_CORE_REASON_QUOTA_H
 #define USHER_CORE_REASON_QUOTA_H
 
-#define ROOM_BY_HAND                                                                                                   \
+#define MANUAL_DEFRAG                                                                                                  \
     "compact and defragment with `etcd-usher defrag --keep=0` (this discards old revisions), or raise "                \
     "--quota-backend-bytes on all "                                                                                    \
     "members"
 
-#define USHER_REASONS_ROOM(X)                                                                                          \
+#define USHER_REASONS_QUOTA(X)                                                                                         \
     X(903, ROOM_SHRINKS, "room-shrinks", "Room",                                                                       \
       "NOSPACE alarm (database space exceeded): defragmenting to reclaim free pages", "nothing")                       \
     X(904, ROOM_MADE, "room-made", "Room", "etcd accepts writes again: the database is well below its quota",          \
       "nothing")                                                                                                       \
     X(905, ROOM_IN_USE, "room-in-use", "Room",                                                                         \
       "NOSPACE alarm: etcd rejects writes, and defragmentation alone would free too little space",                     \
-      ROOM_BY_HAND ". The agent then clears the alarm. To prevent this, set etcd's --auto-compaction-retention")       \
+      MANUAL_DEFRAG ". The agent then clears the alarm. To prevent this, set etcd's --auto-compaction-retention")      \
     X(906, ROOM_IN_VAIN, "room-in-vain", "Room",                                                                       \
       "NOSPACE alarm: etcd rejects writes, and defragmentation has not resolved it",                                   \
       "set a shorter --auto-compaction-retention or a larger --quota-backend-bytes on all members. If the log says "   \
@@ -25,9 +25,9 @@
       "start or repair that member. If it is a learner, wait until it is promoted")                                    \
     X(908, ROOM_NOT_TOLD, "room-not-told", "Room",                                                                     \
       "NOSPACE alarm: etcd rejects writes, and a member's quota or database size is unknown",                          \
-      ROOM_BY_HAND ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                          \
+      MANUAL_DEFRAG ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                         \
     X(909, ROOM_NEAR_QUOTA, "room-near-quota", "Room",                                                                 \
       "the database is close to its quota, at which etcd raises NOSPACE and rejects writes",                           \
-      ROOM_BY_HAND " (docs/maintenance.md)")
+      MANUAL_DEFRAG " (docs/maintenance.md)")
 
 #endif

@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_REMOVE_MEMBER_H
 #define USHER_CORE_REASON_REMOVE_MEMBER_H
 
-#define USHER_REASONS_RETIRE(X)                                                                                        \
+#define USHER_REASONS_REMOVE_MEMBER(X)                                                                                 \
     X(920, RETIRE_DONE, "retire-done", "Orders", "the selected members have been removed from the cluster",            \
       "disable whatever restarts their etcd (a systemd unit, StatefulSet or static pod): a removed member exits on "   \
       "every start")                                                                                                   \

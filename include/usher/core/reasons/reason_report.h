@@ -23,7 +23,7 @@
     X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that was restored from the snapshot", "nothing")  \
     X(657, ALARM_NO_SPACE, "alarm-active", "Room",                                                                     \
       "a NOSPACE alarm is active (database space exceeded): etcd rejects writes",                                      \
-      ROOM_BY_HAND ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                          \
+      MANUAL_DEFRAG ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                         \
     X(658, ALARM_OUTDATED, "alarm-outdated", "Room",                                                                   \
       "a NOSPACE alarm still blocks writes, although the database is below its quota",                                 \
       "run `etcdctl alarm disarm`: etcd does not clear the alarm when the quota is raised, space is freed or the "     \

@@ -2,7 +2,7 @@
 #ifndef USHER_CORE_REASON_SNAPSHOT_H
 #define USHER_CORE_REASON_SNAPSHOT_H
 
-#define USHER_REASONS_KEEP(X)                                                                                          \
+#define USHER_REASONS_SNAPSHOT(X)                                                                                      \
     X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "reading a snapshot from a member", "nothing")                    \
     X(951, SNAPSHOT_NO_QUORUM, "snapshot-no-quorum", "Orders",                                                         \
       "no quorum is reachable, so it is unknown which member has the newest data",                                     \

@@ -20,7 +20,7 @@ struct dead_watch {
 
 struct dead_facts {
     const struct cluster_view *view; /* from a linearizable read */
-    enum gauge_verdict gauge;        /* the target's connectivity, by the peer metrics */
+    enum peer_connectivity gauge;    /* the target's connectivity, by the peer metrics */
     struct quorum_health health;
     int64_t now_ms;
 };
@@ -31,10 +31,10 @@ struct dead_reasons {
 };
 
 enum dead_action {
-    DEAD_UNKNOWN = 0, /* nothing to do */
-    DEAD_WAIT,        /* poll again */
-    DEAD_READ_GAUGES, /* removal is due, but the peer metrics have not confirmed it yet */
-    DEAD_REMOVE,      /* remove the watch's target */
+    DEAD_UNKNOWN = 0,       /* nothing to do */
+    DEAD_WAIT,              /* poll again */
+    DEAD_READ_PEER_METRICS, /* removal is due, but the peer metrics have not confirmed it yet */
+    DEAD_REMOVE,            /* remove the watch's target */
 };
 
 struct dead_decision {
@@ -46,7 +46,7 @@ struct dead_decision {
 struct dead_decision dead_forget(struct dead_watch *watch);
 
 /* Makes the watch track `target`. Any state about another member is dropped. */
-void dead_watch_turn_to(struct dead_watch *watch, struct member_id target);
+void dead_watch_set_target(struct dead_watch *watch, struct member_id target);
 
 /* Records a round in which `target` was down, and returns the next step. Removal is due after `after_ms`. */
 struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,

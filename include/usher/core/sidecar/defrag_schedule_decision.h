@@ -9,9 +9,9 @@
 enum {
     DAY_MINUTES = 24 * 60,
     /* Minimum time as leader, so that a member that became leader during a run does not start another one. */
-    ROOM_LED_MS = 60 * 1000,
-    ROOM_AGAIN_MS = 20 * 60 * 60 * 1000, /* between runs, successful or not: at most one per night */
-    ROOM_LEAST_BYTES = 100 * 1000 * 1000,
+    DEFRAG_MIN_LEADER_MS = 60 * 1000,
+    DEFRAG_INTERVAL_MS = 20 * 60 * 60 * 1000, /* between runs, successful or not: at most one per night */
+    DEFRAG_MIN_FREE_BYTES = 100 * 1000 * 1000,
 };
 
 /* The daily window [from, until), in minutes since midnight UTC. It spans midnight if until < from. Both 0 = never. */
@@ -19,19 +19,19 @@ struct day_span {
     int from, until;
 };
 
-struct room_facts {
+struct defrag_schedule_facts {
     const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
     struct day_span span;
-    int minute;            /* the current minute of the day */
-    int64_t led_ms;        /* how long the local etcd has been leader; -1 = it is not */
-    int64_t since_last_ms; /* since this sidecar last started a run; -1 = never */
-    int64_t quota_bytes;   /* 0 = unknown */
-    bool snapshot_is_read; /* a member is streaming a snapshot, which would block its defragmentation */
+    int minute;                /* the current minute of the day */
+    int64_t leader_for_ms;     /* how long the local etcd has been leader; -1 = it is not */
+    int64_t since_last_ms;     /* since this sidecar last started a run; -1 = never */
+    int64_t quota_bytes;       /* 0 = unknown */
+    bool snapshot_in_progress; /* a member is streaming a snapshot, which would block its defragmentation */
 };
 
 /* True if the window is open and this sidecar may start a run. Does not read `cluster`, so it needs no poll. */
-bool room_is_hour(const struct room_facts *facts);
+bool defrag_schedule_is_open(const struct defrag_schedule_facts *facts);
 /* True if, in addition, defragmentation is worthwhile and safe for the cluster. False if anything is unknown. */
-bool room_wants_shrink(const struct room_facts *facts);
+bool defrag_schedule_should_start(const struct defrag_schedule_facts *facts);
 
 #endif

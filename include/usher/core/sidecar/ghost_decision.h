@@ -30,8 +30,8 @@ struct ghost_facts {
  * `dead.gauge` and `dead.health`. */
 struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal);
 
-/* Like ghost_choose(), for a started member that is not proven to be of our set (seat_may_be_left). Such a member is
- * only reported to the operator, never removed. */
+/* Like ghost_choose(), for a started member that is not proven to be of our set (member_owner_may_be_scaled_down). Such
+ * a member is only reported to the operator, never removed. */
 struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ordinal);
 
 /* Runs one round for `target`. A target of 0 resets the watch. */

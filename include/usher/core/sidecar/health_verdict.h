@@ -23,7 +23,7 @@ enum {
 /* Times are monotonic milliseconds; -1 = never. */
 struct health_facts {
     int64_t now_ms;
-    int64_t loop_turned_at_ms;
+    int64_t last_iteration_at_ms;
     int64_t quorum_read_at_ms;      /* the last linearizable read through the local etcd */
     int64_t port_accepted_at_ms;    /* our etcd's client port */
     int64_t etcd_expected_since_ms; /* since when a start plan exists; -1 = etcd is held back */
@@ -34,10 +34,10 @@ struct health_facts {
     bool has_left;
     bool is_reached; /* enough voters have reached our peer URL since etcd started */
     /* Reasons set by sidecar tasks; REASON_UNKNOWN = none. */
-    enum reason held_for;      /* keeps this member unready, so that a rolling update does not spread a mistake */
-    enum reason no_quorum_for; /* why the cluster is unreachable; replaces "no quorum" and "no member" */
-    bool is_corrupt;           /* a CORRUPT alarm is active for any member, so etcd rejects writes */
-    bool founder_is_recorded;  /* false: we bootstrapped the cluster, and the set record does not show it yet */
+    enum reason held_for;       /* keeps this member unready, so that a rolling update does not spread a mistake */
+    enum reason no_quorum_for;  /* why the cluster is unreachable; replaces "no quorum" and "no member" */
+    bool is_corrupt;            /* a CORRUPT alarm is active for any member, so etcd rejects writes */
+    bool bootstrap_is_recorded; /* false: we bootstrapped the cluster, and the set record does not show it yet */
     bool plan_was_written;
     /* OrderedReady after a full outage: the controller waits for us before it creates the peers that our quorum needs.
      */

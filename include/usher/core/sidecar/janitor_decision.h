@@ -11,7 +11,7 @@
 #include "usher/core/sidecar/dead_member.h"
 
 /* The minimum delay: a reboot or an image pull must not count as a dead member. */
-enum { JANITOR_LEAST_MS = 60 * 1000 };
+enum { JANITOR_MIN_MS = 60 * 1000 };
 
 struct janitor_facts {
     struct dead_facts dead;

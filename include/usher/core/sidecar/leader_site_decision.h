@@ -8,21 +8,22 @@
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/sidecar/leave_decision.h"
 
-struct lead_facts {
-    const struct leave_facts *seen; /* a fresh poll of all members: view, cluster, ours, leader, health */
-    const struct told_end *told;    /* what each member's agent reports, by index in the view's list */
-    int64_t led_for_ms;             /* how long leader and term have been unchanged while the local etcd had a quorum */
+struct leader_site_facts {
+    const struct leave_facts *seen;        /* a fresh poll of all members: view, cluster, ours, leader, health */
+    const struct termination_report *told; /* what each member's agent reports, by index in the view's list */
+    int64_t leader_stable_ms; /* how long leader and term have been unchanged while the local etcd had a quorum */
 };
 
-enum lead_verdict {
-    LEAD_LATER = 0, /* decide again later */
-    LEAD_STAYS,     /* no transfer until the leader changes */
-    LEAD_UNTOLD,    /* like LEAD_LATER: the leader's agent has not reported whether its site wants to lead */
-    LEAD_COMES,
+enum leader_site_verdict {
+    LEADER_SITE_RETRY = 0,  /* decide again later */
+    LEADER_SITE_KEEP,       /* no transfer until the leader changes */
+    LEADER_SITE_UNREPORTED, /* like LEADER_SITE_RETRY: the leader's agent has not reported whether its site wants to
+                               lead */
+    LEADER_SITE_TRANSFER,
 };
 
-enum { LEAD_CALM_MS = 60 * 1000 };
+enum { LEADER_SITE_STABLE_MS = 60 * 1000 };
 
-enum lead_verdict lead_decide(const struct lead_facts *facts);
+enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts);
 
 #endif

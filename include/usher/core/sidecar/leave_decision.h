@@ -20,15 +20,15 @@ enum leave_asked {
     LEAVE_ASKED_SIGNAL, /* SIGTERM reached the sidecar */
     LEAVE_ASKED_HTTP,   /* GET /prestop, which any host on the network can send */
     LEAVE_ASKED_HOOK,   /* an exec hook or --leave-first, over the control socket */
-    LEAVE_ASKED_ORDER,  /* `etcd-usher leave`, run by an operator in the pod */
+    LEAVE_ASKED_ADMIN,  /* `etcd-usher leave`, run by an operator in the pod */
 };
 
 /* What the Kubernetes API proves about the future of this pod. */
 enum leave_proof {
-    PROOF_UNKNOWN = 0,   /* not queried, or any error */
-    PROOF_NONE,          /* the pod and its data will return */
-    PROOF_SEAT_GIVEN_UP, /* the pod or its data will not return */
-    PROOF_PAUSED,        /* replicas is 0, or the StatefulSet is deleted: the volumes remain */
+    PROOF_UNKNOWN = 0,     /* not queried, or any error */
+    PROOF_NONE,            /* the pod and its data will return */
+    PROOF_WILL_NOT_RETURN, /* the pod or its data will not return */
+    PROOF_PAUSED,          /* replicas is 0, or the StatefulSet is deleted: the volumes remain */
 };
 
 enum { LEADER_PREFERENCES_MAX = 16 };
@@ -37,7 +37,7 @@ struct leave_facts {
     enum leave_policy policy;
     enum leave_asked asked;
     enum leave_proof proof;
-    bool api_may_say;             /* PROOF_UNKNOWN is due to an API failure, so a retry may succeed */
+    bool api_may_respond;         /* PROOF_UNKNOWN is due to an API failure, so a retry may succeed */
     enum tri pod_is_deleted;      /* the API shows our deletionTimestamp */
     enum tri client_port_accepts; /* our etcd's */
     bool is_deadline_over;
@@ -55,7 +55,7 @@ struct leave_facts {
     unsigned leader_moves_tried, removals_tried;          /* for this request */
     /* One of those removals may have been applied. Whatever the API reports now, only a member list that contains us
      * proves that we stay. */
-    bool removal_is_open;
+    bool removal_may_have_applied;
     int64_t list_age_ms;  /* since the linearizable read of `view`; API calls in between can take seconds */
     bool outsiders_voted; /* the last linearizable list had voters that are not in the set record */
     bool has_other_sites; /* a voter of another StatefulSet was seen while this agent ran; it may have left since */
@@ -70,7 +70,7 @@ enum leave_action {
     LEAVE_WAIT,        /* poll again; becomes STAY at the deadline */
     LEAVE_MOVE_LEADER, /* transfer the leadership to `target`, through the local etcd */
     LEAVE_REMOVE,      /* remove our member (`target`), through another member */
-    LEAVE_REMOVE_DEAD, /* remove `target`, a dead peer that was also scaled down; only from leave_take_dead() */
+    LEAVE_REMOVE_DEAD, /* remove `target`, a dead peer that was also scaled down; only from leave_decide_dead() */
     LEAVE_GONE,        /* the member list no longer has us: set the left mark on the data; final */
 };
 
@@ -111,8 +111,8 @@ struct member_id leave_choose_dead(const struct leave_facts *facts, const struct
 /* Decides whether to remove the peer `dead`. Its `pod` must be gone (404) or terminating, and the peer metrics of a
  * quorum of voters must show it as disconnected. LEAVE_WAIT: read the metrics again. LEAVE_ACTION_UNKNOWN: do not
  * remove it. */
-struct leave_decision leave_take_dead(const struct leave_facts *facts, struct member_id dead,
-                                      const struct pod_facts *pod, enum gauge_verdict gauge);
+struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct member_id dead,
+                                        const struct pod_facts *pod, enum peer_connectivity gauge);
 
 /* True if, after our leave, the set has migrated away: it has no member in the list and wants no pods, and other voters
  * keep the cluster running. */
@@ -122,10 +122,10 @@ bool leave_was_last_of_set(const struct leave_facts *facts);
  * learners, so a member counts as a learner only if its own status agrees. A member that serves is a voter. Our own
  * entry needs the confirmation of the local etcd. Once one entry is wrong, unresponsive members count as voters too.
  * Members that never started stay as listed. */
-void leave_believe_voters(struct cluster_view *view, struct member_id ours);
+void leave_correct_learner_flags(struct cluster_view *view, struct member_id ours);
 
 /* Returns the facts that identify the members of our set. The result borrows from `facts`. */
-struct seat_book leave_seat_book(const struct leave_facts *facts);
+struct member_owners leave_member_owners(const struct leave_facts *facts);
 
 /* An election finishes within this time, even between distant regions. */
 enum { ELECTION_OVER_MS = 10 * 1000 };

@@ -17,16 +17,16 @@ enum {
 struct no_space_facts {
     const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
     int64_t quota_bytes[MEMBERS_MAX];  /* by index in the view's list; 0 = unknown */
-    bool snapshot_is_read;             /* a member is streaming a snapshot */
-    int64_t led_ms;                    /* how long the local etcd has been leader */
-    int64_t since_shrink_ms;           /* since this sidecar last started a defragmentation; -1 = never */
+    bool snapshot_in_progress;         /* a member is streaming a snapshot */
+    int64_t leader_for_ms;             /* how long the local etcd has been leader */
+    int64_t since_defrag_ms;           /* since this sidecar last started a defragmentation; -1 = never */
     int64_t since_disarm_ms;           /* since it last disarmed an alarm; -1 = never */
 };
 
 enum no_space_action {
     NO_SPACE_UNKNOWN = 0, /* do nothing, report nothing */
     NO_SPACE_WAIT,        /* report the reason to the operator */
-    NO_SPACE_SHRINK,
+    NO_SPACE_DEFRAG,
     NO_SPACE_DISARM, /* every file is small enough */
 };
 
@@ -41,6 +41,6 @@ const struct alarm_members *no_space_alarms(const struct cluster_view *view);
 struct no_space_decision no_space_decide(const struct no_space_facts *facts);
 
 /* True if `bytes` is at least `percent` of the quota. False if either is unknown. */
-bool quota_is_taken(int64_t bytes, int64_t quota_bytes, int percent);
+bool quota_usage_reaches(int64_t bytes, int64_t quota_bytes, int percent);
 
 #endif

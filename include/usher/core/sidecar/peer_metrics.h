@@ -7,7 +7,7 @@
 #include "usher/core/join/join_facts.h"
 #include "usher/core/net/tcp_clients.h"
 
-struct gauge_reading {
+struct peer_metrics {
     bool was_read;        /* this voter's /metrics was read, and its gauge for `target`, if it has one, is a number */
     bool shows_connected; /* gauge for `target` is > 0 */
     /* etcd_network_peer_received_bytes_total{From=target}. etcd 3.6 and 3.7 can leak the gauge (a joining member is
@@ -15,33 +15,33 @@ struct gauge_reading {
     uint64_t received_bytes;
     bool has_received_bytes;
     bool is_from_leader;                /* these metrics have etcd_server_is_leader 1 */
-    int64_t way_ms;                     /* the response time */
+    int64_t response_ms;                /* the response time */
     uint8_t address[TCP_ADDRESS_BYTES]; /* the responder's address, as in tcp_clients.h; zeroed = unknown */
     bool is_here;                       /* that address belongs to this machine */
 };
 
-enum { HEARD_FRESH_MS = 1000, HEARD_GAP_MS = 5000 };
+enum { TRAFFIC_FRESH_MS = 1000, TRAFFIC_GAP_MS = 5000 };
 
 /* Tracks the bytes that the Raft leader has received from a learner, over repeated reads. Zeroed = not read yet. */
-struct hear_watch {
+struct traffic_watch {
     struct member_id learner, leader; /* of the stored read; a change resets the watch */
-    bool never_ran;                   /* set by hear_begin(), until the first read */
+    bool never_ran;                   /* set by peer_metrics_begin_watch(), until the first read */
     uint64_t bytes;
     bool was_heard;
     int64_t read_at_ms, heard_at_ms; /* heard_at_ms is valid if was_heard */
 };
 
-/* Evaluates one read of the leader's metrics. TRI_YES: it received traffic within HEARD_FRESH_MS. TRI_NO: it did not,
- * or this is the first read for this leader and learner, or the previous read is older than HEARD_GAP_MS. TRI_UNKNOWN:
- * the metrics are inconclusive. */
-enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct member_id learner,
-                    const struct gauge_reading *reading, int64_t now_ms);
+/* Evaluates one read of the leader's metrics. TRI_YES: it received traffic within TRAFFIC_FRESH_MS. TRI_NO: it did not,
+ * or this is the first read for this leader and learner, or the previous read is older than TRAFFIC_GAP_MS.
+ * TRI_UNKNOWN: the metrics are inconclusive. */
+enum tri peer_metrics_judge_traffic(struct traffic_watch *watch, struct member_id leader, struct member_id learner,
+                                    const struct peer_metrics *reading, int64_t now_ms);
 
 /* Starts the watch for a learner that has never run. This counts as a first read of zero bytes, at any leader. */
-void hear_begin(struct hear_watch *watch, struct member_id learner, int64_t now_ms);
+void peer_metrics_begin_watch(struct traffic_watch *watch, struct member_id learner, int64_t now_ms);
 
 /* The bytes that the local etcd, as leader, had received from each unresponsive member in one round. Zeroed = empty. */
-struct ear {
+struct traffic_counters {
     uint64_t raft_term; /* the counts are void in another term, since another member may have led meanwhile */
     size_t count;
     struct {
@@ -51,9 +51,9 @@ struct ear {
 };
 
 /* True if no traffic arrived from `id` since the previous round. False in the first round, or if the read failed. */
-bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct member_id id,
-                       const struct gauge_reading *reading);
+bool peer_metrics_had_no_traffic(const struct traffic_counters *before, uint64_t raft_term, struct member_id id,
+                                 const struct peer_metrics *reading);
 /* Stores the reading for the next round. */
-void ear_note(struct ear *counters, struct member_id id, const struct gauge_reading *reading);
+void peer_metrics_store(struct traffic_counters *counters, struct member_id id, const struct peer_metrics *reading);
 
 #endif

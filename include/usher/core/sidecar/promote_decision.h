@@ -39,10 +39,10 @@ struct promote_facts {
      * measures progress while !own_answers. During that time, leader_committed and leader_db_bytes may hold values that
      * the leader reported to others. */
     int64_t disk_bytes;
-    enum tri leader_hears;     /* whether the leader has received traffic from the learner since the last poll */
-    enum tri is_reached;       /* at its peer URL, by enough voters (reached.h) */
-    int64_t leader_read_at_ms; /* not later than own_read_at_ms of the same poll */
-    unsigned samples_wanted;   /* at least 1 */
+    enum tri leader_has_traffic; /* whether the leader has received traffic from the learner since the last poll */
+    enum tri is_reached;         /* at its peer URL, by enough voters (reached.h) */
+    int64_t leader_read_at_ms;   /* not later than own_read_at_ms of the same poll */
+    unsigned samples_wanted;     /* at least 1 */
     int64_t now_ms;
 };
 

@@ -27,10 +27,10 @@ enum {
 
 struct reached_voter {
     struct member_id id;
-    enum tri is_up;  /* its gauge for the member; TRI_UNKNOWN = it could not be queried */
-    int64_t way_ms;  /* its response time */
-    bool is_here;    /* it is on the member's own network, so its dial cannot hang */
-    int64_t held_ms; /* how long it has held one connection to the member's peer port; 0 = none, or unknown */
+    enum tri is_up;      /* its gauge for the member; TRI_UNKNOWN = it could not be queried */
+    int64_t response_ms; /* its response time */
+    bool is_here;        /* it is on the member's own network, so its dial cannot hang */
+    int64_t held_ms;     /* how long it has held one connection to the member's peer port; 0 = none, or unknown */
 };
 
 struct reached_facts {
@@ -50,8 +50,8 @@ struct reached_watch {
     size_t up_count;
     struct reached_up {
         struct member_id id;
-        int64_t since_ms, way_ms; /* way_ms: the shortest response time */
-    } up[MEMBERS_MAX];            /* the voters whose gauge was set in every read since since_ms */
+        int64_t since_ms, response_ms; /* response_ms: the shortest response time */
+    } up[MEMBERS_MAX];                 /* the voters whose gauge was set in every read since since_ms */
 };
 
 /* Returns how many other voters must reach a member so that, with it as a voter, they form a quorum. */

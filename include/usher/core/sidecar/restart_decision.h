@@ -30,7 +30,7 @@ struct restart_facts {
     const struct leave_facts *leave; /* the facts that led to LEAVE_STAY; its `health` is not read */
     struct quorum_health health;
     bool has_api;              /* a Kubernetes API is configured, even if it is unavailable now */
-    bool set_ends;             /* the whole StatefulSet is scaled to 0, being deleted, or gone */
+    bool set_wants_no_pods;    /* the whole StatefulSet is scaled to 0, being deleted, or gone */
     bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
     bool has_lost_third_voter; /* two voters are left, and there were more within RESTART_REPLACEMENT_MS */
     int64_t without_quorum_ms; /* since the local etcd last served a linearizable read; -1 = never */

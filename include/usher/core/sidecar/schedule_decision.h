@@ -10,8 +10,8 @@
 
 enum {
     SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
-    SCHEDULE_LEAST_MS = 1000,
-    SCHEDULE_LOOK_MS = 60 * 1000,
+    SCHEDULE_MIN_MS = 1000,
+    SCHEDULE_POLL_MS = 60 * 1000,
     SCHEDULE_RETRY_MS = 15 * 1000,
 };
 
@@ -19,7 +19,7 @@ struct schedule_facts {
     const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
     int64_t every_ms;
     int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
-    bool another_takes;                 /* another sidecar reports that it is taking a snapshot */
+    bool another_in_progress;           /* another sidecar reports that it is taking a snapshot */
     bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
     unsigned failures;                  /* our failed attempts since it became due */
     int64_t since_failure_ms;
@@ -42,8 +42,8 @@ struct schedule_decision {
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
 
 /* True if the snapshot `reported` is of our cluster, has a credible time, and is newer than `known`. */
-bool schedule_is_news(const struct taken_snapshot *reported, const struct taken_snapshot *known, struct cluster_id ours,
-                      int64_t every_ms, int64_t now_s);
+bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known,
+                       struct cluster_id ours, int64_t every_ms, int64_t now_s);
 
 /* Is `snapshot` directly inside `folder`, a valid --snapshot-to as it was typed? Each destination keeps its own
  * schedule. */
@@ -61,6 +61,6 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 
 /* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
  * defragmentation waits for all readers, and blocks all other requests meanwhile. */
-bool schedule_must_let_go(int64_t since_quorum_read_ms);
+bool schedule_must_abort(int64_t since_quorum_read_ms);
 
 #endif
