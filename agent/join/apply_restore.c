@@ -60,7 +60,9 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
     if (world->read_agent_volumes != NULL)
         world->read_agent_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
     if (!cluster_id_equals(successor.cluster, usher->facts.restored.cluster))
-        return usher_error_set(err, "the agent at %s no longer reports the restored cluster", address);
+        return usher_error_set(
+            err, "cannot join the restored cluster yet: the other site's agent at %s no longer confirms its cluster ID",
+            address);
     for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
     return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||

@@ -180,7 +180,7 @@ static void report_released(const struct iteration *iteration, const struct rest
         log_line(LOG_LEVEL_WARN, reason_name(hold->reported_reason), "%s", expired);
         usher_event(iteration->usher, true, "RestartHoldExpired", expired);
     } else {
-        log_info("this restart is no longer delayed");
+        log_info("no longer delaying this restart to protect the quorum: etcd stops now");
     }
 }
 

@@ -42,7 +42,7 @@
       "--bootstrap=once:NAME to the "                                                                                  \
       "exact --name of one")                                                                                           \
     X(211, FORGET, "forget", "J16",                                                                                    \
-      "clearing the set record: a permit declares its cluster or bootstrap permanently lost", "nothing")               \
+      "clearing the set record, as approved (forget=); this pod then joins or bootstraps anew", "nothing")             \
     X(212, OTHER_CLUSTER_RECORDED, "other-cluster-recorded", "J16",                                                    \
       "the set record names a different cluster than the one that this member belongs to",                             \
       "two clusters may exist. Delete nothing until you have compared their data and chosen the one to keep (split "   \
