@@ -3,9 +3,10 @@
  * and an entry in the table in loop.c.
  *
  * A task keeps its state in a struct that is private to its file, and gets its input from `struct iteration`. It calls
- * etcd and the Kubernetes API through `turn->usher->world` (io/world.h; usher_address_of() returns a member's address),
- * and accesses usher.json and the set record through `turn->usher`. It reports a problem with log_warn() and, as a
- * Kubernetes event, with usher_event(), once per occurrence. The functions below report decisions and control the loop.
+ * etcd and the Kubernetes API through `iteration->usher->world` (io/world.h; usher_address_of() returns a member's
+ * address), and accesses usher.json and the set record through `iteration->usher`. It reports a problem with log_warn()
+ * and, as a Kubernetes event, with usher_event(), once per occurrence. The functions below report decisions and control
+ * the loop.
  */
 #ifndef USHER_SIDECAR_TASK_H
 #define USHER_SIDECAR_TASK_H
@@ -43,7 +44,7 @@ void iteration_rerun_task_at(const struct iteration *iteration, int64_t at_ms);
 void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all);
 /* Starts the next iteration immediately, with a poll of only the local etcd. */
 void iteration_poll_local_next(const struct iteration *iteration);
-/* Polls again, which refreshes `turn` and the cluster view. Call it right before a removal. */
+/* Polls again, which refreshes `iteration` and the cluster view. Call it right before a removal. */
 void iteration_poll_again(const struct iteration *iteration);
 /*
  * Polls again, and waits for all members, including distant ones. Use it sparingly: an unresponsive member costs a
@@ -61,7 +62,7 @@ void iteration_update_record_at(const struct iteration *iteration, int64_t at_ms
 /* Keeps the poll from reading the set record for its addresses until `at_ms`. Call it when a read is attempted. */
 void iteration_defer_record_read(const struct iteration *iteration, int64_t at_ms);
 
-/* -- for the leave task only: responses to the pending request (turn->asked) -- */
+/* -- for the leave task only: responses to the pending request (iteration->asked) -- */
 void iteration_send_progress(const struct iteration *iteration, const char *text);
 /* Answers all waiting callers. With `is_final` (the member has left), later callers get the same result. */
 void iteration_answer_leave(const struct iteration *iteration, enum usher_exit exit, enum reason reason,
