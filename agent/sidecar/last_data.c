@@ -34,19 +34,24 @@ static bool is_voter(const struct voters *voters, struct member_id id)
     return false;
 }
 
-/* The database also lists learners, and up to etcd 3.5 still marks them as learners after their promotion. */
+/*
+ * Without the local etcd's list, the database shows which other members exist. It is the second choice: up to etcd 3.5
+ * it marks promoted members as learners, and after a restore by etcd 3.4 it still has the old cluster's members.
+ */
 static void take_members(const struct memory *memory, struct last_data *out)
 {
-    const struct database_facts *database = &memory->database;
+    const struct voters *voters = &memory->voters;
+    const struct member_id *others = voters->is_from_etcd ? voters->learners : memory->database.known;
+    size_t other_count = voters->is_from_etcd ? voters->learner_count : memory->database.member_count;
 
     for (size_t i = 0; i < memory->voters.count; i++) {
         struct last_member *member = &out->members[out->member_count++];
         member->id = memory->voters.ids[i];
         memcpy(member->peer_url, memory->voters.peer_urls[i], URL_BYTES);
     }
-    for (size_t i = 0; i < database->member_count && out->member_count < MEMBERS_MAX; i++)
-        if (!is_voter(&memory->voters, database->known[i]))
-            out->members[out->member_count++] = (struct last_member){.id = database->known[i], .is_learner = true};
+    for (size_t i = 0; i < other_count && out->member_count < MEMBERS_MAX; i++)
+        if (!is_voter(&memory->voters, others[i]))
+            out->members[out->member_count++] = (struct last_member){.id = others[i], .is_learner = true};
 }
 
 /*

@@ -9,6 +9,9 @@ struct voters {
     struct member_id ids[MEMBERS_MAX];
     char peer_urls[MEMBERS_MAX][URL_BYTES]; /* one per voter; "" = unknown */
     bool may_be_more;                       /* a member listed as a learner may be a voter too (cluster_view.h) */
+    bool is_from_etcd;                      /* the local etcd listed them; only then are the learners known */
+    size_t learner_count;
+    struct member_id learners[MEMBERS_MAX];
 };
 
 /*

@@ -63,6 +63,21 @@ static void whose_word_counts(void **state)
     assert_string_equal(voters(), "5 6 at http://noted:2380");
 }
 
+static void learners_are_known_only_from_the_local_etcd(void **state)
+{
+    struct voters found = {0};
+
+    (void)state;
+    for (int i = 0; i < 2; i++)
+        voters_read(&sidecar.iteration, &found);
+    assert_true(found.is_from_etcd);
+    assert_int_equal(found.learner_count, 1);
+    assert_int_equal(found.learners[0].value, 2);
+    fake.has_own_list = false;
+    voters_read(&sidecar.iteration, &found);
+    assert_false(found.is_from_etcd);
+}
+
 /* The list alone may call a voter so. */
 static void a_learner_says_so_itself(void **state)
 {
@@ -80,6 +95,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(whose_word_counts, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(learners_are_known_only_from_the_local_etcd, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(a_learner_says_so_itself, set_up, scratch_remove)};
     return cmocka_run_group_tests_name("voters", tests, NULL, NULL);
 }
