@@ -80,7 +80,7 @@ void picture_summarize_network(const struct picture *picture, const struct liste
         alike &= ~isolated & ~reported; /* members that no other can reach were reported above */
         if (targets == 0 || alike == 0)
             continue;
-        print_line(picture, alike, (alike & (alike - 1)) == 0 ? " cannot reach " : " cannot reach ", targets, listener);
+        print_line(picture, alike, " cannot reach ", targets, listener);
         reported |= alike;
     }
     if (names_may_be_stale(picture, denied))
