@@ -85,8 +85,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
     memory->data = (struct last_data){0};
     if (!has_intact_database(memory, usher->settings->data_dir))
         return;
-    voters_read(iteration, &memory->voters);
+    /* In this order, so that the member list is at least as new as the applied index. */
     data_read_facts(usher->settings->data_dir, &memory->database);
+    voters_read(iteration, &memory->voters);
     if (memory->voters.count == 0 || memory->database.applied_index == 0 ||
         member_id_equals(memory->database.corrupt, iteration->id))
         return;
