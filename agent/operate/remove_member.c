@@ -129,7 +129,8 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     admin_poll(admin); /* the checks took time, and the quorum rule needs a fresh member list */
     return true;
 }
-_Static_assert((int)ADMIN_ARGUMENTS_MAX >= (int)MEMBERS_MAX, "all members of another side have a place in `whom`");
+_Static_assert((int)ADMIN_ARGUMENTS_MAX >= (int)MEMBERS_MAX,
+               "the argument list must hold every member of another site");
 
 /* --- Steps --- */
 static struct admin_decision decide(const struct admin_command *admin)

@@ -20,7 +20,7 @@
       "to --endpoints")                                                                                                \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                \
       "the set record shows that a member with a different volume began to bootstrap the cluster",                     \
-      "start that pod with its original volume. If that volume is permanently lost, grant the permit forget= to "      \
+      "start that pod with its original volume. If that volume is permanently lost, grant the permit forget=NONCE to " \
       "bootstrap again (a "                                                                                            \
       "one-time approval: docs/troubleshooting.md)")                                                                   \
     X(207, VOLUME_HAS_TRACE, "volume-has-trace", "J16",                                                                \
@@ -42,7 +42,7 @@
       "--bootstrap=once:NAME to the "                                                                                  \
       "exact --name of one")                                                                                           \
     X(211, FORGET, "forget", "J16",                                                                                    \
-      "clearing the set record, as approved (forget=); this pod then joins or bootstraps anew", "nothing")             \
+      "clearing the set record, as approved (forget=); this pod then joins or creates a cluster", "nothing")           \
     X(212, OTHER_CLUSTER_RECORDED, "other-cluster-recorded", "J16",                                                    \
       "the set record names a different cluster than the one that this member belongs to",                             \
       "two clusters may exist. Delete nothing until you have compared their data and chosen the one to keep (split "   \
@@ -50,7 +50,8 @@
       "docs/disaster-recovery.md)")                                                                                    \
     X(215, SILENT_ENDPOINTS, "silent-endpoints", "J16",                                                                \
       "not bootstrapping: some endpoints do not respond, and a cluster may be running there",                          \
-      "start the machines that do not respond, or remove those that do not exist from --endpoints")                    \
+      "start the machines that do not respond. Remove one from --endpoints only if it does not exist: an unreachable " \
+      "machine may still be running a cluster")                                                                        \
     X(216, SET_NOT_KNOWN, "set-not-known", "J16",                                                                      \
       "not bootstrapping: cannot read from the Kubernetes API whether another pod is ready",                           \
       "allow this pod's Role to get pods and statefulsets. If the API server is down, wait for it: a cluster may be "  \
@@ -102,7 +103,8 @@
       "cluster")                                                                                                       \
     X(229, RESTORE_HELD_UP, "restore-held-up", "B1",                                                                   \
       "cannot start the restore: members of the old cluster may still be running",                                     \
-      "stop all members: scale the StatefulSet to 0, and scale it up again when its pods are gone. To keep the old "   \
+      "stop all members: check that the StatefulSet's retention policy whenScaled is Retain, scale it to 0, and "      \
+      "scale it up again when its pods are gone. To keep the old "                                                     \
       "data instead, remove "                                                                                          \
       "the permit restore= from the set record (--set-record)")                                                        \
     X(230, RESTORE_UNSAID, "restore-unsaid", "B1", "a restore was requested, but no snapshot is configured",           \

@@ -33,9 +33,7 @@
     X(108, FOREIGN_CLUSTER, "foreign-cluster", "G4",                                                                   \
       "etcd is not started: the data on this volume belongs to a different cluster",                                   \
       "attach the correct volume. If you restored this data by hand, write its cluster ID into the set record, the "   \
-      "state named by "                                                                                                \
-      "--set-record (docs/backup-restore.md). If both clusters hold data, compare them first "                         \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "state named by --set-record. If both clusters hold data, compare them first (docs/disaster-recovery.md)")       \
     X(109, FOREIGN_SLOT, "foreign-slot", "G4",                                                                         \
       "etcd is not started: this volume belonged to a different pod or machine",                                       \
       "attach the correct volume, or give this pod or machine its previous name. To use a copy of the data, restore "  \
@@ -50,7 +48,7 @@
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
       "compare the reported cluster IDs, then correct --endpoints or the set record (--set-record). After a manual "   \
       "restore, the set "                                                                                              \
-      "record must contain the new cluster ID (docs/backup-restore.md)")                                               \
+      "record must contain the new cluster ID (docs/disaster-recovery.md)")                                            \
     X(116, FORGOTTEN_ANSWERS, "forgotten-answers", "G5",                                                               \
       "an endpoint belongs to a cluster that the set record lists as abandoned",                                       \
       "correct --endpoints. To join that cluster anyway, remove its ID from the key `forgotten` in the set record "    \
@@ -63,10 +61,10 @@
     X(113, MOVED_AWAY, "moved-away", "D4",                                                                             \
       "this volume is empty, and the cluster that ran here was migrated to another site",                              \
       "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the "      \
-      "permit forget=ID (a "                                                                                           \
+      "permit forget=CLUSTER_ID (a "                                                                                   \
       "one-time approval); the migrated cluster is not affected")                                                      \
     X(114, REMOVED_BEFORE, "removed-before", "G2",                                                                     \
-      "this member was removed before its etcd started: rejoining as a new member", "nothing")                         \
+      "this member was removed before this pod found it in the member list: rejoining", "nothing")                     \
     X(115, RECORD_UNREAD, "record-unread", "D4",                                                                       \
       "cannot read the set record: retrying for up to 10 s before joining with an empty volume",                       \
       "nothing: the agent reads its state ConfigMap or file to learn whether the cluster was migrated away. After 10 " \
@@ -138,9 +136,8 @@
       "deleting the files left by this member's interrupted first start", "nothing")                                   \
     X(138, REMAINS_WAIT, "remains-wait", "J7",                                                                         \
       "the data directory has etcd files but no WAL, and no quorum is reachable",                                      \
-      "start the other members. If the cluster is permanently lost, it may be possible to restore the database in "    \
-      "member/snap "                                                                                                   \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "start the other members. If the cluster is permanently lost, it may be possible to restore the file "           \
+      "member/snap/db (docs/backup-restore.md)")                                                                       \
     X(139, ARCHIVE_REMAINS, "archive-remains", "J8", "the data directory has etcd files but no WAL: archiving them",   \
       "nothing")                                                                                                       \
     X(153, ARCHIVE_BY_PERMIT, "archive-by-permit", "G4", "archiving this data, as approved by a permit", "nothing")

@@ -89,8 +89,8 @@
     X(165, RECORD_OF_ANOTHER, "record-of-another-set", "J10",                                                          \
       "cannot join: the set record and --endpoints refer to different clusters or StatefulSets",                       \
       "give each StatefulSet or group of machines its own state (--set-record). After a manual restore, the set "      \
-      "record must contain the "                                                                                       \
-      "new cluster ID (docs/backup-restore.md). If the set record is correct, list its members in --endpoints")        \
+      "record must contain the new cluster ID (docs/disaster-recovery.md). If the set record is correct, list its "    \
+      "members in --endpoints")                                                                                        \
     X(167, ETCD_IS_TRIED, "etcd-is-tried", "J10",                                                                      \
       "waiting for a trial start of etcd before adding this pod to the cluster",                                       \
       "nothing. If this persists, etcd's container is not starting: check `kubectl describe pod`")                     \

@@ -15,22 +15,22 @@
       "permanently gone, remove it with `etcd-usher remove-member ID`")                                                \
     X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", "nothing")               \
     X(986, MOVE_CLIENTS, "move-clients", "Move",                                                                       \
-      "both sides serve the same data: switch the clients to the new side now",                                        \
+      "source and target serve the same data: switch the clients to the new side now",                                 \
       "point all clients at the endpoints of the new side")                                                            \
     X(987, MOVE_LEAVE, "move-leave", "Move", "removing the members of the old side, one at a time", "nothing")         \
     X(988, MOVE_LEAVING, "move-leaving", "Move", "waiting for a member of the old side to leave the cluster",          \
       "nothing")                                                                                                       \
     X(989, MOVE_OFF, "move-off", "Move", "the old side has no members left: scaling it to 0", "nothing")               \
     X(990, MOVE_NO_NUMBER, "move-no-number", "Move",                                                                   \
-      "cannot determine how many members each side of the migration should have",                                      \
+      "cannot determine how many members source and target should have",                                               \
       "set --members N, and check that both StatefulSets can be read")                                                 \
-    X(991, MOVE_STRANGERS, "move-strangers", "Move",                                                                   \
-      "the cluster has more members than the two sides of the migration have pods",                                    \
-      "compare `etcdctl member list` with the pods of both sides, and remove any member that belongs to neither with " \
+    X(991, MOVE_STRANGERS, "move-strangers", "Move", "the cluster has more members than source and target have pods",  \
+      "compare `etcdctl member list` with the pods of both StatefulSets, and remove any member that belongs to "       \
+      "neither with "                                                                                                  \
       "`etcd-usher "                                                                                                   \
       "remove-member ID`. Until then, the migration removes no member")                                                \
     X(992, MOVE_NO_RECORD, "move-no-record", "Move",                                                                   \
-      "cannot tell the members of the two sides apart: the set record is unreadable or incomplete",                    \
+      "cannot tell the members of source and target apart: the set record is unreadable or incomplete",                \
       "check that the agent can read the ConfigMap named by --set-record, and that it lists the members of its "       \
       "StatefulSet")                                                                                                   \
     X(993, MOVE_NO_WAY_BACK, "move-no-way-back", "Move",                                                               \

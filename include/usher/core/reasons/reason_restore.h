@@ -74,9 +74,9 @@
       "chose")                                                                                                         \
     X(257, RESTORE_NO_SPACE, "restore-no-space", "Restore",                                                            \
       "a member has too little free space to join the restored cluster",                                               \
-      "expand its volume, or delete the old data directories that `etcd-usher archives` lists there. To skip this "    \
-      "check, name the member "                                                                                        \
-      "with --gone; it then cannot join until it has enough space")                                                    \
+      "expand its volume, or delete the old data directories that `etcd-usher archives` lists there. To restore "      \
+      "without that member, name it with --gone: newer data on its volume is then ignored, and it cannot join until "  \
+      "it has enough space")                                                                                           \
     X(258, RESTORE_NO_SITE, "restore-no-other-site", "Restore",                                                        \
       "there is no restored cluster to join: this cluster has no other site",                                          \
       "--join is for the other sites of a cluster that spans several. Here, restore a snapshot with --from")           \
