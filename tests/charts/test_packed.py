@@ -8,7 +8,7 @@ import pytest
 
 import charts
 
-PACK = os.path.join(charts.ROOT, "tests", "tools", "pack-chart")
+PACK = os.path.join(charts.ROOT, "packaging", "pack-chart")
 
 
 def contents(path):
