@@ -14,6 +14,6 @@ struct cluster_poll;
  * must be single-threaded, and before the first poll. */
 USHER_MUST_CHECK bool cluster_poll_start(const struct settings *settings, struct status_board *board,
                                          struct cluster_poll **out_poller, struct usher_error *err);
-void cluster_poll_stop(struct cluster_poll *rounds); /* accepts NULL */
+void cluster_poll_stop(struct cluster_poll *poller); /* accepts NULL */
 
 #endif

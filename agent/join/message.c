@@ -107,8 +107,8 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
     static const char *const uses[] = {
         [PERMIT_ARCHIVE] = "it only archives data that was refused or is unreadable",
         [PERMIT_REPLACE] = "it only applies to a member whose volume is lost",
-        [PERMIT_START] = "it only applies to a volume from another pod or machine, and never starts a second copy of a "
-                         "running member",
+        [PERMIT_START] =
+            "it only applies to another pod's or machine's volume, and never starts a running member twice",
         [PERMIT_DROP] = "it only deletes old data when there is no space to archive it",
         [PERMIT_FORGET] =
             "it only applies to a recorded cluster or bootstrap claim whose data is on no remaining volume",

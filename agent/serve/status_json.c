@@ -18,9 +18,9 @@ struct document {
     bool is_complete;
 };
 
-static void put(struct document *document, json_t *object, const char *key, json_t *value)
+static void put(struct document *document, json_t *object, const char *key, json_t *child)
 {
-    if (!value || json_object_set_new(object, key, value) != 0)
+    if (!child || json_object_set_new(object, key, child) != 0)
         document->is_complete = false;
 }
 
