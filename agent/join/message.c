@@ -269,7 +269,7 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         bounded_text_add_c(text, "`");
         return;
     }
-    if (reason == REASON_NO_QUORUM_WAIT && add_scale_for_missing_voters(text, facts))
+    if (reason == REASON_NO_QUORUM_WAIT && facts->view != NULL && add_scale_for_missing_voters(text, facts))
         return;
     if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_scale_for_recorded_slots(text, facts))
         return; /* only learners respond, and they serve no member list */

@@ -111,6 +111,8 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
         return true;
     }
+    if (facts->record == NULL)
+        return false;
     if (phase == RESTORE_PHASE_STOPPING) {
         *out = while_stopping(facts);
         return true;
