@@ -30,7 +30,7 @@
       "`etcd-usher "                                                                                                   \
       "remove-member ID`. Until then, the migration removes no member")                                                \
     X(992, MOVE_NO_RECORD, "move-no-record", "Move",                                                                   \
-      "cannot tell the members of source and target apart: the set record is unreadable or incomplete",                \
+      "cannot tell source from target members: the set record is unreadable or incomplete",                            \
       "check that the agent can read the ConfigMap named by --set-record, and that it lists the members of its "       \
       "StatefulSet")                                                                                                   \
     X(993, MOVE_NO_WAY_BACK, "move-no-way-back", "Move",                                                               \
