@@ -22,10 +22,8 @@ static bool read_at(const struct database *database, uint64_t offset, uint8_t *o
     return pread(database->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
-/*
- * The number of entries in each bucket of a fresh database, which lists only its own member. Users, leases and alarms
- * count as cluster data, like keys.
- */
+/* The number of entries in each bucket of a fresh database, which lists only its own member. Users, leases and alarms
+ * count as cluster data, like keys. */
 enum { BUCKET_NAME_BYTES = 16 };
 static const struct {
     char name[BUCKET_NAME_BYTES];
@@ -90,10 +88,8 @@ static enum tri visit_leaf(const struct database *database, uint64_t page,
     return TRI_NO;
 }
 
-/*
- * Calls `visit` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
- * buckets can outgrow one page, so the root may be a branch; etcd has too few buckets for a third level.
- */
+/* Calls `visit` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
+ * buckets can outgrow one page, so the root may be a branch; etcd has too few buckets for a third level. */
 static enum tri visit_buckets(const struct database *database, uint64_t root,
                               bool (*visit)(void *self, const struct database *, const struct bucket *), void *self)
 {
@@ -254,9 +250,8 @@ static bool read_branch(struct database_facts *facts, const struct database *dat
     return true;
 }
 
-/*
- * Stops at a read error. Removed members are read only if they fit one page, since few of a longer list would be kept.
- */
+/* Stops at a read error. Removed members are read only if they fit one page, since few of a longer list would be
+ * kept. */
 static bool visit_facts(void *self, const struct database *database, const struct bucket *bucket)
 {
     if (strcmp(bucket->name, "members_removed") == 0)

@@ -40,10 +40,8 @@ static enum data_health read_at(const struct walk *walk, uint64_t offset, uint8_
     return DATA_DAMAGED;
 }
 
-/*
- * Checks the page's header, and descends into it. Among leaves, only those of the root bucket refer to more pages: the
- * roots of etcd's buckets.
- */
+/* Checks the page's header, and descends into it. Among leaves, only those of the root bucket refer to more pages: the
+ * roots of etcd's buckets. */
 static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
 {
     uint64_t at = page * walk->page_bytes, kind;

@@ -181,10 +181,8 @@ static bool sync_directory(const char *path)
     return is_done;
 }
 
-/*
- * Takes etcd's lock on the database, and returns its descriptor. Returns -1 and sets err on failure, as when etcd holds
- * it, and -2 if there is no database.
- */
+/* Takes etcd's lock on the database, and returns its descriptor. Returns -1 and sets err on failure, as when etcd holds
+ * it, and -2 if there is no database. */
 static int lock_database(const char *data_dir, struct usher_error *err)
 {
     char path[PATH_TEXT_BYTES];
@@ -223,10 +221,8 @@ static time_t time_of_archive(const char *data_dir)
     return now;
 }
 
-/*
- * The WAL half of an archive is a sibling of the WAL directory, because etcd deletes that whole directory when it
- * creates a WAL (wal.go, renameWAL). etcd needs write access to the parent too.
- */
+/* The WAL half of an archive is a sibling of the WAL directory, because etcd deletes that whole directory when it
+ * creates a WAL (wal.go, renameWAL). etcd needs write access to the parent too. */
 void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(wal_dir, '/');
@@ -235,10 +231,8 @@ void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, ch
              archive_name);
 }
 
-/*
- * Finds an interrupted archive: the newest one, if it lacks member/ and does not already hold a WAL that the current
- * one would overwrite. `wal_dir` is empty if the WAL is inside member/.
- */
+/* Finds an interrupted archive: the newest one, if it lacks member/ and does not already hold a WAL that the current
+ * one would overwrite. `wal_dir` is empty if the WAL is inside member/. */
 static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
 {
     char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
@@ -280,10 +274,8 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
         snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s-%u", data_dir, stamp, why, hex, n);
 }
 
-/*
- * The WAL is moved before the database. A power failure in between leaves data without a WAL, which identifies no
- * member and is archived at the next start.
- */
+/* The WAL is moved before the database. A power failure in between leaves data without a WAL, which identifies no
+ * member and is archived at the next start. */
 static bool archive_wal_dir(const char *wal_dir, const char *archive_name, struct usher_error *err)
 {
     char home[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
@@ -329,9 +321,8 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
     else if (!is_done)
         usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
     if (!is_done && (!has_wal_dir || access(wal_dir, F_OK) == 0))
-        /*
-         * an empty archive would count as evidence of an earlier cluster; if the WAL was moved, it stays for the retry
-         */
+        /* an empty archive would count as evidence of an earlier cluster; if the WAL was moved, it stays for the
+         * retry */
         (void)rmdir(archive);
     if (lock >= 0)
         close(lock);

@@ -17,10 +17,8 @@ enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
 
 static void path_of(const char *data_dir, char out[4096]) { snprintf(out, 4096, "%s/usher.json", data_dir); }
 
-/*
- * Requires both IDs or no pair. Ignoring a partial `left` mark would restart a removed member's data, and ignoring a
- * partial join record would orphan a learner.
- */
+/* Requires both IDs or no pair. Ignoring a partial `left` mark would restart a removed member's data, and ignoring a
+ * partial join record would orphan a learner. */
 static bool read_pair(const json_t *root, const char *key, struct cluster_id *out_cluster, struct member_id *out_member)
 {
     const json_t *pair = json_object_get(root, key);
@@ -216,10 +214,8 @@ bool state_file_can_write(const char *data_dir, struct usher_error *err)
     return with_hint(text_file_can_write(path, FILE_BYTES, err), err);
 }
 
-/*
- * A full disk has no space for a temporary file, and a removed member's data, which fills it, is deleted only after it
- * is marked here. So overwrite the blocks that the file already has, and pad with spaces, which JSON allows.
- */
+/* A full disk has no space for a temporary file, and a removed member's data, which fills it, is deleted only after it
+ * is marked here. So overwrite the blocks that the file already has, and pad with spaces, which JSON allows. */
 static bool write_in_place(const char *path, const char *text, size_t length_bytes)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);

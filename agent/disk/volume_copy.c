@@ -34,10 +34,8 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
     return true;
 }
 
-/*
- * bbolt never overwrites the pages of its last committed transaction, so the copy is consistent if no other transaction
- * commits meanwhile.
- */
+/* bbolt never overwrites the pages of its last committed transaction, so the copy is consistent if no other transaction
+ * commits meanwhile. */
 static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *taker, struct deadline deadline,
                      struct usher_error *err)
 {

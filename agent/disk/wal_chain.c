@@ -1,7 +1,5 @@
-/*
- * Verifies all WAL segments in order, as etcd reads them. The framing is described in wal_header.c; each record's CRC
- * continues from the previous one. Records are read in chunks, to bound memory use.
- */
+/* Verifies all WAL segments in order, as etcd reads them. The framing is described in wal_header.c; each record's CRC
+ * continues from the previous one. Records are read in chunks, to bound memory use. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

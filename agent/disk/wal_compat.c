@@ -1,8 +1,6 @@
-/*
- * Determines which etcd versions can replay the WAL. The framing is described in wal_header.c. Only the start of each
+/* Determines which etcd versions can replay the WAL. The framing is described in wal_header.c. Only the start of each
  * record is read: the Raft entry (1 type, 2 term, 3 index, 4 request). Up to 3.5 a v2 request is stored directly (1 ID,
- * 2 method, 3 path), and other requests as fields of a wrapper message.
- */
+ * 2 method, 3 path), and other requests as fields of a wrapper message. */
 #include "usher/disk/wal_compat.h"
 
 #include <dirent.h>
@@ -70,10 +68,8 @@ static bool is_membership_request(const char *method, const char *path)
              strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
 }
 
-/*
- * A v2 request is stored directly, or as field 2 of the wrapper. It is recognized by its upper-case method, even if its
- * path is too long to read.
- */
+/* A v2 request is stored directly, or as field 2 of the wrapper. It is recognized by its upper-case method, even if its
+ * path is too long to read. */
 static enum wal_compat classify_request(struct span request)
 {
     char method[STRING_BYTES], path[STRING_BYTES] = "";

@@ -1,9 +1,7 @@
-/*
- * A WAL frame is an 8-byte little-endian word (low 56 bits = record length; if the top bit is set, bits 56 to 58 = pad
+/* A WAL frame is an 8-byte little-endian word (low 56 bits = record length; if the top bit is set, bits 56 to 58 = pad
  * bytes), the record (protobuf: 1 type varint, 2 crc varint, 3 data bytes), and padding. Each segment begins with a crc
  * record (the running value) and a metadata record (1 NodeID varint, 2 ClusterID varint). CRC-32C is implemented here,
- * because zlib uses another polynomial and no small Debian library provides this one.
- */
+ * because zlib uses another polynomial and no small Debian library provides this one. */
 #include "usher/disk/wal_header.h"
 
 #include <dirent.h>
@@ -196,11 +194,9 @@ static void wal_path(const char *data_dir, const char *wal_dir, char *out, size_
         snprintf(out, bytes, "%s/member/wal", data_dir);
 }
 
-/*
- * Detects a first segment with only its initial records: CRC, metadata and the empty snapshot. etcd exited before it
+/* Detects a first segment with only its initial records: CRC, metadata and the empty snapshot. etcd exited before it
  * saved a vote or an entry, so it made no Raft commitments. A bootstrap member restarted on it would have no members,
- * and wait forever.
- */
+ * and wait forever. */
 static bool has_only_initial_records(const uint8_t *bytes, size_t length_bytes)
 {
     static const uint8_t end_of_log[8];

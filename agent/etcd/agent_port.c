@@ -58,10 +58,8 @@ static unsigned long mapped_agent_port(const char *member_url, const struct sett
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
-/*
- * Tries three ports: this agent's port; the default port, in case --listen is being changed one machine at a time; and
- * the port that a container port mapping would give.
- */
+/* Tries three ports: this agent's port; the default port, in case --listen is being changed one machine at a time; and
+ * the port that a container port mapping would give. */
 static void request_status_with(struct http_batch *batch, const char *member_url, const char *argument,
                                 const struct settings *settings, void *tag)
 {
@@ -236,10 +234,8 @@ static enum tri tri_from_json(const json_t *reported)
     return json_is_null(reported) ? TRI_UNKNOWN : json_is_true(reported) ? TRI_YES : TRI_NO;
 }
 
-/*
- * Keeps the most informative result of the ports tried. A port that accepts the connection but does not respond
- * outweighs the absence of an agent on all others.
- */
+/* Keeps the most informative result of the ports tried. A port that accepts the connection but does not respond
+ * outweighs the absence of an agent on all others. */
 static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct peer_agent *neighbour = tag, reported = {.word = PEER_AGENT_ABSENT};

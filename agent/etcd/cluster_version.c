@@ -4,10 +4,8 @@
 
 #include "usher/core/cluster/version.h"
 
-/*
- * Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
- * member may report an older version.
- */
+/* Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
+ * member may report an older version. */
 static void on_version_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct version_range *versions = self;

@@ -14,10 +14,8 @@ static enum live_cluster live_of(const struct cluster_view *view)
     return LIVE_UNREACHABLE;
 }
 
-/*
- * libcurl does not distinguish "no such name" from a failing name server. The latter proves nothing and must not allow
- * a bootstrap (I9), so query the resolver directly. dns: and srv: entries have been through it already.
- */
+/* libcurl does not distinguish "no such name" from a failing name server. The latter proves nothing and must not allow
+ * a bootstrap (I9), so query the resolver directly. dns: and srv: entries have been through it already. */
 static void recheck_missing_names(struct cluster_view *view, struct deadline deadline)
 {
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};

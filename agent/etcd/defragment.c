@@ -12,11 +12,9 @@ static void call(struct etcd_client *client, const char *address, const char *pa
     client->is_interruptible = false;
 }
 
-/*
- * Without "physical", etcd responds as soon as it has recorded the revision, and an immediate defragmentation keeps the
+/* Without "physical", etcd responds as soon as it has recorded the revision, and an immediate defragmentation keeps the
  * compacted data. Each member compacts on its own. A member that rejects the call because the revision is already
- * compacted has still waited for its own compaction to finish.
- */
+ * compacted has still waited for its own compaction to finish. */
 void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                          struct etcd_answer *out)
 {

@@ -1,7 +1,5 @@
-/*
- * Calls to a given member, status reads and peer metrics. Polling is in etcd_poll.c, authentication in etcd_login.c and
- * etcd_token.c, and common request setup in etcd_request.c.
- */
+/* Calls to a given member, status reads and peer metrics. Polling is in etcd_poll.c, authentication in etcd_login.c and
+ * etcd_token.c, and common request setup in etcd_request.c. */
 #include "usher/etcd/etcd_client.h"
 
 #include <arpa/inet.h>
@@ -199,10 +197,8 @@ static void request_peer_metrics(struct etcd_client *client, struct http_batch *
     http_batch_add(batch, &request);
 }
 
-/*
- * Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
- * role itself.
- */
+/* Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
+ * role itself. */
 static bool learner_status_from_metrics(const struct cached_cluster *cached, const struct http_reply *reply,
                                         struct etcd_status *out)
 {
@@ -223,10 +219,8 @@ static bool learner_status_from_metrics(const struct cached_cluster *cached, con
     return true;
 }
 
-/*
- * Mirrors what a poll records, so that the first poll after a promotion needs only MemberList from the local etcd. A
- * learner rejects that call.
- */
+/* Mirrors what a poll records, so that the first poll after a promotion needs only MemberList from the local etcd. A
+ * learner rejects that call. */
 static void remember_linearizable_list(struct etcd_client *client, const char *address,
                                        const struct etcd_status *status)
 {

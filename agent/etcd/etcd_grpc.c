@@ -18,12 +18,10 @@ static bool decode(const void *answer, const char *message, size_t bytes, struct
     return protobuf_to_json(answer, message, bytes, out_json);
 }
 
-/*
- * Decides whether to retry over gRPC. The gateway has not forwarded a call that it rejects in these ways. A gRPC-only
+/* Decides whether to retry over gRPC. The gateway has not forwarded a call that it rejects in these ways. A gRPC-only
  * TLS port closes the connection on HTTP/1.1, as an exiting etcd does. Old gateways lack some calls (HashKV in 3.4, and
  * in 3.5 before 3.5.10), and return a 404 without JSON. A gateway with a server-only certificate presents it to its own
- * etcd, and is rejected permanently; that error does not show whether the call was sent, so a write is not retried.
- */
+ * etcd, and is rejected permanently; that error does not show whether the call was sent, so a write is not retried. */
 static bool needs_grpc(const struct http_reply *reply, bool is_write)
 {
     char message[PROBLEM_BYTES];

@@ -1,9 +1,7 @@
-/*
- * Logs in to etcd. etcd checks the password with bcrypt, which can take seconds (high cost, throttled pod). It rejects
+/* Logs in to etcd. etcd checks the password with bcrypt, which can take seconds (high cost, throttled pod). It rejects
  * a token in four cases: the token has expired, the users have changed since (JWT), the member got its data from a
  * snapshot, which contains no tokens, or a member of another version issued it (etcd_token.c). A new token fixes all
- * four; in the last case it must come from the rejecting member.
- */
+ * four; in the last case it must come from the rejecting member. */
 #include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -151,10 +149,8 @@ static bool store_token(struct etcd_client *client, const char *address, const s
     return true;
 }
 
-/*
- * Counts the time only if etcd checked the password, or is still checking it at the deadline. A dead machine or a
- * terminating member is slow too, but does no work.
- */
+/* Counts the time only if etcd checked the password, or is still checking it at the deadline. A dead machine or a
+ * terminating member is slow too, but does no work. */
 static int64_t work_ms_of(const struct http_reply *reply)
 {
     bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500
@@ -215,10 +211,8 @@ static void add_address(struct etcd_login *login, const char *address)
         snprintf(login->addresses[login->address_count++], URL_BYTES, "%s", address);
 }
 
-/*
- * Starts with the member that rejected a token, which may accept only its own. Next come the members that served the
- * last poll, because a learner cannot handle a login and the local etcd may be one.
- */
+/* Starts with the member that rejected a token, which may accept only its own. Next come the members that served the
+ * last poll, because a learner cannot handle a login and the local etcd may be one. */
 static bool begin_login(struct etcd_client *client, const char *const *addresses, size_t count)
 {
     struct etcd_login *login = &client->login;

@@ -1,9 +1,7 @@
-/*
- * Polls the cluster: a linearizable read at every address in parallel. Each consists of a range request and then
+/* Polls the cluster: a linearizable read at every address in parallel. Each consists of a range request and then
  * MemberList on the SAME endpoint, because 3.4 serves MemberList from local, possibly stale, state even without a
  * quorum. The status is requested concurrently. For the local etcd, which is polled every second, the range request is
- * skipped if its version is known to serve a linearizable MemberList.
- */
+ * skipped if its version is known to serve a linearizable MemberList. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,10 +50,8 @@ static void add_resolved(struct poll_state *poll, const struct resolved *resolve
     }
 }
 
-/*
- * An entry that cannot be resolved stays in the view with the resolver's error. It is unreachable if the name does not
- * exist, and otherwise unknown.
- */
+/* An entry that cannot be resolved stays in the view with the resolver's error. It is unreachable if the name does not
+ * exist, and otherwise unknown. */
 static void finish_lookup(struct poll_state *poll, const char *text, bool is_remembered, struct resolve_job *job,
                           struct deadline by)
 {
@@ -100,10 +96,8 @@ static void add_endpoints(struct poll_state *poll)
     }
 }
 
-/*
- * With a member list, reports what prevents the agent from acting on it. Without one, reports why the running members
- * deny access.
- */
+/* With a member list, reports what prevents the agent from acting on it. Without one, reports why the running members
+ * deny access. */
 static void classify_access(struct poll_state *poll)
 {
     struct cluster_view *view = poll->view;
@@ -134,10 +128,8 @@ static void remember_voters(const struct poll_state *poll)
             snprintf(client->voters[client->voter_count++], URL_BYTES, "%s", poll->view->endpoints[i].address);
 }
 
-/*
- * Only the local address is known to reach a single member. Any other may be a load balancer in front of members of
- * several versions.
- */
+/* Only the local address is known to reach a single member. Any other may be a load balancer in front of members of
+ * several versions. */
 static bool polls_local_etcd(const struct poll_state *poll)
 {
     return poll->view->endpoint_count > 0 &&

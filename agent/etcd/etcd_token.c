@@ -1,12 +1,10 @@
-/*
- * Chooses the auth token for each member. A simple token ends with a Raft log index, which each member computes when it
+/* Chooses the auth token for each member. A simple token ends with a Raft log index, which each member computes when it
  * applies the login: 3.4 uses the index of that entry (it advances its consistent index first), and 3.5.33 and later
  * use the previous one. In a mixed cluster each version therefore rejects the other's tokens ("invalid auth token"), so
  * each member gets the token that it accepted before.
  *
  * A member does not reject a simple token whose index it has not reached: it waits for that index. A token of another
- * cluster therefore makes requests time out, so it is kept only for the address that issued it.
- */
+ * cluster therefore makes requests time out, so it is kept only for the address that issued it. */
 #include <stdio.h>
 #include <string.h>
 

@@ -84,10 +84,8 @@ bool etcd_wire_is_object(const char *text, size_t bytes)
     return root != NULL;
 }
 
-/*
- * etcd never returns such a URL (3.4 to 3.7 reject spaces and control characters in a member add), and in the start
- * plan it could inject another setting.
- */
+/* etcd never returns such a URL (3.4 to 3.7 reject spaces and control characters in a member add), and in the start
+ * plan it could inject another setting. */
 static bool has_blank_or_control(const char *text)
 {
     for (; *text != '\0'; text++)
@@ -133,10 +131,8 @@ static bool is_among(const struct member *members, size_t count, struct member_i
     return false;
 }
 
-/*
- * Allocates only the members present, because a full struct member_list has 170 KiB. Returns NULL if the list is
- * invalid or memory is short. The caller frees the result.
- */
+/* Allocates only the members present, because a full struct member_list has 170 KiB. Returns NULL if the list is
+ * invalid or memory is short. The caller frees the result. */
 static struct member *read_members(const json_t *root, size_t *out_count)
 {
     const json_t *array = json_object_get(root, "members"), *value;
@@ -398,10 +394,8 @@ void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_i
         }
         text += length + 1;
     }
-    /*
-     * An etcd without connection metrics cannot show a peer as down. As with a leaked gauge, a lack of traffic at the
-     * leader overrides this.
-     */
+    /* An etcd without connection metrics cannot show a peer as down. As with a leaked gauge, a lack of traffic at the
+     * leader overrides this. */
     out->shows_connected |= !etcd_wire_counts_peers(all, (size_t)(end - all));
     out->was_read = is_etcd && is_clear; /* metrics of another kind of server say nothing about etcd's peers */
 }

@@ -93,10 +93,8 @@ static bool read_by(struct etcd_client *client, const char *address, bool is_grp
     return download->is_done;
 }
 
-/*
- * Tries gRPC first, because JSON costs the member five times as much. Falls back to JSON if no data has arrived, as
- * when a proxy does not support gRPC.
- */
+/* Tries gRPC first, because JSON costs the member five times as much. Falls back to JSON if no data has arrived, as
+ * when a proxy does not support gRPC. */
 static bool read_once(struct etcd_client *client, const char *address, struct download *download,
                       const struct snapshot_limits *limits)
 {

@@ -1,7 +1,5 @@
-/*
- * State of one poll. etcd_poll.c selects the endpoints and summarizes the result; poll_replies.c sends the requests and
- * classifies each reply.
- */
+/* State of one poll. etcd_poll.c selects the endpoints and summarizes the result; poll_replies.c sends the requests and
+ * classifies each reply. */
 #ifndef USHER_ETCD_POLL_PARTS_H
 #define USHER_ETCD_POLL_PARTS_H
 

@@ -17,12 +17,10 @@ static bool was_unresponsive(const struct etcd_client *client, const char *addre
     return false;
 }
 
-/*
- * Returns how long to wait for the other endpoints after the first linearizable read: as long as that read took, and at
+/* Returns how long to wait for the other endpoints after the first linearizable read: as long as that read took, and at
  * least OTHERS_GRACE_MS. An endpoint that has reported its member ID gets only OTHERS_GRACE_MS, because its own read is
  * no longer needed. One that has not even accepted a connection while another responded twice is distant or drops
- * packets, and gets CONNECT_GRACE_MS. One that was also unresponsive in the previous poll gets no time.
- */
+ * packets, and gets CONNECT_GRACE_MS. One that was also unresponsive in the previous poll gets no time. */
 static int64_t grace_for_others_ms(const struct poll_state *poll, const struct http_batch *batch)
 {
     int64_t now_ms = monotonic_ms(), took_ms = now_ms - poll->began_ms, grace_ms = 1;
@@ -60,10 +58,8 @@ static void end_soon(struct poll_state *poll, struct http_batch *batch)
     http_batch_end_by(batch, waits_for_own(poll) ? deadline_in_ms(LOCAL_GRACE_MS) : poll->others_deadline);
 }
 
-/*
- * Ends the poll early if only endpoints that were already unresponsive remain. Otherwise a dead machine would cost the
- * full timeout in every poll.
- */
+/* Ends the poll early if only endpoints that were already unresponsive remain. Otherwise a dead machine would cost the
+ * full timeout in every poll. */
 static void end_without_unresponsive(struct poll_state *poll, struct http_batch *batch)
 {
     int64_t took_ms = monotonic_ms() - poll->began_ms;
@@ -98,10 +94,8 @@ void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *
     http_batch_add(batch, &request);
 }
 
-/*
- * Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
- * The request carries no credentials.
- */
+/* Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
+ * The request carries no credentials. */
 static void try_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct poll_state *poll = probe->poll;
@@ -121,10 +115,8 @@ static void try_other_scheme(struct http_batch *batch, struct probe *probe)
     http_batch_add(batch, &request);
 }
 
-/*
- * A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
- * many TLS ports return a plain-text error.
- */
+/* A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
+ * many TLS ports return a plain-text error. */
 static void on_other_scheme_reply(struct probe *probe, const struct http_reply *reply)
 {
     bool has_answered = reply->outcome == HTTP_ANSWERED;
@@ -211,10 +203,8 @@ static void on_status_reply(struct probe *probe, const struct http_reply *reply)
         poll_record_status(probe->endpoint, &status);
 }
 
-/*
- * Classifies a failed linearizable read: learner, no quorum, or unusable. Returns true if the member list should be
- * requested anyway.
- */
+/* Classifies a failed linearizable read: learner, no quorum, or unusable. Returns true if the member list should be
+ * requested anyway. */
 static bool classify_read_error(struct probe *probe, const struct http_reply *reply)
 {
     char message[PROBLEM_BYTES];

@@ -379,10 +379,8 @@ static json_t *message_to_json(const ProtobufCMessage *message)
 
 static int on_dump(const char *text, size_t bytes, void *out) { return bounded_text_add(out, text, bytes) ? 0 : -1; }
 
-/*
- * Appends the bytes fields of the outermost message directly to the JSON text. A snapshot consists of them, and the
- * JSON writer's per-character output takes ten times as long as everything else.
- */
+/* Appends the bytes fields of the outermost message directly to the JSON text. A snapshot consists of them, and the
+ * JSON writer's per-character output takes ten times as long as everything else. */
 static bool add_blobs(const ProtobufCMessage *message, struct bounded_text *out)
 {
     const ProtobufCMessageDescriptor *kind = message->descriptor;

@@ -1,7 +1,5 @@
-/*
- * Uses sockets directly, because libcurl reports on only one address of a name, and cannot distinguish "no such name"
- * from a failing name server.
- */
+/* Uses sockets directly, because libcurl reports on only one address of a name, and cannot distinguish "no such name"
+ * from a failing name server. */
 #include "usher/etcd/reach.h"
 
 #include <errno.h>

@@ -30,10 +30,8 @@ static uint64_t remaining_bytes_of(const json_t *result)
     return text != NULL ? strtoull(text, NULL, 10) : 0; /* the checksum is what proves completeness */
 }
 
-/*
- * Decodes the blob and removes it from the line, because parsing it as JSON takes 30 times as long as everything else.
- * Base64 needs no escapes. Returns -1, with the line unchanged, if the blob is not in etcd's usual form.
- */
+/* Decodes the blob and removes it from the line, because parsing it as JSON takes 30 times as long as everything else.
+ * Base64 needs no escapes. Returns -1, with the line unchanged, if the blob is not in etcd's usual form. */
 static int cut_blob(char *line, size_t *length, unsigned char *out)
 {
     static const char key[] = "\"blob\":\"";

@@ -1,7 +1,5 @@
-/*
- * gRPC framing, internal to the HTTP client. Frames a request, and converts response frames to the text that a gateway
- * would return. It does no network I/O, and does not interpret messages.
- */
+/* gRPC framing, internal to the HTTP client. Frames a request, and converts response frames to the text that a gateway
+ * would return. It does no network I/O, and does not interpret messages. */
 #ifndef USHER_HTTP_GRPC_CALL_H
 #define USHER_HTTP_GRPC_CALL_H
 

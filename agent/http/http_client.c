@@ -108,10 +108,8 @@ static size_t on_body(char *data, size_t size, size_t count, void *self)
     return transfer->has_enough ? 0 : size * count;
 }
 
-/*
- * libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932), so changed files require a new
- * pool. Call only between batches.
- */
+/* libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932), so changed files require a new
+ * pool. Call only between batches. */
 static void renew_pool_if_rotated(struct http_client *client)
 {
     CURLM *old = client->multi;
@@ -172,10 +170,8 @@ static bool waits_for_name(CURL *easy)
     return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &looked_up_us) == CURLE_OK && looked_up_us == 0;
 }
 
-/*
- * Does not use the connect time: for https, curl reports it only after the handshake, and a server whose certificate is
- * rejected is still alive.
- */
+/* Does not use the connect time: for https, curl reports it only after the handshake, and a server whose certificate is
+ * rejected is still alive. */
 static bool is_accepted(const struct transfer *transfer)
 {
     long request_bytes = 0, local_port = 0;
@@ -239,10 +235,8 @@ static const char *classify_failure(struct transfer *transfer, enum completion c
     return problem;
 }
 
-/*
- * Checks whether a rejected certificate is expired or not yet valid, in which case the CA is not the problem. The
- * client certificate is read again, to report its current state.
- */
+/* Checks whether a rejected certificate is expired or not yet valid, in which case the CA is not the problem. The
+ * client certificate is read again, to report its current state. */
 static bool has_invalid_dates(const struct transfer *transfer, char out[CERTIFICATE_DATES_BYTES])
 {
     const struct server_certificate *theirs = server_certificate_of(transfer->certificates, transfer->request.url);
@@ -301,10 +295,8 @@ static void describe(struct transfer *transfer, enum completion completion, cons
     }
 }
 
-/*
- * Retries over gRPC if the server does not accept JSON. A write that may have arrived is never resent, but the next
- * call can use gRPC.
- */
+/* Retries over gRPC if the server does not accept JSON. A write that may have arrived is never resent, but the next
+ * call can use gRPC. */
 static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
 {
     struct http_client *client = transfer->batch->client;
@@ -328,10 +320,8 @@ static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
     return false;
 }
 
-/*
- * Remembers a server that responded over gRPC. If the server does not support gRPC either, reports the first reply,
- * unless the gRPC call was a write that may have arrived.
- */
+/* Remembers a server that responded over gRPC. If the server does not support gRPC either, reports the first reply,
+ * unless the gRPC call was a write that may have arrived. */
 static void record_grpc_result(const struct transfer *transfer, enum completion completion, struct http_reply *reply)
 {
     struct host_set *hosts = &transfer->batch->client->grpc_hosts;

@@ -1,7 +1,5 @@
-/*
- * Records the validity periods of server certificates, because OpenSSL reports an expired certificate without its
- * dates. Internal to the HTTP client.
- */
+/* Records the validity periods of server certificates, because OpenSSL reports an expired certificate without its
+ * dates. Internal to the HTTP client. */
 #ifndef USHER_HTTP_SERVER_CERTIFICATE_H
 #define USHER_HTTP_SERVER_CERTIFICATE_H
 
@@ -16,10 +14,8 @@ struct server_certificate {
     char problem[CERTIFICATE_DATES_BYTES]; /* set if a certificate in the chain is expired or not yet valid */
 };
 
-/*
- * The certificate from the last handshake with each host; when full, the oldest is replaced. It must outlive all
- * connections, because a server may renegotiate at any time.
- */
+/* The certificate from the last handshake with each host; when full, the oldest is replaced. It must outlive all
+ * connections, because a server may renegotiate at any time. */
 struct server_certificates {
     size_t count, next;
     struct server_certificate of[HOSTS_MAX];

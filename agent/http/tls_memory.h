@@ -1,8 +1,6 @@
-/*
- * Handles certificate rotation for http_client.c. Changed files require new connections. etcd loads its CA only at
+/* Handles certificate rotation for http_client.c. Changed files require new connections. etcd loads its CA only at
  * startup and keeps trusting the previous certificates, so the last working ones are kept, in memory only, as a
- * fallback.
- */
+ * fallback. */
 #ifndef USHER_HTTP_TLS_MEMORY_H
 #define USHER_HTTP_TLS_MEMORY_H
 

@@ -141,10 +141,8 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
     return !is_set(tls->server_name) || use_server_name(transfer, url, tls->server_name);
 }
 
-/*
- * A call that takes minutes has no traffic until its response. Keepalives stop middleboxes from dropping the
- * connection, and detect a dead machine.
- */
+/* A call that takes minutes has no traffic until its response. Keepalives stop middleboxes from dropping the
+ * connection, and detect a dead machine. */
 static bool keep_alive(CURL *easy, int64_t left_ms)
 {
     return left_ms < LONG_CALL_MS || (curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
@@ -207,11 +205,9 @@ static bool set_http1(struct transfer *transfer, int64_t left_ms)
              (request->method == NULL || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK)));
 }
 
-/*
- * Each call uses its own connection: libcurl 7.88 fails the second call on an HTTP/2 connection, and sends HTTP/2 over
+/* Each call uses its own connection: libcurl 7.88 fails the second call on an HTTP/2 connection, and sends HTTP/2 over
  * reused HTTP/1.1 connections. Also, a timeout would end only its own stream, and leave later calls with a connection
- * to a dead machine.
- */
+ * to a dead machine. */
 static bool set_grpc(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;

@@ -1,7 +1,5 @@
-/*
- * Applies the join decision to the data, the member list and the start plan. Bootstrap and the set record are in
- * apply_record.c, plans in apply_plan.c, and usher.json in apply_state.c.
- */
+/* Applies the join decision to the data, the member list and the start plan. Bootstrap and the set record are in
+ * apply_record.c, plans in apply_plan.c, and usher.json in apply_state.c. */
 #include "usher/join/apply.h"
 
 #include <stdio.h>
@@ -17,10 +15,8 @@
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"
 
-/*
- * When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
- * connected for 5 s.
- */
+/* When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
+ * connected for 5 s. */
 enum { UNAVAILABLE_AFTER_MS = 8000, UNAVAILABLE_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
@@ -73,9 +69,8 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
             text);
 }
 
-/*
- * A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10 s.
- */
+/* A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10
+ * s. */
 static void describe_unavailable_voters(struct usher *usher, const char *address, struct usher_error *err)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
@@ -93,10 +88,8 @@ static void describe_unavailable_voters(struct usher *usher, const char *address
     usher_error_set(err, "%s" TEXT_SEEN "%s", reason_sentence(REASON_VOTER_AWAY), usher->away);
 }
 
-/*
- * Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
- * voter, but a fully connected one accepts it.
- */
+/* Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
+ * voter, but a fully connected one accepts it. */
 static const char *choose_voter_for_add(const struct usher *usher)
 {
     const char *leader = usher_some_voter(usher, (struct member_id){0});
@@ -115,10 +108,8 @@ static const char *choose_voter_for_add(const struct usher *usher)
     return leader;
 }
 
-/*
- * etcd responds to an add with the resulting member list, which is as recent as a linearizable read. After adding a
- * voter, such a read may be impossible until the local etcd runs.
- */
+/* etcd responds to an add with the resulting member list, which is as recent as a linearizable read. After adding a
+ * voter, such a read may be impossible until the local etcd runs. */
 static void take_list(struct usher *usher, const struct member_list *list)
 {
     if (member_list_find(list, usher->added) == NULL)
@@ -273,19 +264,15 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
     if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being archived or deleted", err))
         return failed(out_again_in_ms);
     if (names_slot && !apply_drop_permit(usher, permit,
-                                         /*
-                                          * Remove the permit first: the slot outlives this data, and its next data must
-                                          * not be archived too.
-                                          */
+                                         /* Remove the permit first: the slot outlives this data, and its next data must
+                                          * not be archived too. */
                                          err))
         return failed(out_again_in_ms);
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
         cluster_id_is_known(decision->cluster)) /* so that this membership does not block a bootstrap */
         usher->state_file.cluster = decision->cluster;
-    /*
-     * Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
-     * or the join record.
-     */
+    /* Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
+     * or the join record. */
     if (decision->action != JOIN_DELETE_REMAINS && !clear_member_state(usher, err))
         return failed(out_again_in_ms);
     if (decision->action == JOIN_ARCHIVE)
@@ -313,10 +300,8 @@ static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again
     return apply_state(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
 }
 
-/*
- * At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
- * effort: a start never waits for it, and the sidecar retries.
- */
+/* At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
+ * effort: a start never waits for it, and the sidecar retries. */
 static void save_state_at_start(struct usher *usher)
 {
     bool has_new_wal =
@@ -332,10 +317,8 @@ static void save_state_at_start(struct usher *usher)
         log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
 }
 
-/*
- * START and START_JOINING: removes a start= permit, writes the plan, then updates the set record, which never delays
- * the start.
- */
+/* START and START_JOINING: removes a start= permit, writes the plan, then updates the set record, which never delays
+ * the start. */
 static bool apply_start(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     struct usher_error record_error = {0};

@@ -28,10 +28,8 @@ static enum plan_state state_for(enum join_action action)
     }
 }
 
-/*
- * Builds --initial-cluster. etcd ignores it for existing data. It then lists only this member, with state `existing`,
- * so that an etcd whose WAL has vanished in the meantime fails ("member count is unequal") instead of bootstrapping.
- */
+/* Builds --initial-cluster. etcd ignores it for existing data. It then lists only this member, with state `existing`,
+ * so that an etcd whose WAL has vanished in the meantime fails ("member count is unequal") instead of bootstrapping. */
 static bool fill_initial_cluster(const struct usher *usher, enum join_action action, struct member_id target,
                                  struct plan *plan)
 {
@@ -123,10 +121,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
         member_versions_text(&usher->view, plan->etcd_versions);
     plan->database_bytes =
         plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
-    /*
-     * Each bootstrap gets its own token. The same token and URLs would give the same IDs, and a second bootstrap would
-     * go unnoticed.
-     */
+    /* Each bootstrap gets its own token. The same token and URLs would give the same IDs, and a second bootstrap would
+     * go unnoticed. */
     length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
                                      usher->state_file.nonce)
                           : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);

@@ -11,11 +11,9 @@
 
 enum { ASK_MS = 2000 };
 
-/*
- * The order of these steps keeps the confirmation true. The launcher opens its stop socket and then reads the plan once
+/* The order of these steps keeps the confirmation true. The launcher opens its stop socket and then reads the plan once
  * more, so after the hold is written, a closed socket means that no etcd starts. The flag in usher.json keeps etcd
- * stopped if the pod restarts and cannot read the record.
- */
+ * stopped if the pod restarts and cannot read the record. */
 static bool confirm_stop(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;

@@ -15,10 +15,8 @@ static void add(struct queries *queries, size_t member, const char *address)
     queries->members[queries->count++] = member;
 }
 
-/*
- * Picks the address at which each member responded to the poll, which may not be one of its URLs; then every member's
- * first URL, then the second, and so on.
- */
+/* Picks the address at which each member responded to the poll, which may not be one of its URLs; then every member's
+ * first URL, then the second, and so on. */
 static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct queries *out)
 {
     const struct member_list *list = &view->list;

@@ -1,7 +1,5 @@
-/*
- * The setting types are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings lists
- * them for each version.
- */
+/* The setting types are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings lists
+ * them for each version. */
 #include "config_settings.h"
 
 #include <errno.h>
@@ -78,10 +76,8 @@ static const char no_key[] =
     "discovery-token "
     "discovery-user ";
 
-/*
- * Settings that the file has in a section, or under another name. Versions before `since` silently ignore the key ({3,
- * 5, 15} is 3.5.14, see version.h).
- */
+/* Settings that the file has in a section, or under another name. Versions before `since` silently ignore the key ({3,
+ * 5, 15} is 3.5.14, see version.h). */
 static const struct {
     const char *flag, *section, *key;
     enum kind kind;

@@ -13,10 +13,8 @@ enum config_field {
     CONFIG_WRITTEN,
 };
 
-/*
- * Adds the variable to `root` in the config file's format, which differs from the flag's. `etcd` is the version that
- * will read the file; zeroed = unknown.
- */
+/* Adds the variable to `root` in the config file's format, which differs from the flag's. `etcd` is the version that
+ * will read the file; zeroed = unknown. */
 USHER_MUST_CHECK enum config_field config_put(json_t *root, const char *variable, const char *value,
                                               struct etcd_version etcd, struct usher_error *err);
 

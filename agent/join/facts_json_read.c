@@ -145,10 +145,8 @@ static void read_permits(struct reading *reading, const json_t *object, const ch
     }
 }
 
-/*
- * null means that the member was not queried. Older files lack the key, and have the versions with the endpoints
- * (take_versions).
- */
+/* null means that the member was not queried. Older files lack the key, and have the versions with the endpoints
+ * (take_versions). */
 static void read_version(struct reading *reading, const json_t *object, struct member *out)
 {
     out->was_asked_version = !json_is_null(json_object_get(object, "version"));

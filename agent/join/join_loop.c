@@ -51,10 +51,8 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
                  err.text);
 }
 
-/*
- * J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
- * such decisions.
- */
+/* J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
+ * such decisions. */
 static void update_observation_timer(struct usher *usher, const struct join_decision *decision)
 {
     bool is_observing = decision->reason == REASON_COPY_CONNECTED_WAIT ||
@@ -68,10 +66,8 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
         usher->observing_since_ms = usher->world->now_ms(usher->world->self);
 }
 
-/*
- * The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
- * another.
- */
+/* The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
+ * another. */
 static void warn_of_bootstrap_once(const struct join_settings *settings)
 {
     if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record)
@@ -81,10 +77,8 @@ static void warn_of_bootstrap_once(const struct join_settings *settings)
                  settings->bootstrap_once_name);
 }
 
-/*
- * Logs each decision once: until etcd's container exists, a sidecar makes the same decision twice a second. A refusal
- * is repeated once if it can name a permit only later.
- */
+/* Logs each decision once: until etcd's container exists, a sidecar makes the same decision twice a second. A refusal
+ * is repeated once if it can name a permit only later. */
 static void log_decision(struct usher *usher, const struct join_decision *decision)
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;

@@ -47,11 +47,9 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
     return "allow this step";
 }
 
-/*
- * A pod's images may have no shell, so there the permit goes into the set record. The patch is YAML, because operators
+/* A pod's images may have no shell, so there the permit goes into the set record. The patch is YAML, because operators
  * copy it from the log, and a JSON log would escape its quotes. The permit file works wherever the data directory is
- * writable.
- */
+ * writable. */
 static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                        const struct message_details *details)
 {
@@ -80,10 +78,8 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
                             details->data_dir != NULL ? details->data_dir : "DATA-DIR");
 }
 
-/*
- * Appends the slots whose volumes may still hold the recorded cluster, optionally with member IDs. Returns false if
- * none is known.
- */
+/* Appends the slots whose volumes may still hold the recorded cluster, optionally with member IDs. Returns false if
+ * none is known. */
 static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before,
                               bool with_ids)
 {
@@ -132,10 +128,8 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
             idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
 }
 
-/*
- * Finds the smallest scale-up that gives a pod to each slot that may hold the data. Returns false if none is needed, or
- * that is unknown.
- */
+/* Finds the smallest scale-up that gives a pod to each slot that may hold the data. Returns false if none is needed, or
+ * that is unknown. */
 static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64_t *out_replicas)
 {
     const struct stateful_set_facts *set = &facts->set;
@@ -168,10 +162,8 @@ struct voter_names {
     char url[MEMBERS_MAX][URL_BYTES];
 };
 
-/*
- * For a cluster without quorum: advises a scale-up if the missing voters, taken from one member's local list, are on
- * the volumes of scaled-down pods. Returns false if they are not, or that is unknown.
- */
+/* For a cluster without quorum: advises a scale-up if the missing voters, taken from one member's local list, are on
+ * the volumes of scaled-down pods. Returns false if they are not, or that is unknown. */
 static bool add_scale_for_missing_voters(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
@@ -214,9 +206,8 @@ static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct
     return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
 }
 
-/*
- * Names the members that must start while the recorded cluster is unavailable. Returns false if the record names none.
- */
+/* Names the members that must start while the recorded cluster is unavailable. Returns false if the record names
+ * none. */
 static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
 {
     if (add_scale_for_recorded_slots(text, facts))
@@ -227,10 +218,8 @@ static bool add_members_to_start(struct bounded_text *text, const struct join_fa
     return true;
 }
 
-/*
- * The slot that claimed the bootstrap may have completed it. Returns false if its pod was not scaled down, or that is
- * unknown.
- */
+/* The slot that claimed the bootstrap may have completed it. Returns false if its pod was not scaled down, or that is
+ * unknown. */
 static bool add_claimant(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct stateful_set_facts *set = &facts->set;

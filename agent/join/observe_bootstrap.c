@@ -1,7 +1,5 @@
-/*
- * Queries the other agents when this volume is empty and no cluster responds. Their reports stand in for an etcd that
- * is down, also behind a port that accepts every connection (a container's port mapping, a load balancer).
- */
+/* Queries the other agents when this volume is empty and no cluster responds. Their reports stand in for an etcd that
+ * is down, also behind a port that accepts every connection (a container's port mapping, a load balancer). */
 #include <stdio.h>
 #include <string.h>
 
@@ -81,10 +79,8 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
     return count;
 }
 
-/*
- * An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
- * does the work of init can report that while they wait; the other pods are configured like ours.
- */
+/* An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
+ * does the work of init can report that while they wait; the other pods are configured like ours. */
 static void check_older_volumes(struct usher *usher, const struct peer_agent *neighbours_or_null)
 {
     const struct world *world = usher->world;
@@ -100,11 +96,9 @@ static void check_older_volumes(struct usher *usher, const struct peer_agent *ne
         facts->set.answer = API_UNKNOWN; /* a partial result counts as unknown */
 }
 
-/*
- * An agent that may bootstrap by the record registers as its reader, and reports that ID. The list is read after the
+/* An agent that may bootstrap by the record registers as its reader, and reports that ID. The list is read after the
  * other agents have responded, so any of them that shares this record is already in it. Returns NULL if this agent did
- * not register; a record that it cannot write allows no bootstrap.
- */
+ * not register; a record that it cannot write allows no bootstrap. */
 static const struct record_readers *register_as_reader(struct usher *usher, struct record_readers *out)
 {
     const struct record_store *store = &usher->record_store;

@@ -1,8 +1,6 @@
-/*
- * A member's client URL may be unreachable from here: old machines advertise localhost, and other networks use their
+/* A member's client URL may be unreachable from here: old machines advertise localhost, and other networks use their
  * own names. Such a member may still be healthy. The leader knows, because it receives traffic from every running
- * member many times a second.
- */
+ * member many times a second. */
 #include "usher/join/observe.h"
 
 enum { TRAFFIC_MS = 1000, TRAFFIC_EVERY_MS = 50, INCREASES_MIN = 2 };
@@ -34,10 +32,8 @@ static struct peer_metrics read_peer_metric(const struct usher *usher, const cha
     return reading;
 }
 
-/*
- * The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
- * that has just exited. A dead member's gauge is down, which costs only one read.
- */
+/* The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
+ * that has just exited. A dead member's gauge is down, which costs only one read. */
 static bool has_peer_traffic(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;

@@ -39,10 +39,8 @@ void observe_reach(struct usher *usher, struct deadline deadline)
     ways->is_asked = true;
 }
 
-/*
- * Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
- * NULL if it is unavailable.
- */
+/* Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
+ * NULL if it is unavailable. */
 static struct resolved_url *resolve_peer_urls(const struct usher *usher, const struct member_list *list,
                                               struct deadline deadline)
 {
@@ -108,10 +106,8 @@ static bool peer_port_has_listener(const struct usher *usher)
     return is_accepted;
 }
 
-/*
- * In Kubernetes, addresses move between pods and each pod has its own name, so only the entry of our own data is
- * checked there.
- */
+/* In Kubernetes, addresses move between pods and each pod has its own name, so only the entry of our own data is
+ * checked there. */
 void observe_here(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
@@ -134,10 +130,8 @@ void observe_here(struct usher *usher)
     free(places);
 }
 
-/*
- * The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
- * leads there.
- */
+/* The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
+ * leads there. */
 static void identify_listener(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -153,10 +147,8 @@ static void identify_listener(struct usher *usher, struct deadline deadline)
     }
 }
 
-/*
- * A single voter keeps dialing the second one at its listed URL. The check is skipped if we added the member ourselves,
- * because clients are waiting then.
- */
+/* A single voter keeps dialing the second one at its listed URL. The check is skipped if we added the member ourselves,
+ * because clients are waiting then. */
 static void observe_peer_dials(struct usher *usher, const struct join_decision *decision)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;

@@ -193,10 +193,8 @@ static void observe_staged(struct usher *usher)
     describe_snapshot(usher);
 }
 
-/*
- * For the permit restore=, right before the record abandons the cluster. A lack of responses is no proof, but the API
- * keeps the pods of a partitioned node until they are known to have terminated.
- */
+/* For the permit restore=, right before the record abandons the cluster. A lack of responses is no proof, but the API
+ * keeps the pods of a partitioned node until they are known to have terminated. */
 static bool others_may_run(const struct usher *usher)
 {
     const struct world *world = usher->world;

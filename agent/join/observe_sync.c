@@ -1,7 +1,5 @@
-/*
- * Without learner support we vote as soon as we are added, so count the voters that are in sync. All of them are
- * queried here, because a poll stops at the first linearizable read.
- */
+/* Without learner support we vote as soon as we are added, so count the voters that are in sync. All of them are
+ * queried here, because a poll stops at the first linearizable read. */
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 

@@ -1,7 +1,5 @@
-/*
- * Checks that the local etcd can start, by asking the launcher for a trial start. Runs only when this pod is about to
- * be added.
- */
+/* Checks that the local etcd can start, by asking the launcher for a trial start. Runs only when this pod is about to
+ * be added. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -85,10 +83,8 @@ static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
     return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
 }
 
-/*
- * Polls in short steps, so that the join is delayed no longer than the trial takes. The next iteration reads the
- * result, along with fresh facts.
- */
+/* Polls in short steps, so that the join is delayed no longer than the trial takes. The next iteration reads the
+ * result, along with fresh facts. */
 static void wait_for_verdict(struct usher *usher)
 {
     const struct world *world = usher->world;

@@ -160,10 +160,8 @@ static bool urls_are_lines(const struct url_list *urls)
     return true;
 }
 
-/*
- * The launcher and systemd read lines, so a line break in a value would inject another setting. The configuration and
- * etcd's member list are checked earlier for the same reason; this is the final check.
- */
+/* The launcher and systemd read lines, so a line break in a value would inject another setting. The configuration and
+ * etcd's member list are checked earlier for the same reason; this is the final check. */
 static bool values_are_lines(const struct settings *settings, const struct plan *plan)
 {
     const char *const values[] = {plan->initial_cluster, plan->token, settings->join.name, settings->data_dir,
@@ -227,10 +225,8 @@ static bool is_same_directory(const char *a, const char *b)
                                  first.st_ino == second.st_ino);
 }
 
-/*
- * True if the existing plan belongs to another member whose etcd is running. We would overwrite its plan, and its
- * `leave` would remove our member.
- */
+/* True if the existing plan belongs to another member whose etcd is running. We would overwrite its plan, and its
+ * `leave` would remove our member. */
 static bool belongs_to_other_member(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
     static const char key[] = "\ndata-dir=";

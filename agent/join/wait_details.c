@@ -150,10 +150,8 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
     }
 }
 
-/*
- * A member's client URL may be unreachable from here. If there is no leader to ask for its peer traffic, check the
- * connections of the member that refused us, so that we never advise removing a running member.
- */
+/* A member's client URL may be unreachable from here. If there is no leader to ask for its peer traffic, check the
+ * connections of the member that refused us, so that we never advise removing a running member. */
 static bool is_connected_to_voter(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
@@ -165,10 +163,8 @@ static bool is_connected_to_voter(const struct usher *usher, const char *address
     return reading.was_read && reading.shows_connected;
 }
 
-/*
- * `etcd-usher remove-member` works in this pod, which has no etcd yet, but only if it reaches the running members at
- * their client URLs.
- */
+/* `etcd-usher remove-member` works in this pod, which has no etcd yet, but only if it reaches the running members at
+ * their client URLs. */
 static void add_removal(const char *hex, const char *endpoint_or_null, struct bounded_text *next)
 {
     if (endpoint_or_null == NULL)
@@ -212,10 +208,8 @@ static bool add_unresponsive_voters(const struct usher *usher, const char *addre
     return count > 0;
 }
 
-/*
- * All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
- * other's certificates.
- */
+/* All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
+ * other's certificates. */
 static bool add_disconnected_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct world *world = usher->world;

@@ -53,10 +53,8 @@ static bool is_valid_config_map(const json_t *config_map, struct usher_error *er
     return true;
 }
 
-/*
- * Converts `data` to the document that record_json.h reads. An empty value, which kubectl patch can leave, counts as an
- * absent key. Returns NULL and sets err on failure.
- */
+/* Converts `data` to the document that record_json.h reads. An empty value, which kubectl patch can leave, counts as an
+ * absent key. Returns NULL and sets err on failure. */
 static json_t *document_of(const json_t *config_map, struct usher_error *err)
 {
     json_t *data = json_object_get(config_map, "data"), *document, *value;

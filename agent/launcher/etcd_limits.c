@@ -1,7 +1,5 @@
-/*
- * Reports what only etcd's container knows about a restore: the quota, and which restore tool the image has. The agent
- * checks a snapshot against both before it stops any member.
- */
+/* Reports what only etcd's container knows about a restore: the quota, and which restore tool the image has. The agent
+ * checks a snapshot against both before it stops any member. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -79,10 +79,8 @@ static struct etcd_version query_version(const char *program)
     return version_parse(line);
 }
 
-/*
- * Saves the version for the agent, which checks it before adding a member. Best effort: the check below does not depend
- * on it.
- */
+/* Saves the version for the agent, which checks it before adding a member. Best effort: the check below does not depend
+ * on it. */
 static bool save_version(struct etcd_version version)
 {
     char text[VERSION_TEXT_BYTES];

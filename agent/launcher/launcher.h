@@ -1,11 +1,9 @@
-/*
- * The launcher, etcd-usher-exec. It is static, uses only libc, and allocates nothing beyond argv and the environment.
+/* The launcher, etcd-usher-exec. It is static, uses only libc, and allocates nothing beyond argv and the environment.
  *
  * main.c waits for the plan and execs etcd. plan_file.c reads `launch`. rewrite.c edits argv and the environment.
  * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_version.c queries etcd's
  * version. trial.c and rewrite_trial.c run the trial start. exit_log.c saves etcd's last error. supervise.c stays as
- * etcd's parent (in a pod, and with --leave-first). output.c prints messages.
- */
+ * etcd's parent (in a pod, and with --leave-first). output.c prints messages. */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
 
@@ -41,15 +39,11 @@ bool path_in_plan_directory(const char *name, char out[4096]);
 bool write_in_plan_directory(const char *name, const char *text);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */
 
-/*
- * Edits argv, in place and without adding arguments, and the environment to match the plan. On a refusal, prints the
- * reason and returns false.
- */
+/* Edits argv, in place and without adding arguments, and the environment to match the plan. On a refusal, prints the
+ * reason and returns false. */
 bool rewrite_for_plan(const struct launch_plan *plan, char **argv);
-/*
- * The two steps of that. etcd_args_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
- * script. On a refusal, it prints the reason and returns NULL.
- */
+/* The two steps of that. etcd_args_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
+ * script. On a refusal, it prints the reason and returns NULL. */
 char **etcd_args_of(char **argv);
 bool rewrite_args(const struct launch_plan *plan, char **args);
 /* Returns the value that etcd will use for a setting: the last flag, else the variable, else NULL. */
@@ -68,10 +62,8 @@ const char *program_of(char **argv);
 /* True if the program's base name is `etcd`. */
 bool is_etcd(const char *program);
 
-/*
- * Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
- * if it was not saved.
- */
+/* Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
+ * if it was not saved. */
 bool report_etcd_version(const char *program);
 /* Returns why this etcd version is incompatible with the plan's members or snapshot; NULL if it is not. */
 const char *check_etcd_version(const struct launch_plan *plan, const char *program);
@@ -93,20 +85,16 @@ void restart_socket_open(void);
 /* After SIGIO: closes that socket. False if it was not open, so that etcd is restarted at most once. */
 bool restart_socket_take(void);
 
-/*
- * Creates the data directory from the plan's snapshot with etcd's restore tool, and moves it into place. After any
+/* Creates the data directory from the plan's snapshot with etcd's restore tool, and moves it into place. After any
  * interruption the next call resumes or starts over; existing data is left alone. On failure, prints the reason and
- * returns false; *out_is_final means that a retry cannot help.
- */
+ * returns false; *out_is_final means that a retry cannot help. */
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
                       bool *out_is_final);
 /* Removes a directory recursively, without following symbolic links. */
 void remove_tree(const char *path);
 
-/*
- * Captures why etcd exited: its last error line, or else the first line that is not in a log format. Nothing else is
- * kept, because warnings name variables with their values.
- */
+/* Captures why etcd exited: its last error line, or else the first line that is not in a log format. Nothing else is
+ * kept, because warnings name variables with their values. */
 struct exit_log {
     char line[LOG_LINE_BYTES], kept[LOG_LINE_BYTES];
     size_t length;
@@ -115,23 +103,17 @@ struct exit_log {
 void exit_log_feed(struct exit_log *capture, const char *text, size_t length);
 /* Returns the captured line, with the values of secret environment variables masked. */
 const char *exit_log_redacted(struct exit_log *capture);
-/*
- * Call this before starting etcd. If the previous etcd never served, it forks a process that forwards etcd's standard
- * error and saves its last error in the plan directory, and returns true.
- */
+/* Call this before starting etcd. If the previous etcd never served, it forks a process that forwards etcd's standard
+ * error and saves its last error in the plan directory, and returns true. */
 bool exit_log_start_capture(void);
 void exit_log_finish(void); /* after etcd has exited: waits until the error is saved */
 
-/*
- * Starts etcd briefly as a single member, in a temporary directory on the data volume, and saves the result in the plan
+/* Starts etcd briefly as a single member, in a temporary directory on the data volume, and saves the result in the plan
  * directory (trial_protocol.h, ETCD_TRIAL_FILE). Returns false if the launcher itself refuses etcd's flags or
- * variables, which cannot change while it runs.
- */
+ * variables, which cannot change while it runs. */
 bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
-/*
- * On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
- * trial immediately, with the settings from the environment.
- */
+/* On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
+ * trial immediately, with the settings from the environment. */
 void run_trial_before_init(char **argv);
 #define TRIAL_DIRECTORY ".usher-trial"
 enum trial_setup {
@@ -144,34 +126,26 @@ enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, 
  * published them. */
 bool load_config_variables(void);
 
-/*
- * Sends "leave evaluate exec-hook" to the sidecar, prints its progress and verdict, and waits at most limit_ms. Returns
- * the sidecar's exit code, or -1 if it did not respond.
- */
+/* Sends "leave evaluate exec-hook" to the sidecar, prints its progress and verdict, and waits at most limit_ms. Returns
+ * the sidecar's exit code, or -1 if it did not respond. */
 int control_leave(long limit_ms);
 long leave_limit_ms(void); /* USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour */
 
-/*
- * Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,
- * SIGTERM first sends the leave request to the sidecar.
- */
+/* Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,
+ * SIGTERM first sends the leave request to the sidecar. */
 int supervise(char **argv, bool leaves_first);
 /* Called by the preStop hook. If etcd exits from now on, supervise() waits for the kubelet's SIGTERM before it returns.
  */
 void announce_stop_hook(void);
 
-/*
- * print_message() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal,
- * ". Seen: " and ". Next: " start new lines.
- */
+/* print_message() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal,
+ * ". Seen: " and ". Next: " start new lines. */
 #define END ((const char *)0)
 void print_message(const char *first, ...) __attribute__((sentinel));
 
 long long now_ms(void);
-/*
- * Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
- * rest. It replaces strtol(), which would enlarge the binary.
- */
+/* Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
+ * rest. It replaces strtol(), which would enlarge the binary. */
 long long read_digits(const char *text, const char **out_end_or_null);
 
 #endif

@@ -1,12 +1,10 @@
-/*
- * etcd-usher-exec [--leave-first] -- etcd FLAGS...: waits for the plan, then execs etcd.
+/* etcd-usher-exec [--leave-first] -- etcd FLAGS...: waits for the plan, then execs etcd.
  * etcd-usher-exec leave: sends the leave request to the sidecar (for exec hooks).
  * etcd-usher-exec ask-version ETCD: saves ETCD's version, and whether it can start, for init, which runs before etcd
  * (for systemd units).
  * etcd-usher-exec --help: also the source of the man page.
  *
- * Exit code: etcd's own; 2 usage; 3 refused; 128+signal if stopped while waiting.
- */
+ * Exit code: etcd's own; 2 usage; 3 refused; 128+signal if stopped while waiting. */
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -1,7 +1,5 @@
-/*
- * Bootstraps from a snapshot. The restore tool next to etcd creates the data in a temporary directory. Only complete
- * data is renamed into place, member/ last, so the agent finds either an empty volume or a member's data.
- */
+/* Bootstraps from a snapshot. The restore tool next to etcd creates the data in a temporary directory. Only complete
+ * data is renamed into place, member/ last, so the agent finds either an empty volume or a member's data. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -1,8 +1,6 @@
-/*
- * Reconciles etcd's settings with the plan. --initial-cluster, its state and its token are replaced if they are flags,
+/* Reconciles etcd's settings with the plan. --initial-cluster, its state and its token are replaced if they are flags,
  * else set as variables (never both, which is fatal in etcd). The name, directories and URLs must match the plan, or
- * the decision was about a different member. The quota must allow the cluster to keep writing.
- */
+ * the decision was about a different member. The quota must allow the cluster to keep writing. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,10 +8,8 @@
 #include "launcher.h"
 #include "usher/core/cluster/etcd_flags.h"
 
-/*
- * True if argv[at] is the flag, as "--flag=v", "-flag=v" or "--flag" "v". Then *out_value points to the value, and
- * *out_span is the number of arguments.
- */
+/* True if argv[at] is the flag, as "--flag=v", "-flag=v" or "--flag" "v". Then *out_value points to the value, and
+ * *out_span is the number of arguments. */
 static bool is_flag(char **argv, size_t at, const char *flag, const char **out_value, size_t *out_span)
 {
     const char *arg = argv[at];
@@ -155,11 +151,9 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
     return false;
 }
 
-/*
- * A quota below the database size raises the NOSPACE alarm at the first entry that this etcd applies, and then all
+/* A quota below the database size raises the NOSPACE alarm at the first entry that this etcd applies, and then all
  * members reject writes. A NULL `actual` means that the quota is not set. That is 2 GiB if `is_complete` says that we
- * see all of etcd's settings; a script may add more.
- */
+ * see all of etcd's settings; a script may add more. */
 static bool fits_quota(const struct launch_plan *plan, const char *actual, bool is_complete)
 {
     struct etcd_flags flags = {.is_whole = is_complete};

@@ -63,10 +63,8 @@ static int exit_code_of(int status)
     return WTERMSIG(status) == SIGTERM && getpid() == 1 ? EXIT_DONE : 128 + WTERMSIG(status);
 }
 
-/*
- * Reaps children, and returns etcd's exit status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
- * finished.
- */
+/* Reaps children, and returns etcd's exit status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
+ * finished. */
 static int reap(pid_t child, pid_t *leave_child)
 {
     int status, result = -1;

@@ -1,8 +1,6 @@
-/*
- * The trial start, which keeps a member that cannot start from being added. etcd runs briefly with its real flags,
+/* The trial start, which keeps a member that cannot start from being added. etcd runs briefly with its real flags,
  * files, user and volume. It bootstraps an unreachable single-member cluster and reports readiness; then it is killed,
- * and its data is deleted.
- */
+ * and its data is deleted. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>

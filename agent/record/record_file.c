@@ -12,10 +12,8 @@
 #include "usher/record/record_json.h"
 #include "usher/util/text_file.h"
 
-/*
- * FNV-1a and the length are enough to detect a concurrent write. A cryptographic hash would add nothing, since any
- * writer controls the file, and OpenSSL's first digest costs `init` 1 ms to load providers.
- */
+/* FNV-1a and the length are enough to detect a concurrent write. A cryptographic hash would add nothing, since any
+ * writer controls the file, and OpenSSL's first digest costs `init` 1 ms to load providers. */
 static void fingerprint(const char *bytes, size_t length, char out_version[64])
 {
     uint64_t hash = 14695981039346656037ULL;
@@ -140,10 +138,8 @@ bool record_file_swap(const char *path, const struct set_record *record, struct 
     return is_written;
 }
 
-/*
- * Writes in place, because other processes wait for the lock on this inode. After a crash, the next agent to register
- * rewrites the file.
- */
+/* Writes in place, because other processes wait for the lock on this inode. After a crash, the next agent to register
+ * rewrites the file. */
 static bool write_readers(int lock, const char *ids)
 {
     size_t length = strlen(ids);

@@ -121,10 +121,8 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
     return is_read || bad(err, key);
 }
 
-/*
- * A mark belongs to a member. An older agent that ignores marks may since have assigned the slot to another member, and
- * left the mark in place.
- */
+/* A mark belongs to a member. An older agent that ignores marks may since have assigned the slot to another member, and
+ * left the mark in place. */
 static void clear_stale_mark(struct record_slot *slot, const json_t *members)
 {
     const char *text = json_string_value(json_object_get(members, slot->name));
@@ -199,10 +197,8 @@ static bool read_restore(const json_t *root, struct set_record *out, struct ushe
     return is_read || bad(err, "restore");
 }
 
-/*
- * A placeholder claim while a restore is pending. It makes agents that predate restores wait, instead of bootstrapping
- * an empty cluster. Current agents ignore it.
- */
+/* A placeholder claim while a restore is pending. It makes agents that predate restores wait, instead of bootstrapping
+ * an empty cluster. Current agents ignore it. */
 static const char restore_claim[] = "restore-awaited";
 
 static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
@@ -323,10 +319,8 @@ static bool put_marks(json_t *root, const struct set_record *record)
     return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
 }
 
-/*
- * Overwrites the known keys, and preserves the others. Returns false if a value cannot be encoded (invalid UTF-8, out
- * of memory), because silently omitting a claim would allow a second bootstrap.
- */
+/* Overwrites the known keys, and preserves the others. Returns false if a value cannot be encoded (invalid UTF-8, out
+ * of memory), because silently omitting a claim would allow a second bootstrap. */
 static bool put_all(json_t *root, const struct set_record *record)
 {
     bool is_put = put_lists(root, record) && put_marks(root, record);

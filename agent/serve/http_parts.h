@@ -1,7 +1,5 @@
-/*
- * Internals of the HTTP server: http_server.c manages connections and timeouts, and http_answers.c handles the paths.
- * Everything runs on the server thread.
- */
+/* Internals of the HTTP server: http_server.c manages connections and timeouts, and http_answers.c handles the paths.
+ * Everything runs on the server thread. */
 #ifndef AGENT_SERVE_HTTP_PARTS_H
 #define AGENT_SERVE_HTTP_PARTS_H
 

@@ -11,10 +11,8 @@
 #include <malloc.h>
 #endif
 
-/*
- * The stack is several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost
- * memory.
- */
+/* The stack is several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost
+ * memory. */
 enum { STACK_BYTES = 256 * 1024, POLLS_MAX = CONTROL_POLLS_MAX + 3 };
 
 struct serve {

@@ -10,10 +10,8 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/foreign_text.h"
 
-/*
- * Checking every allocation would obscure the document's structure. jansson's *_new functions take over the reference
- * even on failure, so one flag is enough: an incomplete document is not sent.
- */
+/* Checking every allocation would obscure the document's structure. jansson's *_new functions take over the reference
+ * even on failure, so one flag is enough: an incomplete document is not sent. */
 struct document {
     bool is_complete;
 };
@@ -146,10 +144,8 @@ static json_t *learner_object(struct document *document, const struct published_
     return object;
 }
 
-/*
- * Returns whether `member` reaches each other member, keyed by ID. An unknown entry is null, and so is the whole object
- * if all are unknown.
- */
+/* Returns whether `member` reaches each other member, keyed by ID. An unknown entry is null, and so is the whole object
+ * if all are unknown. */
 static json_t *reaches_object(struct document *document, const struct published_status *published,
                               const struct published_member *member)
 {

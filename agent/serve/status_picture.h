@@ -1,7 +1,5 @@
-/*
- * The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
- * colours, built from the status document. Private to the files that implement those two.
- */
+/* The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
+ * colours, built from the status document. Private to the files that implement those two. */
 #ifndef USHER_SERVE_STATUS_PICTURE_H
 #define USHER_SERVE_STATUS_PICTURE_H
 

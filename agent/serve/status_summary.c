@@ -1,7 +1,5 @@
-/*
- * The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
- * come from the reasons.
- */
+/* The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
+ * come from the reasons. */
 #include <stdio.h>
 
 #include "status_picture.h"
@@ -98,10 +96,8 @@ static void print_quorum(const json_t *status, const struct listener *listener)
     }
 }
 
-/*
- * Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
- * determined.
- */
+/* Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
+ * determined. */
 static bool print_missing_voters(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;

@@ -1,7 +1,5 @@
-/*
- * Accessors for the status document, private to the files that display it. A missing, null or mistyped value is
- * unknown.
- */
+/* Accessors for the status document, private to the files that display it. A missing, null or mistyped value is
+ * unknown. */
 #ifndef USHER_SERVE_STATUS_VALUE_H
 #define USHER_SERVE_STATUS_VALUE_H
 

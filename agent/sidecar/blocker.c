@@ -1,7 +1,5 @@
-/*
- * Warns about a learner that was added but never started, because it blocks the next join. Every voter's sidecar logs
- * the warning, since any of the others may be down. Only the leader's sidecar emits the event.
- */
+/* Warns about a learner that was added but never started, because it blocks the next join. Every voter's sidecar logs
+ * the warning, since any of the others may be down. Only the leader's sidecar emits the event. */
 #include <stdio.h>
 
 #include "usher/core/sidecar/promote_decision.h"

@@ -1,7 +1,5 @@
-/*
- * Warns days before a certificate expires. On expiry its member drops out of the cluster at once, and the others follow
- * a minute later. Checks the local etcd's server and peer certificates, and the files that the agent itself uses.
- */
+/* Warns days before a certificate expires. On expiry its member drops out of the cluster at once, and the others follow
+ * a minute later. Checks the local etcd's server and peer certificates, and the files that the agent itself uses. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

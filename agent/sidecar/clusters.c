@@ -10,9 +10,8 @@ struct memory {
     bool may_bootstrap_again;
 };
 
-/*
- * While our member is the only voter, its volume is the whole cluster, and a new bootstrap after its loss is intended.
- */
+/* While our member is the only voter, its volume is the whole cluster, and a new bootstrap after its loss is
+ * intended. */
 static bool may_bootstrap_again(const struct iteration *iteration)
 {
     const struct join_settings *join = &iteration->usher->settings->join;

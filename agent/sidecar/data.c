@@ -1,8 +1,6 @@
-/*
- * Checks whether damaged data is why etcd keeps exiting without ever serving. A wrong flag or certificate has the same
+/* Checks whether damaged data is why etcd keeps exiting without ever serving. A wrong flag or certificate has the same
  * symptoms and must never cost a volume, so this task reads the data as etcd would, while no etcd holds its lock.
- * etcd's last log lines are quoted, but never cause a change.
- */
+ * etcd's last log lines are quoted, but never cause a change. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,10 +23,8 @@ struct memory {
     char log_tail[EXIT_LOG_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
 };
 
-/*
- * An etcd that replays a long WAL holds its lock, so it does not count as down. The kubelet's first restarts take only
- * seconds.
- */
+/* An etcd that replays a long WAL holds its lock, so it does not count as down. The kubelet's first restarts take only
+ * seconds. */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
 static bool is_down(struct memory *memory, const struct iteration *iteration)
@@ -53,9 +49,8 @@ static bool is_down(struct memory *memory, const struct iteration *iteration)
     return now_ms >= memory->again_at_ms;
 }
 
-/*
- * Describes the damage. Without damage, quotes etcd's log, and adds low disk space, which etcd may not have mentioned.
- */
+/* Describes the damage. Without damage, quotes etcd's log, and adds low disk space, which etcd may not have
+ * mentioned. */
 static void describe(const struct memory *memory, const struct usher *usher, char *out, size_t out_bytes)
 {
     char free_space[64] = "";

@@ -96,10 +96,8 @@ static void set_due(struct dead_removal *removal, const struct iteration *iterat
     iteration_set_wide_poll(iteration, is_due);
 }
 
-/*
- * Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
- * again right before the removal.
- */
+/* Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
+ * again right before the removal. */
 static void read_peer_metrics(struct dead_removal *removal, const struct dead_kind *kind,
                               const struct iteration *iteration, int64_t now_ms)
 {

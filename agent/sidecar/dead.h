@@ -1,8 +1,6 @@
-/*
- * Removal of dead members, shared by ghost.c and janitor.c, which each supply a `struct dead_kind`. It checks the
+/* Removal of dead members, shared by ghost.c and janitor.c, which each supply a `struct dead_kind`. It checks the
  * members periodically, reads the peer metrics once a removal is due, and checks everything again right before the
- * removal.
- */
+ * removal. */
 #ifndef AGENT_SIDECAR_DEAD_H
 #define AGENT_SIDECAR_DEAD_H
 
@@ -25,10 +23,8 @@ struct dead_kind {
     bool (*is_applicable)(const struct iteration *iteration);
     /* Refreshes what only this kind needs right before a removal. Returning false postpones the removal. */
     bool (*read_again)(const struct iteration *iteration);
-    /*
-     * Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
-     * checks the health of all members.
-     */
+    /* Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
+     * checks the health of all members. */
     struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity gauge,
                                   struct member_id *out_target);
     /* Writes the member's name for messages, such as "etcd-2". */
@@ -38,22 +34,18 @@ struct dead_kind {
     enum reason remove;
     int64_t after_ms;
     bool is_urgent; /* a join is waiting, so check at the shortest interval */
-    /*
-     * etcd can leak the gauge that shows a member as connected (connectivity_watch.h). If set, a second read overrides
+    /* etcd can leak the gauge that shows a member as connected (connectivity_watch.h). If set, a second read overrides
      * the gauge when the leader has received no traffic from the member. Leave it unset if only the link between the
-     * two may be broken.
-     */
+     * two may be broken. */
     bool trusts_traffic_counter;
 };
 
 /* Runs one iteration of the task. */
 void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration);
 
-/*
- * Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
+/* Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
  * that may belong to our set (member_owner.h). A member that never started has no client URL, and counts as down.
- * Returns true if any member is down.
- */
+ * Returns true if any member is down. */
 bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX]);
 
 #endif

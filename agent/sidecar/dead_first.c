@@ -1,8 +1,6 @@
-/*
- * Before our member leaves, removes a dead peer that should have left with it. Otherwise the quorum rule would block
+/* Before our member leaves, removes a dead peer that should have left with it. Otherwise the quorum rule would block
  * our leave until the pod is killed anyway, or a terminating StatefulSet would leave a dead member to the remaining
- * sites.
- */
+ * sites. */
 #include <stdio.h>
 
 #include "leave.h"
@@ -14,10 +12,8 @@
 
 enum { API_MS = 1000, POD_AGAIN_MS = 1000, OPTIONAL_WAIT_MS = 10 * 1000 };
 
-/*
- * Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
- * "connected".
- */
+/* Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
+ * "connected". */
 static enum peer_connectivity read_connectivity(struct leaving *leaving, const struct iteration *iteration,
                                                 struct member_id dead)
 {
@@ -61,10 +57,8 @@ static bool has_time(const struct leaving *leaving, const struct iteration *iter
            world->now_ms(world->self) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
-/*
- * Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
- * Kubernetes API fails.
- */
+/* Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
+ * Kubernetes API fails. */
 static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct iteration *iteration,
                                            struct member_id dead, const char *pod_name)
 {

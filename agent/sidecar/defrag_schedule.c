@@ -1,7 +1,5 @@
-/*
- * Scheduled defragmentation (--shrink-at). The leader's sidecar defragments the members in the configured window if
- * that is worthwhile, and immediately if a database is full.
- */
+/* Scheduled defragmentation (--shrink-at). The leader's sidecar defragments the members in the configured window if
+ * that is worthwhile, and immediately if a database is full. */
 #include <stdio.h>
 #include <time.h>
 

@@ -1,7 +1,5 @@
-/*
- * After a join, compares our etcd's flags with those of the other members once, and warns about differences, which etcd
- * itself does not report.
- */
+/* After a join, compares our etcd's flags with those of the other members once, and warns about differences, which etcd
+ * itself does not report. */
 #include <stdio.h>
 #include <stdlib.h>
 

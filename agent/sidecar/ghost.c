@@ -1,7 +1,5 @@
-/*
- * Runs on voters, and removes ghosts: members of our set that were scaled down without leaving. The members are asked
- * for their status a few times per --ghost-after. While all of them respond, the Kubernetes API is not called.
- */
+/* Runs on voters, and removes ghosts: members of our set that were scaled down without leaving. The members are asked
+ * for their status a few times per --ghost-after. While all of them respond, the Kubernetes API is not called. */
 #include <stdio.h>
 
 #include "dead.h"
@@ -58,9 +56,8 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
     return target;
 }
 
-/*
- * Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's pod.
- */
+/* Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's
+ * pod. */
 static struct dead_decision warn_suspect(struct memory *memory, const struct iteration *iteration,
                                          struct member_id target)
 {

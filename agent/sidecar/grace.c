@@ -65,10 +65,8 @@ struct memory {
     int64_t again_at_ms;
 };
 
-/*
- * Reads the grace period once: it is constant for the pod's life. A deletion with another period is noticed during the
- * termination, if the Kubernetes API responds then.
- */
+/* Reads the grace period once: it is constant for the pod's life. A deletion with another period is noticed during the
+ * termination, if the Kubernetes API responds then. */
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;

@@ -1,7 +1,5 @@
-/*
- * Time limits for our pod's termination. The preStop hook and the stop signal that follows it share one deadline,
- * because the kubelet's grace period starts with the hook.
- */
+/* Time limits for our pod's termination. The preStop hook and the stop signal that follows it share one deadline,
+ * because the kubelet's grace period starts with the hook. */
 #ifndef AGENT_SIDECAR_GRACE_H
 #define AGENT_SIDECAR_GRACE_H
 

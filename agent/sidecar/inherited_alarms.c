@@ -1,11 +1,9 @@
-/*
- * Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
+/* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
  *
  * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This task runs before
  * reconcile.c. If its work is not finished at that point, it leaves a marker file with the cluster ID, so that it
  * resumes after a restart. It does not wait for a member list from a linearizable read, because etcd can refuse reads
- * while a CORRUPT alarm is active.
- */
+ * while a CORRUPT alarm is active. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,5 @@
-/*
- * The janitor (--janitor-after): the leader's sidecar removes any dead member. It requests every member's status a few
- * times in that period, and never calls the Kubernetes API.
- */
+/* The janitor (--janitor-after): the leader's sidecar removes any dead member. It requests every member's status a few
+ * times in that period, and never calls the Kubernetes API. */
 #include <stdio.h>
 
 #include "dead.h"

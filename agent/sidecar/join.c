@@ -1,15 +1,12 @@
-/*
- * While our etcd is down, runs the join decision again if etcd never started or its member was removed. Otherwise etcd
- * restarts with its data, and needs no help.
- */
+/* While our etcd is down, runs the join decision again if etcd never started or its member was removed. Otherwise etcd
+ * restarts with its data, and needs no help. */
 #include "usher/join/join_loop.h"
 #include "usher/sidecar/task.h"
 
 enum { AGAIN_MS = 500 };
 
-/*
- * A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a new plan that says `existing`.
- */
+/* A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a new plan that says
+ * `existing`. */
 static bool comes_back_by_itself(const struct iteration *iteration)
 {
     return iteration->usher->facts.wal.state == WAL_IDS && iteration->plan == PLAN_START &&
@@ -39,10 +36,8 @@ static int64_t join(const struct iteration *iteration)
         iteration_change_state(iteration, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS
                                               : MEMBER_STATE_JOINS);
-    /*
-     * While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
-     * second.
-     */
+    /* While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
+     * second. */
     if (joined.is_finished && joined.decision.action == JOIN_FOUND && usher->record_store.keep_ms > 0)
         return usher->record_store.keep_ms;
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;

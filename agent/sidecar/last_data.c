@@ -1,7 +1,5 @@
-/*
- * After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
- * among the remaining volumes. etcd itself does not report that until it has had a quorum once.
- */
+/* After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
+ * among the remaining volumes. etcd itself does not report that until it has had a quorum once. */
 #include <string.h>
 
 #include "usher/disk/data_health.h"
@@ -34,10 +32,8 @@ static bool is_voter(const struct voters *voters, struct member_id id)
     return false;
 }
 
-/*
- * Without the local etcd's list, the database shows which other members exist. It is the second choice: up to etcd 3.5
- * it marks promoted members as learners, and after a restore by etcd 3.4 it still has the old cluster's members.
- */
+/* Without the local etcd's list, the database shows which other members exist. It is the second choice: up to etcd 3.5
+ * it marks promoted members as learners, and after a restore by etcd 3.4 it still has the old cluster's members. */
 static void take_members(const struct memory *memory, struct last_data *out)
 {
     const struct voters *voters = &memory->voters;
@@ -54,10 +50,8 @@ static void take_members(const struct memory *memory, struct last_data *out)
             out->members[out->member_count++] = (struct last_member){.id = others[i], .is_learner = true};
 }
 
-/*
- * A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
- * until they pass once.
- */
+/* A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
+ * until they pass once. */
 static bool has_intact_database(struct memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};

@@ -1,7 +1,5 @@
-/*
- * --leader-side=ours: transfers the leadership back to the site where the clients are. Makes no requests while the
- * leader is in our site, or in another site with the same setting.
- */
+/* --leader-side=ours: transfers the leadership back to the site where the clients are. Makes no requests while the
+ * leader is in our site, or in another site with the same setting. */
 #include "usher/core/sidecar/leader_site_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"

@@ -126,10 +126,8 @@ static void move_leader(struct leaving *leaving, const struct iteration *iterati
     }
 }
 
-/*
- * etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
- * etcd exits.
- */
+/* etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
+ * etcd exits. */
 static void mark_as_left(const struct iteration *iteration)
 {
     struct usher_error err = {0};
@@ -140,10 +138,8 @@ static void mark_as_left(const struct iteration *iteration)
         log_error("cannot mark the removed member's data as stale: %s", err.text);
 }
 
-/*
- * Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
- * stops.
- */
+/* Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
+ * stops. */
 static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
@@ -172,10 +168,8 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
     }
 }
 
-/*
- * No other task reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
- * never replaced by one that does not.
- */
+/* No other task reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
+ * never replaced by one that does not. */
 static void read_record_sometimes(struct leaving *leaving, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
@@ -235,10 +229,8 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
     leaving->wait = (struct leave_wait){0};
 }
 
-/*
- * Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
- * cluster for its own. Returns false to retry in the next iteration.
- */
+/* Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
+ * cluster for its own. Returns false to retry in the next iteration. */
 static bool record_migration(struct leaving *leaving, const struct iteration *iteration)
 {
     struct leave_facts facts = {.view = &iteration->usher->view,
@@ -363,10 +355,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     leave_correct_learner_flags(&usher->view, iteration->id);
     if (leave_can_be_judged(usher->view.live, is_deadline_over(iteration)))
         decide_and_act(leaving, iteration);
-    /*
-     * Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
-     * another site, and queries our /status.
-     */
+    /* Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
+     * another site, and queries our /status. */
     leaving->termination_is_published |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
 }
 

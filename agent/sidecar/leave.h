@@ -89,23 +89,17 @@ struct leaving {
 /* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
 void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration);
 
-/*
- * dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
- * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again.
- */
+/* dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
+ * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again. */
 void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *iteration,
                                const struct leave_facts *facts);
 
-/*
- * proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
- * means that our pod lacks the permissions.
- */
+/* proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
+ * means that our pod lacks the permissions. */
 bool leaving_is_forbidden(const struct leaving *leaving);
 
-/*
- * restart.c: call this when the decision is STAY. Returns true if the answer must wait, because stopping etcd now would
- * lose the quorum.
- */
+/* restart.c: call this when the decision is STAY. Returns true if the answer must wait, because stopping etcd now would
+ * lose the quorum. */
 bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
 
 /* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
@@ -122,11 +116,9 @@ void other_pods_fill(struct other_pods *others, const struct iteration *iteratio
 /* other_pods.c: NULL if nothing is known about this member's pod. */
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member);
 
-/*
- * wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
+/* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
- * call them in every iteration.
- */
+ * call them in every iteration. */
 void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
                       const struct restart_facts *facts, const struct restart_decision *decision,
                       char out[WAIT_TEXT_BYTES]);

@@ -9,10 +9,8 @@
 #include "usher/util/log.h"
 
 enum { ITERATION_MS = 1000, ITERATION_LEAVING_MS = 50 };
-/*
- * The local etcd's status goes stale while tasks wait for unresponsive members. After this long no further time-boxed
- * task starts, and the next iteration follows soon.
- */
+/* The local etcd's status goes stale while tasks wait for unresponsive members. After this long no further time-boxed
+ * task starts, and the next iteration follows soon. */
 enum { ITERATION_LONG_MS = 500, ITERATION_AFTER_LONG_MS = 100 };
 /* An etcd that has just started or exited is polled more often. */
 enum { PROBE_EVERY_MS = 25, ITERATION_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
@@ -141,10 +139,8 @@ static void run_tasks(struct sidecar *sidecar, enum when when)
             run_task(sidecar, i);
 }
 
-/*
- * Any of these tasks may block on an unresponsive member. The next iteration resumes after the one that did, so that
- * none starves.
- */
+/* Any of these tasks may block on an unresponsive member. The next iteration resumes after the one that did, so that
+ * none starves. */
 static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
@@ -233,11 +229,9 @@ static bool answer_leave_request(struct sidecar *sidecar)
     return sidecar->iteration.leaving_since_ms < 0;
 }
 
-/*
- * After a stop signal the sidecar keeps serving until etcd's client port closes or the deadline passes, if it may still
+/* After a stop signal the sidecar keeps serving until etcd's client port closes or the deadline passes, if it may still
  * be needed. As a plain container it gets SIGTERM just when etcd's preStop hook starts, and --leave=always removes a
- * member whose etcd stops too. On a machine the sidecar is restarted on its own, and need not wait for etcd.
- */
+ * member whose etcd stops too. On a machine the sidecar is restarted on its own, and need not wait for etcd. */
 static bool waits_for_etcd(const struct settings *settings)
 {
     return settings->in_kubernetes || (settings->leave != LEAVE_ASKED && settings->leave != LEAVE_NEVER);
@@ -281,10 +275,8 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
     return how;
 }
 
-/*
- * Waits for the next iteration. While etcd's port is closed, probes only that port, to notice etcd's start immediately
- * without querying other members.
- */
+/* Waits for the next iteration. While etcd's port is closed, probes only that port, to notice etcd's start immediately
+ * without querying other members. */
 static void wait_for_iteration(const struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
@@ -306,10 +298,8 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
     const struct world *world = sidecar->usher.world;
 
     (void)err;
-    /*
-     * Publish liveness and what the volume holds before the first poll, which may run until its timeout. Neither probes
-     * nor agents that ask whether a cluster exists should wait for it.
-     */
+    /* Publish liveness and what the volume holds before the first poll, which may run until its timeout. Neither probes
+     * nor agents that ask whether a cluster exists should wait for it. */
     sidecar->iteration.iterated_at_ms = sidecar->iteration.started_at_ms;
     sidecar_read_identity(sidecar);
     publish(sidecar);

@@ -1,7 +1,5 @@
-/*
- * One round of requests about a member: its own status, and the other members' status and peer metrics about it. The
- * requests run concurrently, so distant members cost only one round trip.
- */
+/* One round of requests about a member: its own status, and the other members' status and peer metrics about it. The
+ * requests run concurrently, so distant members cost only one round trip. */
 #ifndef USHER_SIDECAR_MEMBER_POLL_H
 #define USHER_SIDECAR_MEMBER_POLL_H
 
@@ -29,10 +27,8 @@ void member_poll_add_voters(struct member_poll *member_poll, const struct iterat
 /* Adds an address unless it is already present. Returns its index, or 0 if the round is full. */
 size_t member_poll_add(struct member_poll *member_poll, const char *address);
 void member_poll_run(struct member_poll *member_poll, const struct iteration *iteration);
-/*
- * Returns the index of the address that responded as member `id` of our cluster, or 0 if none did. A client URL may
- * lead to another member, even the local one (etcd's default is localhost).
- */
+/* Returns the index of the address that responded as member `id` of our cluster, or 0 if none did. A client URL may
+ * lead to another member, even the local one (etcd's default is localhost). */
 size_t member_poll_find(const struct member_poll *member_poll, const struct iteration *iteration, struct member_id id);
 
 #endif

@@ -14,15 +14,11 @@ struct no_space_memory {
     char text[512]; /* why writes are rejected, and the remedy; "" = nothing to report */
 };
 
-/*
- * Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,
- * clears the warning and returns false.
- */
+/* Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,
+ * clears the warning and returns false. */
 bool no_space_is_due(struct no_space_memory *memory, const struct iteration *iteration, bool leads, int64_t now_ms);
-/*
- * Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
- * be defragmented now.
- */
+/* Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
+ * be defragmented now. */
 bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
                      const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms);
 

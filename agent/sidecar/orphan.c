@@ -1,7 +1,5 @@
-/*
- * Runs on voters, and promotes an orphan: a learner of our set that its own agent does not promote. Sends no requests
- * to etcd while there is no such learner.
- */
+/* Runs on voters, and promotes an orphan: a learner of our set that its own agent does not promote. Sends no requests
+ * to etcd while there is no such learner. */
 #include "progress.h"
 #include "reached.h"
 #include "usher/core/sidecar/orphan_decision.h"
@@ -36,11 +34,9 @@ static void promote(const struct memory *memory, const struct iteration *iterati
     }
 }
 
-/*
- * A new member is written to the set record after it was added, so a copy read in between lacks it. For a learner that
+/* A new member is written to the set record after it was added, so a copy read in between lacks it. For a learner that
  * is not in our copy, read the record again after a few seconds, and then whenever the learner's age has doubled:
- * learners of other sets never appear in it.
- */
+ * learners of other sets never appear in it. */
 static void reread_record(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;

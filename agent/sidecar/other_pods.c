@@ -131,9 +131,8 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
 void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
-    /*
-     * The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is slow.
-     */
+    /* The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is
+     * slow. */
     int64_t observed_at_ms = iteration->list_read_at_ms > iteration->quorum_read_at_ms ? iteration->list_read_at_ms
                                                                                        : iteration->quorum_read_at_ms;
     bool is_any_ending = false;

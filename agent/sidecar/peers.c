@@ -1,8 +1,6 @@
-/*
- * Detects a deadlock after a full outage under OrderedReady: the StatefulSet controller creates the next pod only when
+/* Detects a deadlock after a full outage under OrderedReady: the StatefulSet controller creates the next pod only when
  * ours is ready, and ours needs that pod for a quorum. Calls the Kubernetes API every five seconds, and only while our
- * etcd runs without a quorum.
- */
+ * etcd runs without a quorum. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,10 +33,8 @@ static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
            (iteration->quorum_read_at_ms < 0 || now_ms - iteration->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 
-/*
- * Counts the voters that are in the set record but have no pod. Reads pods only while the controller has some left to
- * create.
- */
+/* Counts the voters that are in the set record but have no pod. Reads pods only while the controller has some left to
+ * create. */
 static size_t count_voters_without_pod(const struct voters *voters, const struct iteration *iteration,
                                        const struct stateful_set_facts *set)
 {

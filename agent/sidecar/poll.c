@@ -12,10 +12,8 @@
 
 enum { POLL_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
-/*
- * A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
- * URLs then lead to the others.
- */
+/* A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
+ * URLs then lead to the others. */
 static void read_record_once(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -95,10 +93,8 @@ static void take_alarm(struct sidecar *sidecar)
     sidecar->iteration.corrupt_member = own->corrupt_member;
 }
 
-/*
- * Rejected credentials are not a lost quorum. They must persist for two iterations, which excludes a token renewal or a
- * certificate rotation.
- */
+/* Rejected credentials are not a lost quorum. They must persist for two iterations, which excludes a token renewal or a
+ * certificate rotation. */
 static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -133,11 +129,9 @@ static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, str
     sidecar->iteration.id = id;
 }
 
-/*
- * Our identity comes from the WAL, or from the join record until there is a WAL, and never from the etcd at
+/* Our identity comes from the WAL, or from the join record until there is a WAL, and never from the etcd at
  * --local-endpoint. A wrong address there must not make us report another member's readiness, or remove that member
- * when we leave.
- */
+ * when we leave. */
 static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -177,10 +171,8 @@ static void read_identity(struct sidecar *sidecar)
                  usher->settings->local_endpoint, usher->settings->data_dir);
 }
 
-/*
- * Warns if etcd is running but does not listen at --local-endpoint. Nothing else would explain why this member never
- * becomes ready.
- */
+/* Warns if etcd is running but does not listen at --local-endpoint. Nothing else would explain why this member never
+ * becomes ready. */
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -196,10 +188,8 @@ static void report_wrong_address(struct sidecar *sidecar)
              usher->settings->data_dir, usher->settings->local_endpoint);
 }
 
-/*
- * A linearizable read proves a quorum only for the time at which it was sent. The port was open until the poll ended,
- * whether our etcd responded or just kept the connection open, so unresponsive peers do not age that timestamp.
- */
+/* A linearizable read proves a quorum only for the time at which it was sent. The port was open until the poll ended,
+ * whether our etcd responded or just kept the connection open, so unresponsive peers do not age that timestamp. */
 static void note_times(struct sidecar *sidecar, int64_t began_ms)
 {
     if (sidecar->iteration.own.port_accepts == TRI_YES)
@@ -223,10 +213,8 @@ static bool cluster_is_older(struct sidecar *sidecar)
         sidecar->look.older_cluster_polls = 0;
         return false;
     }
-    /*
-     * Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
-     * not have applied our removal yet.
-     */
+    /* Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
+     * not have applied our removal yet. */
     if (++sidecar->look.older_cluster_polls == 2)
         log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_CLUSTER_IS_OLDER), reason_remedy(REASON_CLUSTER_IS_OLDER));

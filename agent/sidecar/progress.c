@@ -24,11 +24,9 @@ static bool is_just_behind(const struct promote_facts *facts)
            facts->leader_committed - facts->own_applied <= PROMOTE_NEAR_ENTRIES;
 }
 
-/*
- * Both statuses were requested at once, and the leader's is delayed by the network, so under write load a learner in
+/* Both statuses were requested at once, and the leader's is delayed by the network, so under write load a learner in
  * another region always appears to lag. The entries committed by then take as long to arrive as that response. So poll
- * the learner for the same time again, until it has them.
- */
+ * the learner for the same time again, until it has them. */
 static void await_committed_entries(const struct iteration *iteration, struct member_id learner, const char *address,
                                     struct promote_facts *facts)
 {
@@ -56,20 +54,16 @@ static bool uses_substitute(const struct leader_watch *watch, struct member_id l
     return member_id_is_known(watch->away) && member_id_equals(watch->away, leader);
 }
 
-/*
- * Marks `leader` as unreachable, or with 0 queries the leader directly again. A change resets the traffic watch, whose
- * counter then has another source.
- */
+/* Marks `leader` as unreachable, or with 0 queries the leader directly again. A change resets the traffic watch, whose
+ * counter then has another source. */
 static void note_away(struct leader_watch *watch, struct member_id leader, int64_t now_ms)
 {
     if (watch->away.value != leader.value)
         *watch = (struct leader_watch){.away = leader, .away_since_ms = now_ms, .nudged_at_ms = watch->nudged_at_ms};
 }
 
-/*
- * Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
- * it.
- */
+/* Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
+ * it. */
 static const char *commit_index_source(const struct iteration *iteration, struct leader_watch *watch,
                                        struct member_id learner, int64_t now_ms)
 {

@@ -1,8 +1,6 @@
-/*
- * Takes our member from learner to ready voter. A learner polls its own and the leader's status, and asks the leader to
+/* Takes our member from learner to ready voter. A learner polls its own and the leader's status, and asks the leader to
  * promote it. A voter is ready once the others reach its advertised peer URL. That check costs a few reads after each
- * start of etcd, and none afterwards.
- */
+ * start of etcd, and none afterwards. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,10 +33,8 @@ struct memory {
     bool stall_was_reported;
 };
 
-/*
- * A learner's etcd serves no requests until it has its initial data. Estimate the progress from the bytes on our disk,
- * and from the voters' status in this poll.
- */
+/* A learner's etcd serves no requests until it has its initial data. Estimate the progress from the bytes on our disk,
+ * and from the voters' status in this poll. */
 static void read_first_progress(const struct iteration *iteration, struct promote_facts *facts)
 {
     const struct cluster_view *view = &iteration->usher->view;
@@ -59,11 +55,9 @@ static bool etcd_runs(const struct iteration *iteration)
     return iteration->own.port_accepts == TRI_YES || iteration->usher->facts.etcd_runs_here == TRI_YES;
 }
 
-/*
- * Since 3.6, an etcd that received its data as a snapshot of more than 5,000 entries answers "too many requests" until
+/* Since 3.6, an etcd that received its data as a snapshot of more than 5,000 entries answers "too many requests" until
  * the Raft log gets another entry. In an idle cluster that never happens (measured: 10 of 11 joins hung until the next
- * write). Listing the alarms appends an entry without changing anything.
- */
+ * write). Listing the alarms appends an entry without changing anything. */
 static void propose_noop(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
@@ -121,10 +115,8 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
     usher_warn(iteration->usher, last->reason, "LearnerStalled", text);
 }
 
-/*
- * Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
- * sends to a voter.
- */
+/* Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
+ * sends to a voter. */
 static bool wait_until_it_votes(const struct iteration *iteration)
 {
     const char *own = iteration->usher->settings->local_endpoint;
@@ -169,9 +161,8 @@ static void promote_now(const struct memory *memory, const struct iteration *ite
     iteration_again_in(iteration, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
-/*
- * A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which URL.
- */
+/* A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which
+ * URL. */
 static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
                           char out[TEXT_BYTES])
 {

@@ -1,8 +1,6 @@
-/*
- * Checks in the Kubernetes API whether our pod was scaled down. Runs only during a leave request, and costs two API
+/* Checks in the Kubernetes API whether our pod was scaled down. Runs only during a leave request, and costs two API
  * calls, or more while the leave waits or the API fails. Each iteration makes at most one attempt; retries back off,
- * and honour Retry-After.
- */
+ * and honour Retry-After. */
 #include <string.h>
 
 #include "grace.h"
@@ -76,11 +74,9 @@ static bool read_set(struct leaving *leaving, const struct iteration *iteration,
     return true;
 }
 
-/*
- * A result with a deletionTimestamp is cached briefly. One without says nothing about the next request (a liveness
+/* A result with a deletionTimestamp is cached briefly. One without says nothing about the next request (a liveness
  * restart runs the hook too). A stop signal repeats its request in every iteration, so any result read since the signal
- * is cached briefly.
- */
+ * is cached briefly. */
 static bool is_cached(const struct leaving *leaving, const struct iteration *iteration)
 {
     bool is_over =
@@ -117,10 +113,8 @@ static void back_off(struct leaving *leaving, const struct iteration *iteration)
         leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDDEN_PERMANENT_MS;
 }
 
-/*
- * The termination has used up its time without an answer from the API. The stop signal after the hook belongs to the
- * same termination, and gets the same result.
- */
+/* The termination has used up its time without an answer from the API. The stop signal after the hook belongs to the
+ * same termination, and gets the same result. */
 static bool is_given_up(struct leaving *leaving, const struct iteration *iteration)
 {
     if (leaving->proof_read_at_ms >= iteration->end_since_ms || !grace_is_over(iteration, now_ms(iteration)))

@@ -1,7 +1,5 @@
-/*
- * Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
- * applies to the file size, including free pages.
- */
+/* Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
+ * applies to the file size, including free pages. */
 #include <stdio.h>
 
 #include "usher/core/sidecar/no_space_decision.h"

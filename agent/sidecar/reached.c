@@ -8,10 +8,8 @@
 
 enum { REACH_MS = 1000, FAR_MS = 100, DENIED_BYTES = 400 };
 
-/*
- * Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
- * them.
- */
+/* Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
+ * them. */
 static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
     for (size_t i = 1; i < at; i++)
@@ -20,10 +18,8 @@ static bool has_address_of_another(const struct member_poll *member_poll, size_t
     return false;
 }
 
-/*
- * For our own member, the local TCP table shows which peers connect to it. It is not used while there is another
- * learner, which connects too.
- */
+/* For our own member, the local TCP table shows which peers connect to it. It is not used while there is another
+ * learner, which connects too. */
 static void note_callers(struct reached *reached, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
@@ -49,10 +45,8 @@ static void take_voter(const struct reached *reached, const struct iteration *it
         out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
 }
 
-/*
- * Members of another set may be in another network that drops packets which ours delivers, so their connection attempts
- * can hang although ours do not.
- */
+/* Members of another set may be in another network that drops packets which ours delivers, so their connection attempts
+ * can hang although ours do not. */
 static bool asks_another_set(const struct usher *usher, const struct reached_facts *facts)
 {
     for (size_t i = 0; i < facts->voter_count; i++)
@@ -89,10 +83,8 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
             reached->denied[reached->denied_count++] = facts->voters[i].id;
 }
 
-/*
- * Returns true if no request is needed: reachability is already proven, there is no other voter, or there is no member
- * list.
- */
+/* Returns true if no request is needed: reachability is already proven, there is no other voter, or there is no member
+ * list. */
 static bool is_answered(struct reached *reached, const struct iteration *iteration, struct member_id target,
                         enum tri *out_verdict)
 {

@@ -1,7 +1,5 @@
-/*
- * Checks whether the voters can reach a member at its peer URL. The check repeats until it succeeds, and then not again
- * unless the URL changes. Each caller owns its state.
- */
+/* Checks whether the voters can reach a member at its peer URL. The check repeats until it succeeds, and then not again
+ * unless the URL changes. Each caller owns its state. */
 #ifndef AGENT_SIDECAR_REACHED_H
 #define AGENT_SIDECAR_REACHED_H
 
@@ -23,10 +21,8 @@ struct reached { /* zeroed = nothing proven yet */
     bool was_reported; /* for the owner: the failure was reported */
 };
 
-/*
- * Reads the voters' peer metrics, unless reachability is already proven. Also returns UNKNOWN while the member list is
- * unknown.
- */
+/* Reads the voters' peer metrics, unless reachability is already proven. Also returns UNKNOWN while the member list is
+ * unknown. */
 enum tri reached_ask(struct reached *reached, const struct iteration *iteration, struct member_id target);
 /* Like reached_ask(), but uses the responses in `member_poll` instead of querying the voters. */
 enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,

@@ -19,10 +19,8 @@
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 enum { LAUNCH_BYTES = 64 * 1024 };
-/*
- * A removal with an unknown outcome can still take effect until etcd's own request times out (5 s, plus an election or
- * two).
- */
+/* A removal with an unknown outcome can still take effect until etcd's own request times out (5 s, plus an election or
+ * two). */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
@@ -33,11 +31,9 @@ struct memory {
     bool archives_are_pruned;
 };
 
-/*
- * Returns true if init started etcd with its data without being able to check the member list (J1), and the member has
+/* Returns true if init started etcd with its data without being able to check the member list (J1), and the member has
  * not been seen in the list since. The plan in `launch` holds the reason for the start, and settle_start() replaces it
- * after the first poll that lists our member. It is a file, so it survives a restart of the sidecar.
- */
+ * after the first poll that lists our member. It is a file, so it survives a restart of the sidecar. */
 static bool started_unseen(const struct usher *usher)
 {
     char path[PATH_BYTES + 32], line[64];
@@ -53,11 +49,9 @@ static bool started_unseen(const struct usher *usher)
     return is_unseen;
 }
 
-/*
- * A linearizable member list lacks our member, so its data must never be used again. A member that was removed while
+/* A linearizable member list lacks our member, so its data must never be used again. A member that was removed while
  * this pod ran is not added back, and the launcher keeps etcd stopped. One that was removed before this pod's etcd was
- * ever listed joins again, as on any start.
- */
+ * ever listed joins again, as on any start. */
 static void handle_removal(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
@@ -86,10 +80,8 @@ static void handle_removal(const struct iteration *iteration)
     iteration_report(iteration, by_us ? "left" : "removed", reason, text);
 }
 
-/*
- * We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
- * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies.
- */
+/* We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
+ * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies. */
 static void settle_removal(struct memory *memory, const struct iteration *iteration, bool list_is_fresh)
 {
     const struct world *world = iteration->usher->world;
@@ -153,10 +145,8 @@ static bool update_state_file(const struct iteration *iteration)
     struct usher_error err = {0};
 
     apply_state_set_members(usher, iteration->id);
-    /*
-     * For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
-     * a restart.
-     */
+    /* For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
+     * a restart. */
     notes->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
                        (notes->was_voter || notes->nonce[0] == '\0' || iteration->standing.is_recorded);
     if (apply_state(usher, &err))
@@ -170,10 +160,8 @@ static bool is_unconfirmed_bootstrap(const struct iteration *iteration)
     return bootstrap_is_unconfirmed(iteration->usher->state_file.nonce, iteration->usher->state_file.was_voter);
 }
 
-/*
- * The set record has another cluster, so the member that bootstrapped last puts its etcd on hold. An established member
- * keeps running, and needs an operator at its next start (G4).
- */
+/* The set record has another cluster, so the member that bootstrapped last puts its etcd on hold. An established member
+ * keeps running, and needs an operator at its next start (G4). */
 static void refuse_bootstrap(const struct iteration *iteration)
 {
     struct usher_error err = {0};
@@ -187,10 +175,8 @@ static void refuse_bootstrap(const struct iteration *iteration)
         iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
 }
 
-/*
- * The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
- * has formed a quorum with other late members. Its data is archived at the next start.
- */
+/* The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
+ * has formed a quorum with other late members. Its data is archived at the next start. */
 static bool hold_if_replaced(struct memory *memory, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
@@ -265,19 +251,15 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
     note_other_sites(iteration);
     if (is_unconfirmed_bootstrap(iteration))
         memory->list_digest = 0; /* update usher.json too */
-    /*
-     * Update again when the member list changes, and every few minutes in any case: an emptied record would allow a
-     * second bootstrap by a new pod, or after the next outage.
-     */
+    /* Update again when the member list changes, and every few minutes in any case: an emptied record would allow a
+     * second bootstrap by a new pod, or after the next outage. */
     iteration_update_record_at(iteration,
                                now_ms + RECORD_RECHECK_MS +
                                    (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
-/*
- * A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
- * is a restored cluster, which only its bootstrap member may record.
- */
+/* A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
+ * is a restored cluster, which only its bootstrap member may record. */
 static void update_record(struct memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
@@ -310,10 +292,8 @@ static void keep_archives(struct memory *memory, const struct iteration *iterati
         log_warn("cannot delete old archives: %s", err.text);
 }
 
-/*
- * Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
- * deleted only after it was restored.
- */
+/* Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
+ * deleted only after it was restored. */
 static void discard_restore(struct memory *memory, const struct iteration *iteration)
 {
     const struct settings *settings = iteration->usher->settings;

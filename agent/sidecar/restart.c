@@ -89,9 +89,8 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
     return view;
 }
 
-/*
- * Returns true if any response from the other members or the API could delay the restart. If not, they are not queried.
- */
+/* Returns true if any response from the other members or the API could delay the restart. If not, they are not
+ * queried. */
 static bool may_hold(const struct restart_facts *restart)
 {
     struct leave_facts leave = *restart->leave;
@@ -105,10 +104,8 @@ static bool may_hold(const struct restart_facts *restart)
     return restart_decide(&worst).action != RESTART_GO;
 }
 
-/*
- * A hold is released only on pods that were read in this iteration: another pod may have begun to terminate since the
- * last round. A HOLD without a reason means that the round is not complete yet.
- */
+/* A hold is released only on pods that were read in this iteration: another pod may have begun to terminate since the
+ * last round. A HOLD without a reason means that the round is not complete yet. */
 static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct iteration *iteration,
                                                     struct restart_facts *restart)
 {
@@ -144,9 +141,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
         return (struct restart_decision){0};
     if (leave->view == &iteration->usher->view)
         observe_health(iteration->usher, &restart->health);
-    /*
-     * Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that.
-     */
+    /* Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that. */
     leaving_read_proof(leaving, iteration);
     leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
     leave->ordinal = leaving->pod.ordinal;
@@ -155,10 +150,8 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
     return decide_on_fresh_pods(leaving, iteration, restart);
 }
 
-/*
- * Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
- * once, at least one sees the other. Returns true if ours is published at the end of this iteration.
- */
+/* Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
+ * once, at least one sees the other. Returns true if ours is published at the end of this iteration. */
 static bool publish_termination(struct leaving *leaving, const struct iteration *iteration,
                                 const struct member_list *list)
 {

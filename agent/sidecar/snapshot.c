@@ -1,7 +1,6 @@
-/*
- * Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and whether this member takes it,
- * and tracks the result. A separate process reads and uploads the snapshot (world.h), so this task never waits for it.
- */
+/* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and whether this member takes it,
+ * and tracks the result. A separate process reads and uploads the snapshot (world.h), so this task never waits for
+ * it. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,10 +11,8 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-/*
- * A snapshot that takes longer than the interval is still a valid backup. Stalled transfers time out much earlier
- * (store.h, maintenance.h).
- */
+/* A snapshot that takes longer than the interval is still a valid backup. Stalled transfers time out much earlier
+ * (store.h, maintenance.h). */
 enum {
     ASK_MS = 500,
     WRITE_AGAIN_MS = 60 * 1000,
@@ -55,10 +52,8 @@ static void learn(struct memory *memory, const struct iteration *iteration, cons
     memory->is_unwritten = false;
 }
 
-/*
- * Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
- * absent. Only the sidecars know whether a snapshot is in progress.
- */
+/* Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
+ * absent. Only the sidecars know whether a snapshot is in progress. */
 static void ask_others(struct memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;

@@ -1,5 +1,4 @@
-/*
- * Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
+/* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
  *
  * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays
  * fresh:
@@ -8,8 +7,7 @@
  * 2. Scan: a linearizable read at every address that we know, including names and the endpoints from before the last
  * restore.
  * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
- * (core/cluster/other_cluster.h).
- */
+ * (core/cluster/other_cluster.h). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

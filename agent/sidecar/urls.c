@@ -1,7 +1,5 @@
-/*
- * Keeps our peer URLs in the member list up to date, and warns if the other members still use an address that we no
- * longer have.
- */
+/* Keeps our peer URLs in the member list up to date, and warns if the other members still use an address that we no
+ * longer have. */
 #include <stdio.h>
 #include <string.h>
 
@@ -164,10 +162,8 @@ static void remember_entry(const struct iteration *iteration)
         log_warn("cannot save the registered peer URLs: %s", err.text);
 }
 
-/*
- * The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
- * and the member list cannot be changed without a quorum.
- */
+/* The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
+ * and the member list cannot be changed without a quorum. */
 static void report_address_change(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;

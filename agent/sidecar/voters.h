@@ -14,10 +14,8 @@ struct voters {
     struct member_id learners[MEMBERS_MAX];
 };
 
-/*
- * Reads the voters from the local etcd's member list, which takes at most a second, or else from usher.json. Both may
- * be outdated, for example on an old copy of the volume.
- */
+/* Reads the voters from the local etcd's member list, which takes at most a second, or else from usher.json. Both may
+ * be outdated, for example on an old copy of the volume. */
 void voters_read(const struct iteration *iteration, struct voters *out);
 
 #endif

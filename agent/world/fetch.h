@@ -1,7 +1,5 @@
-/*
- * Downloads the snapshot to bootstrap from. That may take minutes, so it runs on its own thread while the caller's loop
- * continues.
- */
+/* Downloads the snapshot to bootstrap from. That may take minutes, so it runs on its own thread while the caller's loop
+ * continues. */
 #ifndef USHER_WORLD_FETCH_H
 #define USHER_WORLD_FETCH_H
 

@@ -4,10 +4,8 @@
 
 #include "usher/world/real_world.h"
 
-/*
- * Sets the API functions, and the set record's store if that is a ConfigMap. Without an API they stay NULL, which is an
- * error only if the record needs one.
- */
+/* Sets the API functions, and the set record's store if that is a ConfigMap. Without an API they stay NULL, which is an
+ * error only if the record needs one. */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
 void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *out);

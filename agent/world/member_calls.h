@@ -1,7 +1,5 @@
-/*
- * The membership changes and other writes of struct world. Each is one call to one address, without checking which etcd
- * is there. `self` is struct real_world.
- */
+/* The membership changes and other writes of struct world. Each is one call to one address, without checking which etcd
+ * is there. `self` is struct real_world. */
 #ifndef AGENT_WORLD_MEMBER_CALLS_H
 #define AGENT_WORLD_MEMBER_CALLS_H
 

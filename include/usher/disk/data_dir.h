@@ -1,7 +1,5 @@
-/*
- * Inspects the data directory, archives its data on the same volume, and prunes archives. Member data that has a WAL is
- * never deleted in place without a permit.
- */
+/* Inspects the data directory, archives its data on the same volume, and prunes archives. Member data that has a WAL is
+ * never deleted in place without a permit. */
 #ifndef USHER_DISK_DATA_DIR_H
 #define USHER_DISK_DATA_DIR_H
 
@@ -10,12 +8,10 @@
 
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 
-/*
- * Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
+/* Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
  * DATA_DIR_WAL_IS_MOUNT. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
  * root mount
- * (/proc/self/mountinfo).
- */
+ * (/proc/self/mountinfo). */
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
                                             char *out_detail, size_t detail_bytes);
 /* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the
@@ -26,32 +22,24 @@ int64_t data_dir_free_bytes(const char *data_dir); /* -1 = unknown */
 int64_t data_dir_snap_bytes(const char *data_dir);
 bool data_dir_has_archive(const char *data_dir);
 
-/*
- * Moves member/ to <prefix><UTC time>-<why>-<member hex>, with one rename inside the volume, and fsyncs the directory.
+/* Moves member/ to <prefix><UTC time>-<why>-<member hex>, with one rename inside the volume, and fsyncs the directory.
  * Holds the flock on member/snap/db meanwhile, and fails if etcd holds it. A separate WAL directory is moved first,
- * into a sibling directory with the archive's name. Completes an archive that a power failure interrupted.
- */
+ * into a sibling directory with the archive's name. Completes an archive that a power failure interrupted. */
 USHER_MUST_CHECK bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
                                        char *out_archive_path, size_t path_bytes, struct usher_error *err);
-/*
- * Deletes what an aborted first start of this member left behind (J6). Checks again that there is no WAL, and fails if
- * there is one, unless `even_with_wal` is set (permit drop=).
- */
+/* Deletes what an aborted first start of this member left behind (J6). Checks again that there is no WAL, and fails if
+ * there is one, unless `even_with_wal` is set (permit drop=). */
 USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even_with_wal,
                                              struct usher_error *err);
-/*
- * Keeps the newest `keep` archives that contain a WAL, and deletes the rest. An archive's half beside a separate WAL
+/* Keeps the newest `keep` archives that contain a WAL, and deletes the rest. An archive's half beside a separate WAL
  * directory is kept or deleted with it. Archives without a WAL are deleted, and do not count. Archives of data that a
- * restore replaced (archives.h) are neither deleted nor counted.
- */
+ * restore replaced (archives.h) are neither deleted nor counted. */
 USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep,
                                               struct usher_error *err);
 
-/*
- * Deletes the temporary files of a bootstrap from a snapshot (core/join/trial_protocol.h). Must not be called while the
+/* Deletes the temporary files of a bootstrap from a snapshot (core/join/trial_protocol.h). Must not be called while the
  * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
- * without member/, that WAL is deleted too, so the volume is empty again.
- */
+ * without member/, that WAL is deleted too, so the volume is empty again. */
 USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err);
 
 #endif

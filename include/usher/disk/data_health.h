@@ -1,7 +1,5 @@
-/*
- * Reads etcd's data on disk. Verifies it as etcd does at startup (the WAL's checksum chain, and the database pages
- * reachable from the root), and extracts facts from the database.
- */
+/* Reads etcd's data on disk. Verifies it as etcd does at startup (the WAL's checksum chain, and the database pages
+ * reachable from the root), and extracts facts from the database. */
 #ifndef USHER_DISK_DATA_HEALTH_H
 #define USHER_DISK_DATA_HEALTH_H
 
@@ -11,10 +9,8 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-/*
- * Verifies the WAL and the database, read-only. Holds the database lock meanwhile, so that etcd cannot write. err
- * describes the damage, or why the result is unknown.
- */
+/* Verifies the WAL and the database, read-only. Holds the database lock meanwhile, so that etcd cannot write. err
+ * describes the damage, or why the result is unknown. */
 enum data_health data_health_read(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                   struct usher_error *err);
 
@@ -25,16 +21,12 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
 /* Verifies only the database, without the lock. While etcd is writing, DATA_DAMAGED may be a transient false alarm. */
 enum data_health data_pages_read(const char *data_dir, struct deadline deadline, struct usher_error *err);
 
-/*
- * Checks whether the database in member/snap contains cluster data: keys, users, leases, alarms or other members. Also
- * returns TRI_NO if there is no database, or etcd was interrupted while creating it.
- */
+/* Checks whether the database in member/snap contains cluster data: keys, users, leases, alarms or other members. Also
+ * returns TRI_NO if there is no database, or etcd was interrupted while creating it. */
 enum tri data_holds_keys(const char *data_dir);
 
-/*
- * Reads the current and removed members, the applied index and any CORRUPT alarm from the database. *out is zeroed
- * unless all of it can be read.
- */
+/* Reads the current and removed members, the applied index and any CORRUPT alarm from the database. *out is zeroed
+ * unless all of it can be read. */
 void data_read_facts(const char *data_dir, struct database_facts *out);
 
 /* Returns the revision that etcd would serve from the snapshot or member/snap/db at `path`: the maximum of the newest
@@ -44,10 +36,8 @@ uint64_t data_file_revision(const char *path);
 
 enum { PASSWORD_HASH_BYTES = 61 };
 
-/*
- * Reads the bcrypt hash of this user's password from the database. Returns TRI_NO if the user does not exist, and
- * TRI_UNKNOWN if the user has no password or the entry cannot be read.
- */
+/* Reads the bcrypt hash of this user's password from the database. Returns TRI_NO if the user does not exist, and
+ * TRI_UNKNOWN if the user has no password or the entry cannot be read. */
 enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES]);
 
 /* Returns the revision of the newest key, ignoring compactions; 0 if there is none, or it cannot be read. */
@@ -59,10 +49,8 @@ uint64_t data_newest_revision(const char *data_dir);
 /* Is authentication enabled in the snapshot or member/snap/db at `path`? TRI_UNKNOWN if it cannot be read. */
 enum tri data_file_has_auth(const char *path);
 
-/*
- * The database's transaction ID, which changes with every write, and the bytes in use; bbolt grows the file beyond
- * those. bolt_extent_read() returns false if there is no valid meta page.
- */
+/* The database's transaction ID, which changes with every write, and the bytes in use; bbolt grows the file beyond
+ * those. bolt_extent_read() returns false if there is no valid meta page. */
 struct bolt_extent {
     uint64_t transaction, bytes;
 };

@@ -1,7 +1,5 @@
-/*
- * The member state file, usher.json, in the data directory (docs/design.md, Files). It is versioned JSON, written
- * completely and durably each time (mode 0640).
- */
+/* The member state file, usher.json, in the data directory (docs/design.md, Files). It is versioned JSON, written
+ * completely and durably each time (mode 0640). */
 #ifndef USHER_DISK_STATE_FILE_H
 #define USHER_DISK_STATE_FILE_H
 
@@ -29,10 +27,8 @@ struct state_file {
 
 enum state_file_result { STATE_FILE_UNKNOWN = 0, STATE_FILE_ABSENT, STATE_FILE_READ, STATE_FILE_UNREADABLE };
 
-/*
- * Ignores unknown JSON fields. A newer format version, or an incomplete pair of IDs, is UNREADABLE, never ABSENT. IDs
- * are hex strings.
- */
+/* Ignores unknown JSON fields. A newer format version, or an incomplete pair of IDs, is UNREADABLE, never ABSENT. IDs
+ * are hex strings. */
 USHER_MUST_CHECK enum state_file_result state_file_read(const char *data_dir, struct state_file *out,
                                                         struct usher_error *err);
 /* Checks whether the file could be written now. Leaves no file behind. */

@@ -6,10 +6,8 @@
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
 
-/*
- * Builds the status URL of a member's agent: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own".
- * Returns false if `member_url` has no port, or `port` is 0.
- */
+/* Builds the status URL of a member's agent: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own".
+ * Returns false if `member_url` has no port, or `port` is 0. */
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
 /* These functions implement struct world. An agent counts only if its /status reports that member's ID. */

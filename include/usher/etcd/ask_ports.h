@@ -1,7 +1,5 @@
-/*
- * Probes for `etcd-usher preflight`: what listens on a port, its round-trip time and clock offset, and the flags that a
- * member was started with. All are read-only and send no auth token.
- */
+/* Probes for `etcd-usher preflight`: what listens on a port, its round-trip time and clock offset, and the flags that a
+ * member was started with. All are read-only and send no auth token. */
 #ifndef USHER_ETCD_ASK_PORTS_H
 #define USHER_ETCD_ASK_PORTS_H
 
@@ -20,10 +18,8 @@ void etcd_read_certificates(struct etcd_client *client, const char *const *urls,
 
 /* Parses the command line in a member's /debug/vars. Returns false, with *out untouched, if there is none. */
 bool etcd_read_command(const char *text, size_t bytes, struct member_settings *out);
-/*
- * Returns a lower bound of the offset between a server's clock and the local one. `date_s` is the server's time,
- * truncated to seconds, in a response that arrived at `now_ms` and took `took_ms`.
- */
+/* Returns a lower bound of the offset between a server's clock and the local one. `date_s` is the server's time,
+ * truncated to seconds, in a response that arrived at `now_ms` and took `took_ms`. */
 int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms);
 
 #endif

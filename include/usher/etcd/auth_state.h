@@ -14,10 +14,8 @@ enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, s
 USHER_MUST_CHECK bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline,
                                        struct usher_error *err);
 
-/*
- * Recovers from requests that hang because their token is from another cluster. If etcd rejects an anonymous request in
- * time, the next login goes to that address.
- */
+/* Recovers from requests that hang because their token is from another cluster. If etcd rejects an anonymous request in
+ * time, the next login goes to that address. */
 void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
- * makes no decisions, and is not thread-safe.
- */
+/* The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
+ * makes no decisions, and is not thread-safe. */
 #ifndef USHER_ETCD_ETCD_CLIENT_H
 #define USHER_ETCD_ETCD_CLIENT_H
 
@@ -67,19 +65,15 @@ struct etcd_client {
     size_t silent_count;
     int64_t silent_at_ms; /* end of the last poll */
 
-    /*
-     * The arrays below are read only up to the counts above, and are never zeroed: faulting in 100 KB of pages would
-     * slow down a command that runs for milliseconds.
-     */
+    /* The arrays below are read only up to the counts above, and are never zeroed: faulting in 100 KB of pages would
+     * slow down a command that runs for milliseconds. */
     struct held_token held[HELD_TOKENS_MAX];
     struct { /* addresses resolved from dns: entries, and the name that their certificates must contain */
         char url[URL_BYTES], name[NAME_BYTES];
         struct http_tls tls; /* with that name */
     } dns[ENDPOINTS_MAX];
-    /*
-     * Endpoints that did not respond within their grace period in the last poll. A poll that follows immediately does
-     * not wait for them again.
-     */
+    /* Endpoints that did not respond within their grace period in the last poll. A poll that follows immediately does
+     * not wait for them again. */
     char silent[ENDPOINTS_MAX][URL_BYTES];
 };
 
@@ -110,10 +104,8 @@ enum reply_kind {
     REPLY_BARE,       /* transfer-leadership: etcd returns "{}", without a header */
 };
 
-/*
- * Sends one write as a POST to one address, and reports the outcome in *out. A timeout that etcd itself reports is
- * CALL_UNKNOWN.
- */
+/* Sends one write as a POST to one address, and reports the outcome in *out. A timeout that etcd itself reports is
+ * CALL_UNKNOWN. */
 void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                       enum reply_kind kind, struct deadline deadline, struct etcd_answer *out);
 
@@ -121,18 +113,14 @@ void etcd_client_call(struct etcd_client *client, const char *address, const cha
 void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
                      struct etcd_answer *out, struct member_list *out_list_or_null);
 
-/*
- * Logs in if a user is configured and a token is needed. Tries the known voters, then `addresses`, until one responds.
+/* Logs in if a user is configured and a token is needed. Tries the known voters, then `addresses`, until one responds.
  * Waits at most `wait_ms`; a slower login continues in the background, and a later call collects it. Returns true
- * if a new token has just arrived, so that a rejected call can be retried.
- */
+ * if a new token has just arrived, so that a rejected call can be retried. */
 bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t wait_ms);
 /* Returns the token that this member accepted before, or else the newest token. */
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
-/*
- * Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
- * newer ones.
- */
+/* Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
+ * newer ones. */
 void etcd_client_token_accepted(struct etcd_client *client, const char *address);
 /* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
 void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
@@ -140,16 +128,12 @@ void etcd_client_token_issued(struct etcd_client *client, const char *address, c
 void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
 /* Records that this member rejected a call for an invalid or missing token. The next login tries it first. */
 void etcd_client_token_refused(struct etcd_client *client, const char *address);
-/*
- * Records that the rejecting member is a voter. The first time, this lifts the delay between logins, because the member
- * may never accept tokens that other members issue.
- */
+/* Records that the rejecting member is a voter. The first time, this lifts the delay between logins, because the member
+ * may never accept tokens that other members issue. */
 void etcd_client_voter_refused(struct etcd_client *client, const char *address);
 bool etcd_client_has_user(const struct etcd_client *client, const char *address);
-/*
- * etcd_client_basic() writes the Authorization header value for the v2 API; the caller cleanses it. It returns false if
- * no user is configured, or the password cannot be read.
- */
+/* etcd_client_basic() writes the Authorization header value for the v2 API; the caller cleanses it. It returns false if
+ * no user is configured, or the password cannot be read. */
 enum { BASIC_BYTES = 3 * NAME_BYTES };
 bool etcd_client_basic(const struct etcd_client *client, const char *address, char out[BASIC_BYTES]);
 void etcd_client_forget_login(struct etcd_client *client); /* cleanses the token */

@@ -1,7 +1,5 @@
-/*
- * gRPC fallback for etcd's JSON gateway, which may be disabled, be absent from the client port, or reject a client
- * certificate that has a common name.
- */
+/* gRPC fallback for etcd's JSON gateway, which may be disabled, be absent from the client port, or reject a client
+ * certificate that has a common name. */
 #ifndef USHER_ETCD_ETCD_GRPC_H
 #define USHER_ETCD_ETCD_GRPC_H
 

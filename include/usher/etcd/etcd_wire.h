@@ -1,8 +1,6 @@
-/*
- * Parses and builds the messages of etcd's JSON gateway; no network I/O. 64-bit IDs are decimal strings, and etcd omits
+/* Parses and builds the messages of etcd's JSON gateway; no network I/O. 64-bit IDs are decimal strings, and etcd omits
  * zero and empty fields. A response with any anomaly (a wrong type, a duplicate ID, too many members, a space in a URL)
- * is rejected entirely, because a partial member list is worse than none.
- */
+ * is rejected entirely, because a partial member list is worse than none. */
 #ifndef USHER_ETCD_ETCD_WIRE_H
 #define USHER_ETCD_ETCD_WIRE_H
 
@@ -38,10 +36,8 @@ enum tri etcd_wire_has_role(const char *text, size_t bytes, const char *role);
 /* Parses a maintenance/hashkv response. */
 USHER_MUST_CHECK bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *out);
 
-/*
- * Classifies an etcd error by its message, because the HTTP status differs between builds. `out_message` receives
- * etcd's message, or the start of a body that is not JSON.
- */
+/* Classifies an etcd error by its message, because the HTTP status differs between builds. `out_message` receives
+ * etcd's message, or the start of a body that is not JSON. */
 enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *out_message, size_t message_bytes);
 /* Returns true if a write that failed with this error may still take effect, as after a timeout or leader change. */
 bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal);
@@ -50,16 +46,12 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal);
 void etcd_wire_write_urls(struct bounded_text *out, const char *prefix, const struct url_list *urls,
                           const char *suffix);
 
-/*
- * Builds a member's status from its metrics, except for cluster, leader, term, alarms and the learner flag (in 3.5 the
+/* Builds a member's status from its metrics, except for cluster, leader, term, alarms and the learner flag (in 3.5 the
  * learner gauge stays 0 on a member that started from a snapshot). Returns false if a metric is missing
- * (etcd_metrics.c).
- */
+ * (etcd_metrics.c). */
 bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_status *out, bool *out_sees_leader);
-/*
- * Returns true if this prefix of the metrics contains all that etcd_wire_read_own_metrics() and etcd_wire_read_quota()
- * need. Most of the metrics come after that point.
- */
+/* Returns true if this prefix of the metrics contains all that etcd_wire_read_own_metrics() and etcd_wire_read_quota()
+ * need. Most of the metrics come after that point. */
 bool etcd_wire_has_own_metrics(const char *text, size_t bytes);
 
 /* A member's peer connections, from its etcd_network_active_peers gauges. */

@@ -4,10 +4,8 @@
 
 #include "usher/etcd/etcd_client.h"
 
-/*
- * When to abort a snapshot. `silence_ms`: abort if no data arrives for this long, regardless of the deadline. `is_over`
- * is called a few times a second, and aborts by returning true; it may be NULL.
- */
+/* When to abort a snapshot. `silence_ms`: abort if no data arrives for this long, regardless of the deadline. `is_over`
+ * is called a few times a second, and aborts by returning true; it may be NULL. */
 struct snapshot_limits {
     struct deadline deadline;
     int64_t silence_ms;

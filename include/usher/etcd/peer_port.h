@@ -9,10 +9,8 @@
 void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
                        struct resolved_url *out_places);
 
-/*
- * Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another
- * cluster, a load balancer without backends, or a rejected certificate.
- */
+/* Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another
+ * cluster, a load balancer without backends, or a rejected certificate. */
 bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
                         struct deadline deadline);
 

@@ -1,8 +1,6 @@
-/*
- * Converts between protobuf messages and the JSON of etcd's gateway: 64-bit numbers are strings, bytes are base64,
+/* Converts between protobuf messages and the JSON of etcd's gateway: 64-bit numbers are strings, bytes are base64,
  * enums are names, field names follow the .proto file, and zero or empty fields are omitted. Uses protobuf-c's
- * descriptors; no network I/O.
- */
+ * descriptors; no network I/O. */
 #ifndef USHER_ETCD_PROTOBUF_JSON_H
 #define USHER_ETCD_PROTOBUF_JSON_H
 
@@ -10,16 +8,12 @@
 
 #include "usher/util/bounded_text.h"
 
-/*
- * Appends the encoded message to `out`. Only string and message fields may be repeated. Returns false for an unknown
- * field, an invalid value, or if `out` is full.
- */
+/* Appends the encoded message to `out`. Only string and message fields may be repeated. Returns false for an unknown
+ * field, an invalid value, or if `out` is full. */
 USHER_MUST_CHECK bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json,
                                          struct bounded_text *out);
-/*
- * Appends the JSON to `out_json`. Returns false if the message is malformed, contains an invalid string, or needs more
- * than PROTOBUF_MEMORY_BYTES.
- */
+/* Appends the JSON to `out_json`. Returns false if the message is malformed, contains an invalid string, or needs more
+ * than PROTOBUF_MEMORY_BYTES. */
 USHER_MUST_CHECK bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, const char *message, size_t bytes,
                                        struct bounded_text *out_json);
 

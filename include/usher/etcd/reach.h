@@ -9,14 +9,12 @@
 
 enum { REACH_URLS_MAX = 256, REACH_PROBES_MAX = 512 };
 
-/*
- * Resolves each URL (scheme://HOST:PORT) and connects to all its addresses, in parallel. Sends nothing, and closes each
+/* Resolves each URL (scheme://HOST:PORT) and connects to all its addresses, in parallel. Sends nothing, and closes each
  * connection at once. A name is REFUSED only if all its addresses refuse, and NO_NAME only if a name server says so.
  * URLs beyond the limits are UNKNOWN.
  *
  * etcd logs a line for each https connection that closes without a handshake, so call this when something changes, not
- * in every iteration.
- */
+ * in every iteration. */
 void etcd_reach(const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Resolves dns:NAME:PORT and srv:DOMAIN to client URLs within a deadline. getaddrinfo and res_query have no timeout, so
+/* Resolves dns:NAME:PORT and srv:DOMAIN to client URLs within a deadline. getaddrinfo and res_query have no timeout, so
  * each lookup runs in its own thread, which is abandoned at the deadline. Start all lookups before finishing any, so
- * that they share one deadline.
- */
+ * that they share one deadline. */
 #ifndef USHER_ETCD_RESOLVE_H
 #define USHER_ETCD_RESOLVE_H
 
@@ -26,16 +24,12 @@ enum resolve_outcome {
 
 struct resolve_job;
 
-/*
- * Starts a lookup. dns: yields all A and AAAA addresses, as http or https according to `uses_tls`. srv: tries
+/* Starts a lookup. dns: yields all A and AAAA addresses, as http or https according to `uses_tls`. srv: tries
  * _etcd-client-ssl._tcp, then _etcd-client._tcp, like etcdctl's --discovery-srv. Returns NULL if no thread can be
- * started; resolve_finish() accepts NULL and reports that error.
- */
+ * started; resolve_finish() accepts NULL and reports that error. */
 struct resolve_job *resolve_start(const char *text, bool uses_tls);
-/*
- * Waits until the deadline at most, and releases the job. Unless the result is RESOLVE_FOUND, err has the resolver's
- * message and *out is untouched.
- */
+/* Waits until the deadline at most, and releases the job. Unless the result is RESOLVE_FOUND, err has the resolver's
+ * message and *out is untouched. */
 USHER_MUST_CHECK enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline deadline,
                                                      struct resolved *out, struct usher_error *err);
 

@@ -1,8 +1,6 @@
-/*
- * Decodes the snapshot stream of etcd's gateway into the file that `etcdctl snapshot save` writes. Each line is a JSON
+/* Decodes the snapshot stream of etcd's gateway into the file that `etcdctl snapshot save` writes. Each line is a JSON
  * object with a base64 chunk of the database. The last 32 bytes are the SHA-256 of the rest; they stay in the file,
- * where a restore expects them. Holds one line in memory at a time; no network I/O.
- */
+ * where a restore expects them. Holds one line in memory at a time; no network I/O. */
 #ifndef USHER_ETCD_SNAPSHOT_STREAM_H
 #define USHER_ETCD_SNAPSHOT_STREAM_H
 

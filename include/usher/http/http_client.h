@@ -1,8 +1,6 @@
-/*
- * The HTTP client, based on libcurl. It runs requests in parallel under one monotonic deadline, with keep-alive and a
+/* The HTTP client, based on libcurl. It runs requests in parallel under one monotonic deadline, with keep-alive and a
  * body size limit, and without redirects or proxies. It distinguishes "not sent" from "sent, outcome unknown". Use one
- * client per thread.
- */
+ * client per thread. */
 #ifndef USHER_HTTP_HTTP_CLIENT_H
 #define USHER_HTTP_HTTP_CLIENT_H
 
@@ -15,30 +13,24 @@
 
 enum { HTTP_BATCH_MAX = 256, HTTP_URL_BYTES = 512 };
 
-/*
- * TLS configuration. The strings are borrowed for the life of the client; empty or NULL = not set. When the files
+/* TLS configuration. The strings are borrowed for the life of the client; empty or NULL = not set. When the files
  * change, the client opens new connections. A client tracks up to 4 configurations, identified by `ca_file`. If
- * `server_name` is set, the certificate is verified against it instead of the URL's host.
- */
+ * `server_name` is set, the certificate is verified against it instead of the URL's host. */
 struct http_tls {
     const char *ca_file, *cert_file, *key_file, *server_name;
     /* After a rotation, keep the last working files in memory, and try them if a server rejects the new ones. */
     bool keeps_previous;
-    /*
-     * Limit to TLS 1.2. With 1.3 a server rejects the client certificate after the handshake, and its alert may be lost
-     * when it closes the connection.
-     */
+    /* Limit to TLS 1.2. With 1.3 a server rejects the client certificate after the handshake, and its alert may be lost
+     * when it closes the connection. */
     bool limits_to_tls12;
 };
 
 struct http_reply;
 
-/*
- * The gRPC form of a call, for a server that does not accept JSON over HTTP/1.1. The reply is converted to what a
+/* The gRPC form of a call, for a server that does not accept JSON over HTTP/1.1. The reply is converted to what a
  * gateway would return: JSON, one line {"result":...} for each message of a stream, and for an error {"code",
  * "message"} with a status other than 200. The client remembers servers that accept only gRPC. If gRPC fails too, the
- * first reply is returned.
- */
+ * first reply is returned. */
 struct http_grpc {
     const char *path;  /* "/package.Service/Method" */
     const char *token; /* the metadata key that carries `authorization` */
@@ -57,29 +49,21 @@ struct http_request {
     const char *body;          /* copied; NULL = none, else JSON */
     const char *authorization; /* value of the header, copied; NULL = none. Never logged */
     const struct http_tls *tls;
-    /*
-     * Use a new connection, so that the request is sent at most once. libcurl resends any request, even a POST, if a
-     * reused connection dies before the first byte of the response, and no option disables that.
-     */
+    /* Use a new connection, so that the request is sent at most once. libcurl resends any request, even a POST, if a
+     * reused connection dies before the first byte of the response, and no option disables that. */
     bool is_write;
-    /*
-     * For a write: reuse a connection that was active in the last two seconds, and still send at most once. If it dies
-     * at that moment the outcome is unknown, whereas a new connection would have succeeded.
-     */
+    /* For a write: reuse a connection that was active in the last two seconds, and still send at most once. If it dies
+     * at that moment the outcome is unknown, whereas a new connection would have succeeded. */
     bool reuses_connection;
     const struct http_grpc *grpc; /* borrowed; NULL = no gRPC fallback */
     bool is_grpc_first;           /* start with gRPC; the caller handles any fallback to JSON */
     size_t max_body_bytes;
     bool accepts_gzip; /* accept a compressed body, if libcurl supports gzip */
-    /*
-     * Called after each chunk of the body. Returning true skips the rest, and completes the reply as ANSWERED. NULL =
-     * read the whole body.
-     */
+    /* Called after each chunk of the body. Returning true skips the rest, and completes the reply as ANSWERED. NULL =
+     * read the whole body. */
     bool (*is_enough)(const char *body, size_t bytes);
-    /*
-     * Streams a body of any length: each chunk is passed on, and not stored. A reply with a status other than 200 is
-     * buffered as usual. Returning false aborts the transfer. NULL = buffer the body.
-     */
+    /* Streams a body of any length: each chunk is passed on, and not stored. A reply with a status other than 200 is
+     * buffered as usual. Returning false aborts the transfer. NULL = buffer the body. */
     bool (*take_piece)(void *tag, const char *piece, size_t bytes);
     void *tag; /* passed to the reply callback */
 };
@@ -96,10 +80,8 @@ enum http_distrust { HTTP_DISTRUST_UNKNOWN = 0, HTTP_WE_DISTRUST, HTTP_THEY_DIST
 struct http_reply {
     enum http_outcome outcome;
     bool tcp_accepted; /* the server accepted the TCP connection */
-    /*
-     * The failure says nothing about the server: the DNS lookup did not finish in time, or this machine had no socket
-     * or memory for the attempt.
-     */
+    /* The failure says nothing about the server: the DNS lookup did not finish in time, or this machine had no socket
+     * or memory for the attempt. */
     bool is_inconclusive;
     bool was_refused;    /* connection refused, as opposed to a timeout or "no route" */
     bool name_not_found; /* no such name, or the name server failed */
@@ -107,9 +89,8 @@ struct http_reply {
     enum http_distrust distrust;
     bool has_invalid_dates; /* a certificate is expired or not yet valid; `problem` has the dates */
     bool speaks_http2;      /* the server supports only HTTP/2 */
-    /*
-     * the connection closed after the request, without a response: the server died, or uses another protocol over TLS
-     */
+    /* the connection closed after the request, without a response: the server died, or uses another protocol over
+     * TLS */
     bool was_hung_up;
     long status; /* if ANSWERED */
     /* The server's Retry-After (seconds or a date) as a delay, capped at one hour; 0 = none. */
@@ -139,15 +120,12 @@ bool http_client_speaks_grpc(const struct http_client *client, const char *url);
 struct certificate_times http_client_certificate_times(const struct http_client *client, const char *url);
 /* Returns the number of servers that accept only the certificates from before the last rotation. */
 size_t http_client_previous_tls_hosts(const struct http_client *client);
-/*
- * Returns true if the client certificate and key have been unusable for 10 s, as with a new certificate and an old key.
- */
+/* Returns true if the client certificate and key have been unusable for 10 s, as with a new certificate and an old
+ * key. */
 bool http_client_files_are_unusable(const struct http_client *client);
 
-/*
- * Starts a batch that ends by the deadline; add requests, then run it. A client has one batch at a time, apart from
- * batches that run with http_batch_step().
- */
+/* Starts a batch that ends by the deadline; add requests, then run it. A client has one batch at a time, apart from
+ * batches that run with http_batch_step(). */
 USHER_MUST_CHECK bool http_batch_begin(struct http_client *client, struct deadline deadline, http_on_reply on_reply,
                                        void *self, struct http_batch **out_batch, struct usher_error *err);
 /* May be called from a callback. A request that cannot be created is reported as NOT_SENT immediately. */
@@ -156,19 +134,15 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
 void http_batch_end_by(struct http_batch *batch, struct deadline deadline);
 /* Returns true while the request with this tag waits for its TCP connection. May be called from a callback. */
 bool http_batch_is_connecting(const struct http_batch *batch, const void *tag);
-/*
- * Runs until all requests complete or the deadline passes, then frees the batch. Incomplete requests are reported as
+/* Runs until all requests complete or the deadline passes, then frees the batch. Incomplete requests are reported as
  * UNKNOWN or NOT_SENT. With `can_be_interrupted`, it ends early when wake_fd becomes readable, and returns false if
  * that cut requests off: their failure then says nothing about the network. Responses that had already arrived are
- * reported normally.
- */
+ * reported normally. */
 bool http_batch_run(struct http_batch *batch, bool can_be_interrupted);
-/*
- * Runs the batch no longer than `until`, for callers that cannot block. Returns true if it has ended, as with
+/* Runs the batch no longer than `until`, for callers that cannot block. Returns true if it has ended, as with
  * http_batch_run(). Otherwise it continues in the next step, and while other batches of this client run, which may be
  * started meanwhile. It must end before http_client_free(): call http_batch_end_by() with an expired deadline, then
- * step once more.
- */
+ * step once more. */
 bool http_batch_step(struct http_batch *batch, struct deadline until);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Applies one join decision. Each action is idempotent: after a crash at any point, the next observation leads to the
- * right next step. After a call with an unknown outcome, the caller must observe again before anything else (I8).
- */
+/* Applies one join decision. Each action is idempotent: after a crash at any point, the next observation leads to the
+ * right next step. After a call with an unknown outcome, the caller must observe again before anything else (I8). */
 #ifndef USHER_JOIN_APPLY_H
 #define USHER_JOIN_APPLY_H
 
@@ -21,52 +19,38 @@ enum { WRITE_CALL_MS = 7000, RECORD_SWAP_MS = 2000 };
 USHER_MUST_CHECK enum apply_result apply_join(struct usher *usher, const struct join_decision *decision,
                                               int64_t *out_again_in_ms, struct usher_error *err);
 
-/*
- * Writes the plan for a decision that ends the join (START, START_JOINING, FOUND) or keeps etcd from starting (WAIT,
- * REFUSE, HOLD_REMOVED).
- */
+/* Writes the plan for a decision that ends the join (START, START_JOINING, FOUND) or keeps etcd from starting (WAIT,
+ * REFUSE, HOLD_REMOVED). */
 USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
 
-/*
- * For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted
- * learner. Best effort; returns true if no such member is left.
- */
+/* For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted
+ * learner. Best effort; returns true if no such member is left. */
 bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
 /* Writes usher->notes to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
 
-/*
- * Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->notes. Does not write
- * the file.
- */
+/* Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->notes. Does not write
+ * the file. */
 void apply_state_set_members(struct usher *usher, struct member_id ours);
 
-/*
- * ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
- * most RECORD_SWAP_MS. Returns true if the record is up to date.
- */
+/* ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
+ * most RECORD_SWAP_MS. Returns true if the record is up to date. */
 USHER_MUST_CHECK bool apply_record_adopt(struct usher *usher, struct cluster_id cluster, struct member_id id,
                                          const struct member_list *list_or_null, struct deadline deadline,
                                          struct usher_error *err);
 
-/*
- * Marks the set as migrated away, when its last member leaves a cluster that continues elsewhere. An empty volume in
- * this set then needs an operator's approval. Reads the record, and makes one compare-and-swap attempt.
- */
+/* Marks the set as migrated away, when its last member leaves a cluster that continues elsewhere. An empty volume in
+ * this set then needs an operator's approval. Reads the record, and makes one compare-and-swap attempt. */
 USHER_MUST_CHECK bool apply_record_migrated(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
-/*
- * Stores the last successful snapshot in the record, which the caller has just read. Makes one compare-and-swap
- * attempt. If the record names another cluster, writes nothing and returns true.
- */
+/* Stores the last successful snapshot in the record, which the caller has just read. Makes one compare-and-swap
+ * attempt. If the record names another cluster, writes nothing and returns true. */
 USHER_MUST_CHECK bool apply_record_snapshot(struct usher *usher, const struct taken_snapshot *snapshot,
                                             struct usher_error *err);
 
-/*
- * Notes in the record that our volume is empty while the recorded cluster is unavailable, so that the last pod to start
- * can tell that no data is left.
- */
+/* Notes in the record that our volume is empty while the recorded cluster is unavailable, so that the last pod to start
+ * can tell that no data is left. */
 USHER_MUST_CHECK bool apply_record_empty(struct usher *usher, struct usher_error *err);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Queries members for their own status. A member may have several client URLs, such as an internal and an external one,
+/* Queries members for their own status. A member may have several client URLs, such as an internal and an external one,
  * and some may be unreachable or lead to another member. So all are queried in parallel, and a response counts only if
- * it has the member's ID.
- */
+ * it has the member's ID. */
 #ifndef USHER_JOIN_ASK_MEMBERS_H
 #define USHER_JOIN_ASK_MEMBERS_H
 

@@ -5,10 +5,8 @@
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/io/world.h"
 
-/*
- * Reads the peer metrics of the view's voters, except `target`, once and in parallel, and returns the verdict so far.
- * Without a member list or memory, returns UNKNOWN and leaves the watch unchanged.
- */
+/* Reads the peer metrics of the view's voters, except `target`, once and in parallel, and returns the verdict so far.
+ * Without a member list or memory, returns UNKNOWN and leaves the watch unchanged. */
 enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch, const struct world *world,
                                                const struct cluster_view *view, struct member_id target,
                                                struct deadline deadline);

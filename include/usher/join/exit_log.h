@@ -1,7 +1,5 @@
-/*
- * Reads etcd's last error, which the launcher saves in the plan directory (core/join/plan.h). It is only quoted in
- * messages; no decision depends on it.
- */
+/* Reads etcd's last error, which the launcher saves in the plan directory (core/join/plan.h). It is only quoted in
+ * messages; no decision depends on it. */
 #ifndef USHER_JOIN_EXIT_LOG_H
 #define USHER_JOIN_EXIT_LOG_H
 
@@ -11,15 +9,11 @@ enum { EXIT_LOG_BYTES = 768 };
 
 /* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. */
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES]);
-/*
- * Reads the last error of the etcd that exited last; "" if unknown. The launcher captures it only if the previous etcd
- * never served.
- */
+/* Reads the last error of the etcd that exited last; "" if unknown. The launcher captures it only if the previous etcd
+ * never served. */
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES]);
-/*
- * Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
- * captured afresh.
- */
+/* Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
+ * captured afresh. */
 void exit_log_clear(const struct settings *settings);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Serializes the inputs of a join decision as JSON. They are saved as facts.json in the plan directory at each
+/* Serializes the inputs of a join decision as JSON. They are saved as facts.json in the plan directory at each
  * decision, and read back by `etcd-usher explain`. A fact that is missing from the JSON is unknown. The file holds
- * addresses, IDs and names, but no secrets.
- */
+ * addresses, IDs and names, but no secrets. */
 #ifndef USHER_JOIN_FACTS_JSON_H
 #define USHER_JOIN_FACTS_JSON_H
 
@@ -19,9 +17,8 @@ struct facts_storage {
     struct cluster_view view;
     struct set_record record;
 };
-/*
- * Parses facts, after zeroing `out` and `storage`. On failure err names the invalid value, and `out` must not be used.
- */
+/* Parses facts, after zeroing `out` and `storage`. On failure err names the invalid value, and `out` must not be
+ * used. */
 USHER_MUST_CHECK bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage,
                                       struct join_facts *out, struct usher_error *err);
 

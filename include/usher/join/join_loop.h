@@ -1,7 +1,5 @@
-/*
- * The join loop: observe, decide, apply, publish and wait, until etcd may start or is refused. Used by init and
- * `sidecar --with-init`. The sidecar also runs single iterations while etcd has never started.
- */
+/* The join loop: observe, decide, apply, publish and wait, until etcd may start or is refused. Used by init and
+ * `sidecar --with-init`. The sidecar also runs single iterations while etcd has never started. */
 #ifndef USHER_JOIN_JOIN_LOOP_H
 #define USHER_JOIN_JOIN_LOOP_H
 
@@ -14,17 +12,13 @@ struct join_iteration {
     int64_t again_in_ms; /* when not finished */
 };
 
-/*
- * Runs one iteration, and leaves its message in usher->message. Returns false and sets err on a local failure; a retry
- * may help.
- */
+/* Runs one iteration, and leaves its message in usher->message. Returns false and sets err on a local failure; a retry
+ * may help. */
 USHER_MUST_CHECK bool join_iteration(struct usher *usher, struct join_iteration *out_iteration,
                                      struct usher_error *err);
 
-/*
- * Iterates until the join is finished or refused, a stop is requested, or the deadline passes. Logs each new wait, and
- * repeats it every 10 s with its duration.
- */
+/* Iterates until the join is finished or refused, a stop is requested, or the deadline passes. Logs each new wait, and
+ * repeats it every 10 s with its duration. */
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Builds the message for a join decision: what was seen, what it means, what to do next, and the exact command for a
- * permit where one would help.
- */
+/* Builds the message for a join decision: what was seen, what it means, what to do next, and the exact command for a
+ * permit where one would help. */
 #ifndef USHER_JOIN_MESSAGE_H
 #define USHER_JOIN_MESSAGE_H
 

@@ -1,8 +1,6 @@
-/*
- * Collects the facts for the join decision from the disk, the plan directory, the set record and etcd. It decides
+/* Collects the facts for the join decision from the disk, the plan directory, the set record and etcd. It decides
  * nothing, and what cannot be read stays unknown. Polling etcd is limited to LOOK_MS, or to POLL_WITH_DATA_MS if there
- * is data without the left mark (I10).
- */
+ * is data without the left mark (I10). */
 #ifndef USHER_JOIN_OBSERVE_H
 #define USHER_JOIN_OBSERVE_H
 
@@ -36,10 +34,8 @@ void observe_log(struct usher *usher);
 void observe_v2_keys(struct usher *usher);
 /* Fills facts.founding, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
 void observe_bootstrap(struct usher *usher);
-/*
- * Fills facts.restore, if the facts so far say that this pod bootstraps from a snapshot. Starts the download and
- * reports its progress (observe_restore.c).
- */
+/* Fills facts.restore, if the facts so far say that this pod bootstraps from a snapshot. Starts the download and
+ * reports its progress (observe_restore.c). */
 void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
 void observe_quota(struct usher *usher);
@@ -51,10 +47,8 @@ void observe_reach(struct usher *usher, struct deadline deadline);
 void observe_trial(struct usher *usher);
 /* Fills facts.voters_in_sync, if the other facts say that this pod is added as a voter (observe_sync.c). */
 void observe_sync(struct usher *usher);
-/*
- * Fills facts.here with the listed members that have our peer URL under another spelling. Resolves names only if no URL
- * matches exactly.
- */
+/* Fills facts.here with the listed members that have our peer URL under another spelling. Resolves names only if no URL
+ * matches exactly. */
 void observe_here(struct usher *usher);
 /* True if one of `urls` resolves to the same address as one of our peer URLs. */
 bool observe_resolves_to_us(const struct usher *usher, const struct url_list *urls, struct deadline deadline);
@@ -66,19 +60,15 @@ USHER_MUST_CHECK bool observe_poll(struct usher *usher, const struct poll_reques
 /* Polls all known endpoints: --endpoints and the last seen client URLs. */
 void observe_cluster(struct usher *usher, struct deadline deadline);
 
-/*
- * Add addresses to a poll request. The first function adds one, unless it is empty or a duplicate. The second adds
- * --endpoints, and the last seen client URLs from usher.json and the set record.
- */
+/* Add addresses to a poll request. The first function adds one, unless it is empty or a duplicate. The second adds
+ * --endpoints, and the last seen client URLs from usher.json and the set record. */
 void observe_add_address(struct poll_request *request, const char *text, bool is_remembered);
 void observe_add_known_addresses(const struct usher *usher, struct poll_request *request);
 
 /* Determines which listed members are healthy, for the quorum rule. Queries those that the poll missed, in parallel. */
 void observe_health(const struct usher *usher, struct quorum_health *out);
-/*
- * Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
- * (observe_peer_traffic.c).
- */
+/* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
+ * (observe_peer_traffic.c). */
 void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Renders the start plan into the files of --plan-dir: `launch` (for the launcher), `etcd.env`, `plan.json` (for
+/* Renders the start plan into the files of --plan-dir: `launch` (for the launcher), `etcd.env`, `plan.json` (for
  * operators), and with --render-config `etcd.json`. Each is replaced atomically, with mode 0640. `launch` is written
- * last, because the launcher acts on it.
- */
+ * last, because the launcher acts on it. */
 #ifndef USHER_JOIN_PLAN_H
 #define USHER_JOIN_PLAN_H
 
@@ -10,16 +8,12 @@
 #include "usher/core/join/plan.h"
 #include "usher/settings/settings.h"
 
-/*
- * Writes the plan. Unchanged files are not rewritten, since the launcher watches `launch`. Fails without writing if a
- * value contains a line break.
- */
+/* Writes the plan. Unchanged files are not rewritten, since the launcher watches `launch`. Fails without writing if a
+ * value contains a line break. */
 USHER_MUST_CHECK bool plan_write(const struct settings *settings, const struct plan *plan, struct usher_error *err);
 
-/*
- * Creates the plan directory if only its last component is missing (a reboot empties /run). Fails if it is not
- * writable, or belongs to another running member; err->exit is then USAGE, because waiting would not help.
- */
+/* Creates the plan directory if only its last component is missing (a reboot empties /run). Fails if it is not
+ * writable, or belongs to another running member; err->exit is then USAGE, because waiting would not help. */
 USHER_MUST_CHECK bool plan_dir_prepare(const struct settings *settings, struct usher_error *err);
 
 /* Removes launch, etcd.env, etcd.json, plan.json, facts.json and question.json of a previous run. */
@@ -28,10 +22,8 @@ USHER_MUST_CHECK bool plan_discard(const struct settings *settings, struct usher
 /* True if the current plan bootstraps a cluster from a snapshot. */
 bool plan_restores(const struct settings *settings);
 
-/*
- * The state of `launch`; UNREADABLE includes an incomplete file. For READ, plan_read() also returns the plan's state
- * and whether it bootstraps.
- */
+/* The state of `launch`; UNREADABLE includes an incomplete file. For READ, plan_read() also returns the plan's state
+ * and whether it bootstraps. */
 enum plan_file_state { PLAN_FILE_UNKNOWN = 0, PLAN_FILE_ABSENT, PLAN_FILE_READ, PLAN_FILE_UNREADABLE };
 enum plan_file_state plan_read(const struct settings *settings, enum plan_state *out_state, bool *out_is_new);
 
@@ -39,10 +31,8 @@ enum plan_file_state plan_read(const struct settings *settings, enum plan_state 
 USHER_MUST_CHECK bool plan_save_facts(const struct settings *settings, const struct join_facts *facts,
                                       struct usher_error *err);
 
-/*
- * Records that the member was removed while this pod ran: the file `removed` in the plan directory holds the pod's UID,
- * or "-" outside Kubernetes.
- */
+/* Records that the member was removed while this pod ran: the file `removed` in the plan directory holds the pod's UID,
+ * or "-" outside Kubernetes. */
 USHER_MUST_CHECK bool plan_remember_removed(const struct settings *settings, struct usher_error *err);
 bool plan_was_removed(const struct settings *settings);
 
@@ -50,17 +40,13 @@ bool plan_was_removed(const struct settings *settings);
  * If they are too long, nothing is published and the trial is skipped. */
 USHER_MUST_CHECK bool plan_write_config_variables(const struct settings *settings, char *const environment[],
                                                   struct usher_error *err);
-/*
- * --render-config: writes a complete etcd config file from the ETCD_* variables of this container. It sets
+/* --render-config: writes a complete etcd config file from the ETCD_* variables of this container. It sets
  * enable-grpc-gateway, which etcd 3.4 otherwise turns off with a config file. Missing etcd settings are rejected
- * earlier, when the settings are read.
- */
+ * earlier, when the settings are read. */
 USHER_MUST_CHECK bool plan_write_etcd_config(const struct settings *settings, const struct plan *plan,
                                              char *const environment[], struct usher_error *err);
-/*
- * --render-config: checks that the config file can express every ETCD_* variable. Call it before adding a member. On
- * failure err names each offending variable, and err->exit is USAGE.
- */
+/* --render-config: checks that the config file can express every ETCD_* variable. Call it before adding a member. On
+ * failure err names each offending variable, and err->exit is USAGE. */
 USHER_MUST_CHECK bool plan_check_etcd_config(const struct settings *settings, char *const environment[],
                                              struct usher_error *err);
 

@@ -1,8 +1,6 @@
-/*
- * A pod's request for approval: a decision that a permit would unblock. It is published for `kubectl usher approve`, as
+/* A pod's request for approval: a decision that a permit would unblock. It is published for `kubectl usher approve`, as
  * one JSON object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201") and
- * "config_map" (null unless the set record is a ConfigMap).
- */
+ * "config_map" (null unless the set record is a ConfigMap). */
 #ifndef USHER_JOIN_QUESTION_H
 #define USHER_JOIN_QUESTION_H
 

@@ -24,10 +24,8 @@ struct learner_watch {
     struct member_id id; /* 0 = none */
     int64_t since_ms;
     bool is_started;
-    /*
-     * Times of the last probe of its peer URLs, and since when every probe has found no listener; 0 = something
-     * listens, or never probed.
-     */
+    /* Times of the last probe of its peer URLs, and since when every probe has found no listener; 0 = something
+     * listens, or never probed. */
     int64_t asked_at_ms, gone_since_ms;
 };
 
@@ -81,10 +79,8 @@ struct usher {
 
     /* -- this run -- */
     bool has_seen_other_site; /* the member list has had a voter of another StatefulSet */
-    /*
-     * With an empty volume and no responding member: are we first in --endpoints? Reported to other bootstrap
-     * candidates.
-     */
+    /* With an empty volume and no responding member: are we first in --endpoints? Reported to other bootstrap
+     * candidates. */
     enum tri stands_first;
     char reader[READER_BYTES]; /* our ID among the set record's readers, needed to bootstrap; "" = not registered */
     struct member_id added;    /* the member that this process added, which SIGTERM may remove again */
@@ -96,10 +92,8 @@ struct usher {
     char message[2048]; /* of the last decision */
 };
 
-/*
- * Initializes `usher`, which must come zeroed from calloc: most of its 300 KiB is never written, and so uses no memory.
- * Borrows settings, world and store.
- */
+/* Initializes `usher`, which must come zeroed from calloc: most of its 300 KiB is never written, and so uses no memory.
+ * Borrows settings, world and store. */
 void usher_init(struct usher *usher, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
 
@@ -110,15 +104,11 @@ void usher_warn(const struct usher *usher, enum reason reason, const char *event
 
 /* Updates other_learner after a poll. `ours` is ignored. */
 void usher_watch_learner(struct usher *usher, struct member_id ours);
-/*
- * Returns for how long the consecutive probes of wait_details_gone_learner() have found no listener at that learner's
- * peer URLs; 0 if something listens, or there was no recent probe.
- */
+/* Returns for how long the consecutive probes of wait_details_gone_learner() have found no listener at that learner's
+ * peer URLs; 0 if something listens, or there was no recent probe. */
 int64_t usher_learner_gone_ms(const struct usher *usher);
-/*
- * Describes that learner: its ID, its slot or name, its URL, its state and for how long it has been seen. "" if there
- * is none.
- */
+/* Describes that learner: its ID, its slot or name, its URL, its state and for how long it has been seen. "" if there
+ * is none. */
 void usher_describe_learner(const struct usher *usher, char *out, size_t out_bytes);
 
 /* Returns the member's slot in our set record, else its name. */

@@ -1,9 +1,7 @@
-/*
- * A minimal Kubernetes API client that uses the in-cluster configuration: KUBERNETES_SERVICE_HOST and _PORT, and ca.crt
+/* A minimal Kubernetes API client that uses the in-cluster configuration: KUBERNETES_SERVICE_HOST and _PORT, and ca.crt
  * and token in the service account directory. The token is read for each request, because the kubelet rotates it behind
  * a symbolic link (KEP-1205); a 401 is retried once. It uses no watch or list, and never resourceVersion=0, so every
- * GET is current.
- */
+ * GET is current. */
 #ifndef USHER_KUBE_KUBE_CLIENT_H
 #define USHER_KUBE_KUBE_CLIENT_H
 
@@ -24,10 +22,8 @@ struct kube_client {
 
 struct kube_reply {
     long status; /* 0 = no response */
-    /*
-     * A 404 whose Status names this object. A proxy, or a server that does not (yet) serve the resource, also returns
-     * 404, but that says nothing about the object.
-     */
+    /* A 404 whose Status names this object. A proxy, or a server that does not (yet) serve the resource, also returns
+     * 404, but that says nothing about the object. */
     bool is_missing;
     bool namespace_is_terminating; /* 403 with the cause NamespaceTerminating, which only a request to create an object
                                       gets */
@@ -35,26 +31,20 @@ struct kube_reply {
     json_t *body;                  /* an object, owned by the caller; NULL = none, or not JSON */
 };
 
-/*
- * For `wake_fd` (-1 = none) see is_interruptible, which is initially false. Returns false if the in-cluster
- * configuration is incomplete; err says what is missing.
- */
+/* For `wake_fd` (-1 = none) see is_interruptible, which is initially false. Returns false if the in-cluster
+ * configuration is incomplete; err says what is missing. */
 USHER_MUST_CHECK bool kube_client_init(struct kube_client *client, const struct settings *settings, int wake_fd,
                                        struct usher_error *err);
 void kube_client_done(struct kube_client *client);
 
-/*
- * Builds the path of an object. Returns false if the name is invalid: an empty or truncated name, or one with a slash,
- * would address a different path.
- */
+/* Builds the path of an object. Returns false if the name is invalid: an empty or truncated name, or one with a slash,
+ * would address a different path. */
 USHER_MUST_CHECK bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespace,
                                 const char *resource, const char *name, struct usher_error *err);
 
-/*
- * Sends one request. `path` begins with "/api" or "/apis"; a NULL body means GET. Returns true for a 2xx response, and
+/* Sends one request. `path` begins with "/api" or "/apis"; a NULL body means GET. Returns true for a 2xx response, and
  * sets reply->body. On failure err has the server's message, and reply->status and is_missing distinguish 403, 404 and
- * 409. Takes at most KUBE_CALL_MS, and ends by the deadline.
- */
+ * 409. Takes at most KUBE_CALL_MS, and ends by the deadline. */
 USHER_MUST_CHECK bool kube_call(struct kube_client *client, const char *method, const char *path, const char *body,
                                 struct deadline deadline, struct kube_reply *reply, struct usher_error *err);
 

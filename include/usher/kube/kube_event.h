@@ -1,7 +1,5 @@
-/*
- * Creates Kubernetes events on the agent's pod (kubectl describe pod). Best effort: one POST with a timeout of one
- * second, at most EVENTS_A_MINUTE per minute, and none for a minute after a failure.
- */
+/* Creates Kubernetes events on the agent's pod (kubectl describe pod). Best effort: one POST with a timeout of one
+ * second, at most EVENTS_A_MINUTE per minute, and none for a minute after a failure. */
 #ifndef USHER_KUBE_KUBE_EVENT_H
 #define USHER_KUBE_KUBE_EVENT_H
 

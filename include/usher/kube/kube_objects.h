@@ -1,7 +1,5 @@
-/*
- * Reads Pods and StatefulSets into the facts that decisions use. A malformed object is API_UNKNOWN, because a partial
- * object proves nothing.
- */
+/* Reads Pods and StatefulSets into the facts that decisions use. A malformed object is API_UNKNOWN, because a partial
+ * object proves nothing. */
 #ifndef USHER_KUBE_KUBE_OBJECTS_H
 #define USHER_KUBE_KUBE_OBJECTS_H
 
@@ -9,21 +7,17 @@
 #include "usher/core/sidecar/leave_proof.h"
 #include "usher/kube/kube_client.h"
 
-/*
- * Reads a pod; `name` NULL = the agent's own. The volumes of `data_dir` and `wal_dir` ("" = inside the data directory)
+/* Reads a pod; `name` NULL = the agent's own. The volumes of `data_dir` and `wal_dir` ("" = inside the data directory)
  * are found by the longest match in each container's volumeMounts. The result is VOLUME_UNKNOWN if the containers
- * disagree, or none mounts a volume there.
- */
+ * disagree, or none mounts a volume there. */
 void kube_read_pod(struct kube_client *client, const struct settings *settings, const char *name,
                    struct deadline deadline, struct pod_facts *out, struct usher_error *err);
 
 void kube_read_stateful_set(struct kube_client *client, const char *name, struct deadline deadline,
                             struct stateful_set_facts *out, struct usher_error *err);
 
-/*
- * Reads etcd's flags from the command, args and ETCD_ variables of the container that runs the launcher. `out` must be
- * zeroed, and stays so if the pod cannot be read or has no such container. $(NAME) references are not expanded.
- */
+/* Reads etcd's flags from the command, args and ETCD_ variables of the container that runs the launcher. `out` must be
+ * zeroed, and stays so if the pod cannot be read or has no such container. $(NAME) references are not expanded. */
 void kube_read_etcd_flags(struct kube_client *client, const char *pod_name, struct deadline deadline,
                           struct etcd_flags *out);
 

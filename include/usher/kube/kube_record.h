@@ -1,9 +1,7 @@
-/*
- * Stores the set record in a ConfigMap (`--set-record=configmap:NAME`), with compare-and-swap on resourceVersion. The
+/* Stores the set record in a ConfigMap (`--set-record=configmap:NAME`), with compare-and-swap on resourceVersion. The
  * data keys are listed in docs/design.md, Files. `cluster-id` and `permit` are plain text, so that users can patch
  * them; the others are JSON. The cluster ID is also in the annotation etcd-usher.io/cluster-id, so it survives if the
- * data is cleared. The chart creates the ConfigMap: a missing one is an error, never an empty record.
- */
+ * data is cleared. The chart creates the ConfigMap: a missing one is an error, never an empty record. */
 #ifndef USHER_KUBE_KUBE_RECORD_H
 #define USHER_KUBE_KUBE_RECORD_H
 
@@ -21,10 +19,8 @@ void kube_record_done(struct kube_record *store);
 
 USHER_MUST_CHECK bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out,
                                        struct usher_error *err);
-/*
- * Writes `record` if the last read returned record->version. Returns false and sets *out_conflict if another client
- * wrote first.
- */
+/* Writes `record` if the last read returned record->version. Returns false and sets *out_conflict if another client
+ * wrote first. */
 USHER_MUST_CHECK bool kube_record_swap(struct kube_record *store, const struct set_record *record,
                                        struct deadline deadline, bool *out_conflict, struct usher_error *err);
 

@@ -1,7 +1,5 @@
-/*
- * A completed snapshot as JSON, used by `etcd-usher snapshot --output=json`, the set record's key `snapshot`, and
- * /status: {"place", "time", "revision", "bytes", "sha256", "member"}, and "cluster-id" if it is known.
- */
+/* A completed snapshot as JSON, used by `etcd-usher snapshot --output=json`, the set record's key `snapshot`, and
+ * /status: {"place", "time", "revision", "bytes", "sha256", "member"}, and "cluster-id" if it is known. */
 #ifndef USHER_RECORD_TAKEN_SNAPSHOT_JSON_H
 #define USHER_RECORD_TAKEN_SNAPSHOT_JSON_H
 

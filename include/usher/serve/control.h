@@ -1,7 +1,5 @@
-/*
- * Server and client of the control socket (control_protocol.h). The server has no thread of its own: the caller polls
- * its descriptors and runs it (serve.h).
- */
+/* Server and client of the control socket (control_protocol.h). The server has no thread of its own: the caller polls
+ * its descriptors and runs it (serve.h). */
 #ifndef USHER_SERVE_CONTROL_H
 #define USHER_SERVE_CONTROL_H
 
@@ -37,10 +35,8 @@ void control_free(struct control *control);
 
 size_t control_polls(const struct control *control, struct pollfd out_polls[CONTROL_POLLS_MAX]); /* returns the count */
 int control_wait_ms(const struct control *control); /* -1 = only when a descriptor is ready */
-/*
- * Reads requests, sends responses and closes overdue connections. Call it after each poll(), and after a notification
- * from the leave request.
- */
+/* Reads requests, sends responses and closes overdue connections. Call it after each poll(), and after a notification
+ * from the leave request. */
 void control_run(struct control *control);
 
 /* -- the client -- */
@@ -51,11 +47,9 @@ struct control_verdict {
 
 typedef void (*control_on_progress)(void *self, const char *text);
 
-/*
- * Sends `line`, which has no newline, and waits for `done`, whose text is appended to out_text_or_null. Returns false
+/* Sends `line`, which has no newline, and waits for `done`, whose text is appended to out_text_or_null. Returns false
  * if no sidecar listens, the connection closes, or the deadline passes (err->exit = USHER_EXIT_TIMEOUT). The outcome of
- * a leave is then unknown.
- */
+ * a leave is then unknown. */
 USHER_MUST_CHECK bool control_ask(const char *plan_dir, const char *line, struct deadline deadline,
                                   control_on_progress on_progress_or_null, void *progress_self,
                                   struct control_verdict *out_verdict, struct bounded_text *out_text_or_null,

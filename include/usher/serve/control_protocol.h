@@ -1,5 +1,4 @@
-/*
- * The control socket: a UNIX stream socket in the plan directory, mode 0660. Only processes in this pod can reach it.
+/* The control socket: a UNIX stream socket in the plan directory, mode 0660. Only processes in this pod can reach it.
  * It accepts the admin command to leave, so it is never exposed on the network.
  *
  * The client sends one line, keeps its write side open (EOF means that the client is gone), and reads lines until
@@ -17,8 +16,7 @@
  *
  * Responses contain no control characters. An unknown request is answered with `done 2 unknown <text>`.
  *
- * This header must stay self-contained: the launcher, which links only libc, includes it too.
- */
+ * This header must stay self-contained: the launcher, which links only libc, includes it too. */
 #ifndef USHER_SERVE_CONTROL_PROTOCOL_H
 #define USHER_SERVE_CONTROL_PROTOCOL_H
 

@@ -1,5 +1,4 @@
-/*
- * Serves probes, status and metrics over HTTP (libmicrohttpd). The server has no thread of its own: the caller polls
+/* Serves probes, status and metrics over HTTP (libmicrohttpd). The server has no thread of its own: the caller polls
  * its descriptor and runs it (serve.h). It accepts only GET and HEAD, and discards request bodies.
  *
  * Limits:
@@ -9,8 +8,7 @@
  * - HTTP_REQUEST_MS from the connect or the last response to the next complete response, regardless of input: one byte
  * a second would renew an idle timeout forever.
  *
- * A waiting /prestop request is exempt from both, and has its own limit of HTTP_PRESTOPS_MAX.
- */
+ * A waiting /prestop request is exempt from both, and has its own limit of HTTP_PRESTOPS_MAX. */
 #ifndef USHER_SERVE_HTTP_SERVER_H
 #define USHER_SERVE_HTTP_SERVER_H
 

@@ -1,5 +1,4 @@
-/*
- * Leave requests from all callers (GET /prestop, the control socket). One evaluation answers every request that arrived
+/* Leave requests from all callers (GET /prestop, the control socket). One evaluation answers every request that arrived
  * before its last poll. The callers' functions run on the server thread, and the loop's on the main loop's thread; all
  * are thread-safe.
  *
@@ -9,8 +8,7 @@
  * requests that were pending at the last such call.
  *
  * A final result (the member has left) answers all later requests without a new evaluation. A STAY never does, because
- * the pod may be terminating by then.
- */
+ * the pod may be terminating by then. */
 #ifndef USHER_SERVE_LEAVE_REQUEST_H
 #define USHER_SERVE_LEAVE_REQUEST_H
 
@@ -44,18 +42,14 @@ uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how);
 bool leave_request_verdict(struct leave_request *request, uint64_t ticket, struct leave_verdict *out_verdict);
 /* Copies the last progress line, truncated to `text_bytes`, and returns its number; 0 = none in this evaluation. */
 uint64_t leave_request_progress(struct leave_request *request, char *out_text, size_t text_bytes);
-/*
- * Returns a descriptor that becomes readable on a new result or progress line. Call leave_request_clear_notice() before
- * fetching them.
- */
+/* Returns a descriptor that becomes readable on a new result or progress line. Call leave_request_clear_notice() before
+ * fetching them. */
 int leave_request_notice_fd(const struct leave_request *request);
 void leave_request_clear_notice(struct leave_request *request);
 
 /* -- the loop's side -- */
-/*
- * Returns true if a request is pending, and sets *out_how to the strongest kind. The next leave_request_done() answers
- * the requests that are pending now.
- */
+/* Returns true if a request is pending, and sets *out_how to the strongest kind. The next leave_request_done() answers
+ * the requests that are pending now. */
 bool leave_request_pending(struct leave_request *request, enum leave_asked *out_how);
 void leave_request_report(struct leave_request *request, const char *text);
 void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,

@@ -1,9 +1,7 @@
-/*
- * GET /metrics: the published status in Prometheus text format 0.0.4, which passes `promtool check metrics`. Names have
+/* GET /metrics: the published status in Prometheus text format 0.0.4, which passes `promtool check metrics`. Names have
  * the prefix etcd_usher_ and use base units, and counters end in _total. Labels have fixed sets of values (reasons,
  * verbs, outcomes, states), except for versions and the ID of one other learner. None holds an address or free text, so
- * the number of series is bounded.
- */
+ * the number of series is bounded. */
 #ifndef USHER_SERVE_METRICS_TEXT_H
 #define USHER_SERVE_METRICS_TEXT_H
 

@@ -1,8 +1,6 @@
-/*
- * GET / for a browser: the same view of the cluster as `etcd-usher status`, built from the same JSON document. The page
+/* GET / for a browser: the same view of the cluster as `etcd-usher status`, built from the same JSON document. The page
  * is self-contained, and works on a phone and in dark mode. A script updates it every two seconds; without scripts the
- * browser reloads it. All text is escaped, because names come from etcd.
- */
+ * browser reloads it. All text is escaped, because names come from etcd. */
 #ifndef USHER_SERVE_PAGE_HTML_H
 #define USHER_SERVE_PAGE_HTML_H
 

@@ -1,5 +1,4 @@
-/*
- * The status that the sidecar publishes, as a single value. The main loop builds and publishes it at the end of each
+/* The status that the sidecar publishes, as a single value. The main loop builds and publishes it at the end of each
  * iteration. The HTTP server and the control socket read only the latest value, so a probe makes no request to etcd,
  * and a reader never sees a partial iteration.
  *
@@ -7,8 +6,7 @@
  * the request (probe_verdict.h), because a hung loop publishes nothing and must still become unready.
  *
  * Times are monotonic milliseconds (deadline.h); -1 = never. A zeroed status means that nothing is known, and is
- * neither live nor ready. Text is truncated to the size of its field.
- */
+ * neither live nor ready. Text is truncated to the size of its field. */
 #ifndef USHER_SERVE_PUBLISHED_STATUS_H
 #define USHER_SERVE_PUBLISHED_STATUS_H
 
@@ -209,10 +207,8 @@ uint64_t status_board_version(const struct status_board *board);
 /* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published);
 
-/*
- * Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
- * what is done.
- */
+/* Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
+ * what is done. */
 void status_board_prompt(struct status_board *board);
 /* True if that was asked since the last call. */
 bool status_board_take_prompt(struct status_board *board);
@@ -222,10 +218,8 @@ bool status_board_take_prompt(struct status_board *board);
 void status_board_request_round(struct status_board *board);
 /* Returns an eventfd, which the thread that runs the rounds polls, and clears by reading. */
 int status_board_round_fd(const struct status_board *board);
-/*
- * Stores the result of a round: a status that was read before it, with details added to its members. For ROUND_KEPT_MS,
- * reads merge those details into the latest status.
- */
+/* Stores the result of a round: a status that was read before it, with details added to its members. For ROUND_KEPT_MS,
+ * reads merge those details into the latest status. */
 void status_board_store_round(struct status_board *board, const struct published_status *round);
 
 #endif

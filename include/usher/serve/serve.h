@@ -1,7 +1,5 @@
-/*
- * The server thread, which runs the HTTP server (http_server.h) and the control socket (control.h) in one poll() loop.
- * It shares only the published status and the leave request with the main loop.
- */
+/* The server thread, which runs the HTTP server (http_server.h) and the control socket (control.h) in one poll() loop.
+ * It shares only the published status and the leave request with the main loop. */
 #ifndef USHER_SERVE_SERVE_H
 #define USHER_SERVE_SERVE_H
 
@@ -20,10 +18,8 @@ struct serve_parts {      /* borrowed; `board` and `leave` must outlive the thre
 
 struct serve;
 
-/*
- * Opens both sockets, and starts the thread with all signals blocked. With glibc it also limits malloc to one arena, so
- * that the thread needs no heap of its own. Call it before any other thread exists.
- */
+/* Opens both sockets, and starts the thread with all signals blocked. With glibc it also limits malloc to one arena, so
+ * that the thread needs no heap of its own. Call it before any other thread exists. */
 USHER_MUST_CHECK bool serve_start(const struct serve_parts *parts, struct serve **out_serve, struct usher_error *err);
 uint16_t serve_port(const struct serve *serve); /* the HTTP port; 0 = none */
 /* Answers waiting callers, stops the thread, and closes everything. Accepts NULL. */

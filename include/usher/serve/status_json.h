@@ -1,7 +1,5 @@
-/*
- * GET /status and `etcd-usher status`: the published status as JSON. IDs are hex strings, as in etcdctl, and unknown
- * values are null.
- */
+/* GET /status and `etcd-usher status`: the published status as JSON. IDs are hex strings, as in etcdctl, and unknown
+ * values are null. */
 #ifndef USHER_SERVE_STATUS_JSON_H
 #define USHER_SERVE_STATUS_JSON_H
 
@@ -13,10 +11,8 @@
 /* Returns the document, which the caller owns, or NULL if out of memory. */
 json_t *status_json_new(const struct published_status *published, const char *version, int64_t now_ms);
 
-/*
- * Appends the document to `out_text`: indented and with a final newline if `is_pretty`, else as one line without one.
- * Returns false if out of memory, or if the text exceeds its maximum size.
- */
+/* Appends the document to `out_text`: indented and with a final newline if `is_pretty`, else as one line without one.
+ * Returns false if out of memory, or if the text exceeds its maximum size. */
 USHER_MUST_CHECK bool status_json_write(const struct published_status *published, const char *version, int64_t now_ms,
                                         bool is_pretty, struct bounded_text *out_text, struct usher_error *err);
 

@@ -1,8 +1,6 @@
-/*
- * The text output of `etcd-usher status`: a table of members, the fault tolerance, what this pod waits for, and the
+/* The text output of `etcd-usher status`: a table of members, the fault tolerance, what this pod waits for, and the
  * next step. It is built from the JSON document (status_json.h), so the two cannot disagree, and it works for another
- * pod's status too.
- */
+ * pod's status too. */
 #ifndef USHER_SERVE_STATUS_TABLE_H
 #define USHER_SERVE_STATUS_TABLE_H
 
@@ -13,11 +11,9 @@
 
 enum { TABLE_COLUMNS = 100 }; /* if the terminal's width is unknown */
 
-/*
- * Renders `status`. Lines fit into terminal->columns if that is at least 60: first names are shortened, then columns
+/* Renders `status`. Lines fit into terminal->columns if that is at least 60: first names are shortened, then columns
  * are dropped, but never the ID. Missing or mistyped values are shown as "-". Returns false if out of memory, or if
- * `out` exceeds its maximum size.
- */
+ * `out` exceeds its maximum size. */
 USHER_MUST_CHECK bool status_table_write(const json_t *status, const struct terminal *terminal,
                                          struct bounded_text *out);
 

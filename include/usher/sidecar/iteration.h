@@ -1,7 +1,5 @@
-/*
- * What one iteration of the sidecar's loop observed. Tasks get it read-only: it is written by the poll
- * (agent/sidecar/poll.c), the loop, and the functions of task.h.
- */
+/* What one iteration of the sidecar's loop observed. Tasks get it read-only: it is written by the poll
+ * (agent/sidecar/poll.c), the loop, and the functions of task.h. */
 #ifndef USHER_SIDECAR_ITERATION_H
 #define USHER_SIDECAR_ITERATION_H
 
@@ -30,10 +28,8 @@ struct own_etcd {
 struct sidecar;
 
 struct iteration {
-    /*
-     * Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is the result of this
-     * iteration's poll.
-     */
+    /* Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is the result of this
+     * iteration's poll. */
     struct usher *usher;
     struct sidecar *sidecar; /* for the functions of task.h */
 
@@ -70,10 +66,8 @@ struct iteration {
     int64_t record_again_at_ms; /* when the set record is next updated (reconcile.c) */
 };
 
-/*
- * Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
- * of etcd may then be updated from that list.
- */
+/* Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
+ * of etcd may then be updated from that list. */
 bool iteration_is_listed(const struct iteration *iteration);
 
 #endif

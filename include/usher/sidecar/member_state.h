@@ -1,7 +1,5 @@
-/*
- * The state of our member: its membership, its start, and its entry in the set record. The state persists across
- * iterations, and changes only through the transitions below.
- */
+/* The state of our member: its membership, its start, and its entry in the set record. The state persists across
+ * iterations, and changes only through the transitions below. */
 #ifndef USHER_SIDECAR_MEMBER_STATE_H
 #define USHER_SIDECAR_MEMBER_STATE_H
 

@@ -1,7 +1,5 @@
-/*
- * What the sidecar's tasks expose in status pages, probes and metrics. Each task fills its own fields after every
- * iteration.
- */
+/* What the sidecar's tasks expose in status pages, probes and metrics. Each task fills its own fields after every
+ * iteration. */
 #ifndef USHER_SIDECAR_REPORT_H
 #define USHER_SIDECAR_REPORT_H
 

@@ -1,13 +1,11 @@
-/*
- * A task is one job that the sidecar does in each iteration of its loop. Each task has its own file in agent/sidecar/,
+/* A task is one job that the sidecar does in each iteration of its loop. Each task has its own file in agent/sidecar/,
  * and an entry in the table in loop.c.
  *
  * A task keeps its state in a struct that is private to its file, and gets its input from `struct iteration`. It calls
  * etcd and the Kubernetes API through `iteration->usher->world` (io/world.h; usher_address_of() returns a member's
  * address), and accesses usher.json and the set record through `iteration->usher`. It reports a problem with log_warn()
  * and, as a Kubernetes event, with usher_event(), once per occurrence. The functions below report decisions and control
- * the loop.
- */
+ * the loop. */
 #ifndef USHER_SIDECAR_TASK_H
 #define USHER_SIDECAR_TASK_H
 
@@ -27,18 +25,14 @@ extern const struct sidecar_task task_archives, task_inherited_alarms, task_alar
     task_missed_publish;
 
 /* -- available to all tasks (agent/sidecar/iteration.c) -- */
-/*
- * Records a decision for /status, and logs it at INFO level if it is new. An empty `text` selects the reason's default
- * message. iteration_note() only records a decision that was already logged.
- */
+/* Records a decision for /status, and logs it at INFO level if it is new. An empty `text` selects the reason's default
+ * message. iteration_note() only records a decision that was already logged. */
 void iteration_report(const struct iteration *iteration, const char *action, enum reason reason, const char *text);
 void iteration_note(const struct iteration *iteration, const char *action, enum reason reason, const char *text);
 /* Requests the next iteration in `again_in_ms`. The earliest request wins; the default is one second. */
 void iteration_again_in(const struct iteration *iteration, int64_t again_in_ms);
-/*
- * Runs the calling task again at `at_ms` without a new poll. One second after the poll, a full iteration runs instead.
- * Only one task at a time can use this.
- */
+/* Runs the calling task again at `at_ms` without a new poll. One second after the poll, a full iteration runs instead.
+ * Only one task at a time can use this. */
 void iteration_rerun_task_at(const struct iteration *iteration, int64_t at_ms);
 /* Makes every poll query all members instead of only the local etcd, until the same task resets it. */
 void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all);
@@ -46,10 +40,8 @@ void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all);
 void iteration_poll_local_next(const struct iteration *iteration);
 /* Polls again, which refreshes `iteration` and the cluster view. Call it right before a removal. */
 void iteration_poll_again(const struct iteration *iteration);
-/*
- * Polls again, and waits for all members, including distant ones. Use it sparingly: an unresponsive member costs a
- * second.
- */
+/* Polls again, and waits for all members, including distant ones. Use it sparingly: an unresponsive member costs a
+ * second. */
 void iteration_poll_all(const struct iteration *iteration);
 /* Applies a transition to our member's state. */
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change);
