@@ -2,16 +2,9 @@
 
 #include <unistd.h>
 
+#include "usher/core/fnv1a.h"
+
 static const uint32_t META_MAGIC = 0xED0CDAED;
-
-uint64_t bolt_fnv1a(const uint8_t *bytes, size_t count)
-{
-    uint64_t sum = 0xcbf29ce484222325ULL;
-
-    for (size_t i = 0; i < count; i++)
-        sum = (sum ^ bytes[i]) * 0x100000001b3ULL;
-    return sum;
-}
 
 static bool parse_meta(const uint8_t page[HEADER_BYTES + META_BYTES], struct bolt_meta *out)
 {
@@ -22,7 +15,8 @@ static bool parse_meta(const uint8_t page[HEADER_BYTES + META_BYTES], struct bol
                               .freelist = bolt_number(meta + 32, 8),
                               .page_count = bolt_number(meta + 40, 8),
                               .transaction = bolt_number(meta + 48, 8)};
-    return bolt_number(meta, 4) == META_MAGIC && bolt_number(meta + 56, 8) == bolt_fnv1a(meta, META_BYTES - 8) &&
+    return bolt_number(meta, 4) == META_MAGIC &&
+           bolt_number(meta + 56, 8) == fnv1a(FNV1A_INITIAL, meta, META_BYTES - 8) &&
            out->page_bytes >= PAGE_BYTES_MIN && out->page_bytes <= PAGE_BYTES_MAX;
 }
 

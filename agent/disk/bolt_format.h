@@ -29,8 +29,6 @@ static inline uint64_t bolt_number(const uint8_t *at, size_t bytes)
     return value;
 }
 
-uint64_t bolt_fnv1a(const uint8_t *bytes, size_t count);
-
 /* Finds the meta page that bbolt would use. `read` fetches the start of a page, and returns false if it cannot. */
 bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]),
                     const void *self, struct bolt_meta *out);

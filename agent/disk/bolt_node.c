@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/core/fnv1a.h"
+
 enum { REVISION_BYTES = 17, VARINT_BYTES_MAX = 10 };
 enum { WIRE_VARINT = 0, WIRE_BYTES = 2, FIELD_KEY = 1, FIELD_VALUE = 5, FIELD_LEASE = 6 };
 
@@ -83,7 +85,7 @@ static const uint8_t *peek(const struct bolt_window *window, uint64_t at, uint64
 
 static uint8_t key_mark(const struct bolt_cursor *cursor)
 {
-    uint64_t sum = bolt_fnv1a(cursor->key, (size_t)smaller(cursor->key_bytes, KEY_PREFIX_BYTES));
+    uint64_t sum = fnv1a(FNV1A_INITIAL, cursor->key, (size_t)smaller(cursor->key_bytes, KEY_PREFIX_BYTES));
 
     return (uint8_t)(MARK_ANY_KEY + 1 + sum % (UINT8_MAX - MARK_ANY_KEY));
 }

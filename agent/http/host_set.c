@@ -2,15 +2,13 @@
 
 #include <string.h>
 
-/* FNV-1a. */
+#include "usher/core/fnv1a.h"
+
 uint64_t host_fingerprint(const char *url)
 {
     const char *host = strstr(url, "://"), *end = host == NULL ? url : host + 3 + strcspn(host + 3, "/");
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
 
-    for (; url < end; url++)
-        hash = (hash ^ (unsigned char)*url) * UINT64_C(0x100000001b3);
-    return hash;
+    return fnv1a(FNV1A_INITIAL, url, (size_t)(end - url));
 }
 
 static size_t find(const struct host_set *set, uint64_t host)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "import_parts.h"
+#include "usher/core/fnv1a.h"
 #include "usher/util/text_parts.h"
 
 int import_name_compare(const struct import_name *a, const struct import_name *b)
@@ -34,11 +35,7 @@ bool import_is_below(const struct import_name *name, const char *prefix)
 /* FNV-1a, which is enough to detect changes. */
 uint64_t import_digest(uint64_t seed, const char *bytes, size_t count)
 {
-    uint64_t digest = seed ^ 14695981039346656037ULL;
-
-    for (size_t i = 0; i < count; i++)
-        digest = (digest ^ (unsigned char)bytes[i]) * 1099511628211ULL;
-    return digest;
+    return fnv1a(seed ^ FNV1A_INITIAL, bytes, count);
 }
 
 bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err)

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "usher/core/fnv1a.h"
 #include "usher/record/record_json.h"
 #include "usher/util/text_file.h"
 
@@ -16,11 +17,7 @@
  * writer controls the file, and OpenSSL's first digest costs `init` 1 ms to load providers. */
 static void fingerprint(const char *bytes, size_t length, char out_version[64])
 {
-    uint64_t hash = 14695981039346656037ULL;
-
-    for (size_t i = 0; i < length; i++)
-        hash = (hash ^ (unsigned char)bytes[i]) * 1099511628211ULL;
-    snprintf(out_version, 64, "%zu-%016" PRIx64, length, hash);
+    snprintf(out_version, 64, "%zu-%016" PRIx64, length, fnv1a(FNV1A_INITIAL, bytes, length));
 }
 
 static bool directory_is_readable(const char *path, struct usher_error *err)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/fnv1a.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/core/sidecar/record_verdict.h"
@@ -120,18 +121,17 @@ static void settle_start(const struct iteration *iteration)
 static uint64_t digest_urls(uint64_t digest, const struct url_list *urls)
 {
     for (size_t i = 0; i < urls->count; i++)
-        for (const char *at = urls->url[i]; *at != '\0'; at++)
-            digest = (digest ^ (uint64_t)(unsigned char)*at) * 1099511628211ULL;
+        digest = fnv1a(digest, urls->url[i], strlen(urls->url[i]));
     return digest;
 }
 
 static uint64_t digest_of(const struct member_list *list)
 {
-    uint64_t digest = 14695981039346656037ULL;
+    uint64_t digest = FNV1A_INITIAL;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        digest = (digest ^ member->id.value ^ (member->is_learner ? 1 : 0)) * 1099511628211ULL;
+        digest = fnv1a_mix(digest, member->id.value ^ (member->is_learner ? 1 : 0));
         digest = digest_urls(digest_urls(digest, &member->client_urls), &member->peer_urls);
     }
     return digest;

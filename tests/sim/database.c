@@ -10,6 +10,7 @@
 
 #include "../../agent/disk/bolt_format.h"
 #include "restore.h"
+#include "usher/core/fnv1a.h"
 
 #define DATA_MARK "sim-data "
 
@@ -102,7 +103,7 @@ static void put_meta(uint8_t *page, uint64_t number, uint64_t transaction)
     put_little(meta + 32, UINT64_MAX, 8);
     put_little(meta + 40, DATABASE_BYTES / DATABASE_PAGE_BYTES, 8);
     put_little(meta + 48, transaction, 8);
-    put_little(meta + 56, bolt_fnv1a(meta, META_BYTES - 8), 8);
+    put_little(meta + 56, fnv1a(FNV1A_INITIAL, meta, META_BYTES - 8), 8);
 }
 
 static void build(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[DATABASE_BYTES])
