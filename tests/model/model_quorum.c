@@ -10,7 +10,6 @@ enum { LIST_MAX = 7, MEMBER_KINDS = 4, UP = 1, LEARNER = 2 };
 static struct cluster_view view;
 static struct quorum_health health;
 static enum quorum_verdict verdict;
-static enum quorum_change change;
 static uint64_t target;
 
 static void describe(const void *state)
@@ -18,8 +17,7 @@ static void describe(const void *state)
     (void)state;
     for (size_t i = 0; i < view.list.count; i++)
         printf("%s%s ", view.list.members[i].is_learner ? "learner" : "voter", health.is_healthy[i] ? "+" : "-");
-    printf("\n  change %d, target %llx, live %d: verdict %d\n", (int)change, (unsigned long long)target, (int)view.live,
-           (int)verdict);
+    printf("\n  target %llx, live %d: verdict %d\n", (unsigned long long)target, (int)view.live, (int)verdict);
 }
 
 static bool is_majority(unsigned healthy, unsigned voters) { return 2 * healthy > voters; }
@@ -51,9 +49,8 @@ static enum quorum_verdict counted(unsigned members, unsigned code)
 
 static void judge(unsigned members, unsigned code)
 {
-    change = QUORUM_REMOVE;
     for (target = 0; target <= members + 1; target++) {
-        verdict = quorum_judge(&view, &health, change, (struct member_id){target});
+        verdict = quorum_judge_removal(&view, &health, (struct member_id){target});
         rules_states++;
         rule_says(QUORUM_ARITHMETIC, verdict == counted(members, code), describe, NULL);
     }
@@ -62,16 +59,11 @@ static void judge(unsigned members, unsigned code)
 static void judge_unknown(void)
 {
     target = 1;
-    for (int live = LIVE_UNKNOWN; live <= LIVE_REACHABLE; live++) {
-        for (int c = QUORUM_CHANGE_UNKNOWN; c <= QUORUM_REMOVE; c++) {
-            if (live == LIVE_REACHABLE && c != QUORUM_CHANGE_UNKNOWN)
-                continue;
-            view.live = (enum live_cluster)live;
-            change = (enum quorum_change)c;
-            verdict = quorum_judge(&view, &health, change, (struct member_id){target});
-            rules_states++;
-            rule_says(QUORUM_UNKNOWN_NEVER, verdict == QUORUM_UNKNOWN, describe, NULL);
-        }
+    for (int live = LIVE_UNKNOWN; live < LIVE_REACHABLE; live++) {
+        view.live = (enum live_cluster)live;
+        verdict = quorum_judge_removal(&view, &health, (struct member_id){target});
+        rules_states++;
+        rule_says(QUORUM_UNKNOWN_NEVER, verdict == QUORUM_UNKNOWN, describe, NULL);
     }
     view.live = LIVE_REACHABLE;
 }

@@ -1,5 +1,5 @@
-/* The quorum rule, a row a case: members as letters (V voter up, v voter down, L learner up, l learner down), the
- * change, the target's place. */
+/* The quorum rule, a row a case: members as letters (V voter up, v voter down, L learner up, l learner down), and
+ * the position of the member to remove. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,28 +14,22 @@
 
 struct row {
     const char *members;
-    enum quorum_change change;
     size_t target; /* from 1; 9: nobody */
     enum quorum_verdict verdict;
 };
 
-#define ROW(members, change, target, verdict)                                                                          \
+#define ROW(members, target, verdict)                                                                                  \
     {                                                                                                                  \
-        members, QUORUM_##change, target, QUORUM_##verdict                                                             \
+        members, target, QUORUM_##verdict                                                                              \
     }
 static const struct row rows[] = {
-    ROW("V", REMOVE, 1, LAST_VOTER),       ROW("v", REMOVE, 1, LAST_VOTER),
-    ROW("VL", REMOVE, 1, LAST_VOTER),      ROW("VL", REMOVE, 2, ALLOWED),
-    ROW("vl", REMOVE, 2, ALLOWED),         ROW("VV", REMOVE, 1, ALLOWED),
-    ROW("Vv", REMOVE, 1, TOO_FEW_LEFT),    ROW("Vv", REMOVE, 2, ALLOWED),
-    ROW("VVV", REMOVE, 1, ALLOWED),        ROW("VVv", REMOVE, 1, TOO_FEW_LEFT),
-    ROW("VVv", REMOVE, 3, ALLOWED),        ROW("Vvv", REMOVE, 3, TOO_FEW_LEFT),
-    ROW("VVLL", REMOVE, 2, ALLOWED),       ROW("VvLL", REMOVE, 1, TOO_FEW_LEFT),
-    ROW("VVVv", REMOVE, 1, ALLOWED),       ROW("VVvv", REMOVE, 4, ALLOWED),
-    ROW("VVvvv", REMOVE, 5, TOO_FEW_LEFT), ROW("VVVvv", REMOVE, 1, TOO_FEW_LEFT),
-    ROW("VVVvv", REMOVE, 5, ALLOWED),      ROW("VVV", REMOVE, 9, NO_SUCH_MEMBER),
-    ROW("V", CHANGE_UNKNOWN, 1, UNKNOWN),  ROW("VVV", CHANGE_UNKNOWN, 1, UNKNOWN),
-    ROW("", REMOVE, 1, NO_SUCH_MEMBER),
+    ROW("V", 1, LAST_VOTER),     ROW("v", 1, LAST_VOTER),       ROW("VL", 1, LAST_VOTER),
+    ROW("VL", 2, ALLOWED),       ROW("vl", 2, ALLOWED),         ROW("VV", 1, ALLOWED),
+    ROW("Vv", 1, TOO_FEW_LEFT),  ROW("Vv", 2, ALLOWED),         ROW("VVV", 1, ALLOWED),
+    ROW("VVv", 1, TOO_FEW_LEFT), ROW("VVv", 3, ALLOWED),        ROW("Vvv", 3, TOO_FEW_LEFT),
+    ROW("VVLL", 2, ALLOWED),     ROW("VvLL", 1, TOO_FEW_LEFT),  ROW("VVVv", 1, ALLOWED),
+    ROW("VVvv", 4, ALLOWED),     ROW("VVvvv", 5, TOO_FEW_LEFT), ROW("VVVvv", 1, TOO_FEW_LEFT),
+    ROW("VVVvv", 5, ALLOWED),    ROW("VVV", 9, NO_SUCH_MEMBER), ROW("", 1, NO_SUCH_MEMBER),
 };
 
 static struct cluster_view *view_of(const char *members, struct quorum_health *out_health)
@@ -62,10 +56,10 @@ static void each_row_is_judged(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct quorum_health health;
         struct cluster_view *view = view_of(rows[i].members, &health);
-        enum quorum_verdict verdict = quorum_judge(view, &health, rows[i].change, (struct member_id){rows[i].target});
+        enum quorum_verdict verdict = quorum_judge_removal(view, &health, (struct member_id){rows[i].target});
         if (verdict != rows[i].verdict)
-            fail_msg("%s change %d target %zu: %d, wanted %d", rows[i].members, (int)rows[i].change, rows[i].target,
-                     (int)verdict, (int)rows[i].verdict);
+            fail_msg("%s target %zu: %d, wanted %d", rows[i].members, rows[i].target, (int)verdict,
+                     (int)rows[i].verdict);
         free(view);
     }
 }
@@ -78,9 +72,7 @@ static void without_a_barrier_read_nothing_is_allowed(void **state)
     (void)state;
     for (int live = LIVE_UNKNOWN; live < LIVE_REACHABLE; live++) {
         view->live = (enum live_cluster)live;
-        for (int change = QUORUM_CHANGE_UNKNOWN; change <= QUORUM_REMOVE; change++)
-            assert_int_equal(quorum_judge(view, &health, (enum quorum_change)change, (struct member_id){1}),
-                             QUORUM_UNKNOWN);
+        assert_int_equal(quorum_judge_removal(view, &health, (struct member_id){1}), QUORUM_UNKNOWN);
     }
     free(view);
 }

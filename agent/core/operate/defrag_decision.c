@@ -171,7 +171,7 @@ static struct admin_decision judge(const struct defrag_facts *facts, const struc
                        member->id);
     if (is_unconfirmed(facts, member->id) && facts->progress->tries >= DEFRAG_TRIES_MAX)
         return decided(ADMIN_REFUSE, REASON_SHRINK_FAILED, member->id);
-    switch (quorum_judge(seen->view, &seen->health, QUORUM_REMOVE, member->id)) {
+    switch (quorum_judge_removal(seen->view, &seen->health, member->id)) {
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
             return decided(ADMIN_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});

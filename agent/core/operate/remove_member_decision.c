@@ -163,7 +163,7 @@ struct admin_decision remove_member_decide(const struct leave_facts *facts, cons
         if (parts.goes[leader - facts->view->list.members])
             return move_leader(facts, &parts);
     }
-    if (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, next->id) != QUORUM_ALLOWED)
+    if (quorum_judge_removal(facts->view, &facts->health, next->id) != QUORUM_ALLOWED)
         return wait_for(REASON_RETIRE_QUORUM);
     return decided(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }

@@ -119,7 +119,7 @@ static bool is_another_corrupt(const struct cluster_view *view, struct member_id
 
 static struct admin_decision remove_voter(const struct leave_facts *cluster, const struct member *member)
 {
-    enum quorum_verdict verdict = quorum_judge(cluster->view, &cluster->health, QUORUM_REMOVE, member->id);
+    enum quorum_verdict verdict = quorum_judge_removal(cluster->view, &cluster->health, member->id);
     struct admin_decision objection = {0};
     struct leave_facts leaving;
     struct member_id next;

@@ -31,7 +31,7 @@ struct dead_decision dead_decide(struct dead_watch *watch, struct member_id targ
         return decided(DEAD_WAIT, reasons->wait);
     if (facts->gauge != CONNECTIVITY_DISCONNECTED)
         return decided(DEAD_READ_PEER_METRICS, reasons->wait);
-    if (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, target) != QUORUM_ALLOWED)
+    if (quorum_judge_removal(facts->view, &facts->health, target) != QUORUM_ALLOWED)
         return decided(DEAD_WAIT, reasons->quorum);
     return decided(DEAD_REMOVE, reasons->remove);
 }

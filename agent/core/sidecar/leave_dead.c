@@ -42,7 +42,7 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 
     if (!member_id_is_known(dead) || !is_gone || gauge == CONNECTIVITY_CONNECTED || facts->is_deadline_over)
         return nothing;
-    if (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, dead) != QUORUM_ALLOWED)
+    if (quorum_judge_removal(facts->view, &facts->health, dead) != QUORUM_ALLOWED)
         return nothing;
     if (gauge != CONNECTIVITY_DISCONNECTED || facts->list_age_ms > LEAVE_LIST_FRESH_MS)
         return wait;

@@ -228,7 +228,7 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
-    switch (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, facts->ours)) {
+    switch (quorum_judge_removal(facts->view, &facts->health, facts->ours)) {
     case QUORUM_ALLOWED:
         break;
     case QUORUM_LAST_VOTER:

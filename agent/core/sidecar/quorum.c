@@ -32,13 +32,13 @@ static struct voters count_voters(const struct member_list *list, const struct q
     return voters;
 }
 
-enum quorum_verdict quorum_judge(const struct cluster_view *view, const struct quorum_health *health,
-                                 enum quorum_change change, struct member_id target)
+enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const struct quorum_health *health,
+                                         struct member_id target)
 {
     struct voters after;
     const struct member *member;
 
-    if (view->live != LIVE_REACHABLE || change == QUORUM_CHANGE_UNKNOWN)
+    if (view->live != LIVE_REACHABLE)
         return QUORUM_UNKNOWN;
     member = member_list_find(&view->list, target);
     if (member == NULL)

@@ -23,11 +23,6 @@ struct quorum_health {
  * observe_health() also queries the remaining members. */
 void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out);
 
-enum quorum_change {
-    QUORUM_CHANGE_UNKNOWN = 0, /* never allowed */
-    QUORUM_REMOVE,
-};
-
 enum quorum_verdict {
     QUORUM_UNKNOWN = 0, /* no linearizable read: decide nothing */
     QUORUM_ALLOWED,
@@ -36,7 +31,7 @@ enum quorum_verdict {
     QUORUM_NO_SUCH_MEMBER, /* nothing to do */
 };
 
-enum quorum_verdict quorum_judge(const struct cluster_view *view, const struct quorum_health *health,
-                                 enum quorum_change change, struct member_id target);
+enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const struct quorum_health *health,
+                                         struct member_id target);
 
 #endif
