@@ -75,8 +75,8 @@ static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, e
     size_t name = strlen(bucket);
     bool starts_with_bucket = strncmp(endpoint->host, bucket, name) == 0 && endpoint->host[name] == '.';
 
-    if (ends_with(endpoint->host, endpoint->host_bytes,
-                  usual_port)) /* proxies drop it from the Host header, which is signed */
+    /* Proxies drop the default port from the Host header, which is signed. */
+    if (ends_with(endpoint->host, endpoint->host_bytes, usual_port))
         endpoint->host_bytes -= strlen(usual_port);
     if ((starts_with_bucket && addressing != S3_ADDRESSING_PATH && strncmp(endpoint->host + name, ".s3.", 4) == 0) ||
         (ends_with(endpoint->path, endpoint->path_bytes, bucket) &&
@@ -156,8 +156,7 @@ static bool select_identity(const struct s3_settings *settings, char *const envi
     if (out->identity.kind == S3_IDENTITY_UNKNOWN)
         return store_refuse(err, "no S3 credentials are configured",
                             "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the "
-                            "pod an IAM role and "
-                            "restart it; or set --s3-identity to ec2 or gke");
+                            "pod an IAM role and restart it; or set --s3-identity to ec2 or gke");
     return out->identity.kind != S3_IDENTITY_GKE || check_bearer(out, err);
 }
 
@@ -179,4 +178,9 @@ bool s3_access_read(const char *bucket, const struct s3_settings *settings, char
            (out->key[0] != '\0' || select_identity(settings, environment, out, err));
 }
 
-void s3_access_erase(struct s3_access *access) { OPENSSL_cleanse(access, sizeof *access); }
+void s3_secret_text_done(struct bounded_text *text)
+{
+    if (text->data != NULL)
+        OPENSSL_cleanse(text->data, text->length_bytes);
+    bounded_text_done(text);
+}

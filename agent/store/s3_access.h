@@ -4,6 +4,7 @@
 
 #include "s3_identity.h"
 #include "usher/store/location.h"
+#include "usher/util/bounded_text.h"
 #include "usher/util/deadline.h"
 
 enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_REGION_BYTES = 64 };
@@ -34,6 +35,7 @@ USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_setting
  * If there are none, it succeeds and leaves the key empty. */
 USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[],
                                           struct s3_access *out, struct usher_error *err);
-void s3_access_erase(struct s3_access *access);
+/* Like bounded_text_done(), but erases the text first. */
+void s3_secret_text_done(struct bounded_text *text);
 
 #endif

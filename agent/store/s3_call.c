@@ -150,7 +150,7 @@ static bool set_url_and_headers(struct s3_call *call)
     bool is_set;
 
     bounded_text_init(&url, 32 * 1024);
-    (void)bounded_text_printf(&url, "%s%s", call->access->base, "/");
+    (void)bounded_text_printf(&url, "%s/", call->access->base);
     s3_encode(call->request.key, "/", &url);
     is_set = !url.overflowed &&
              (call->access->identity.kind == S3_IDENTITY_GKE
@@ -183,26 +183,30 @@ static bool set_method(struct s3_call *call)
            curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
 }
 
+bool s3_set_common_options(CURL *easy, const struct s3_access *access, char problem[CURL_ERROR_SIZE])
+{
+    return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
+           (access->cacert[0] == '\0' || curl_easy_setopt(easy, CURLOPT_CAINFO, access->cacert) == CURLE_OK) &&
+           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, problem) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
+}
+
 /* libcurl honors the standard proxy variables here, because the bucket may be outside the local network. */
 static bool set_transport_options(struct s3_call *call)
 {
     CURL *easy = call->easy;
 
-    return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
-           (call->access->cacert[0] == '\0' ||
-            curl_easy_setopt(easy, CURLOPT_CAINFO, call->access->cacert) == CURLE_OK) &&
-           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+    return s3_set_common_options(easy, call->access, call->problem) &&
            curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->problem) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_WRITEDATA, call) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
+           curl_easy_setopt(easy, CURLOPT_WRITEDATA, call) == CURLE_OK;
 }
 
 bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const struct store_limits *limits,
@@ -223,10 +227,8 @@ void s3_call_end(struct s3_call *call)
 {
     if (call->multi != NULL && call->easy != NULL)
         curl_multi_remove_handle(call->multi, call->easy);
-    if (call->easy != NULL)
-        curl_easy_cleanup(call->easy);
-    if (call->multi != NULL)
-        curl_multi_cleanup(call->multi);
+    curl_easy_cleanup(call->easy);
+    curl_multi_cleanup(call->multi);
     for (struct curl_slist *header = call->headers; header != NULL; header = header->next)
         OPENSSL_cleanse(header->data, strlen(header->data));
     curl_slist_free_all(call->headers);
@@ -316,8 +318,8 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     while (call->piece_bytes > 0 && !call->is_over)
         if (!step(call))
             return false;
-    call->is_unconfirmed = call->piece_bytes > 0 && call->status >= 200 &&
-                           call->status < 300; /* The server cannot have stored data that it did not read. */
+    /* The server cannot have stored data that it did not read. */
+    call->is_unconfirmed = call->piece_bytes > 0 && call->status >= 200 && call->status < 300;
     return call->piece_bytes == 0;
 }
 
@@ -359,10 +361,14 @@ bool s3_call_has_response(const struct s3_call *call)
 
 bool s3_call_has_code(const struct s3_call *call, const char *code)
 {
-    const char *at = bounded_text_c(&call->reply);
     char found[64];
 
-    return s3_element(&at, "Code", found, sizeof found) && strcmp(found, code) == 0;
+    return s3_element(bounded_text_c(&call->reply), "Code", found, sizeof found) && strcmp(found, code) == 0;
+}
+
+bool s3_call_mentions(const struct s3_call *call, const char *text)
+{
+    return strcasestr(bounded_text_c(&call->reply), text) != NULL;
 }
 
 /* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage
@@ -383,9 +389,7 @@ bool s3_call_needs_renewal(const struct s3_call *call)
 /* A server without a key service says NotImplemented about the encryption headers too. */
 bool s3_call_rejects_condition(const struct s3_call *call)
 {
-    const char *reply = bounded_text_c(&call->reply);
-
-    return call->request.is_conditional && s3_call_has_response(call) && strcasestr(reply, "encryption") == NULL &&
+    return call->request.is_conditional && s3_call_has_response(call) && !s3_call_mentions(call, "encryption") &&
            (call->status == 501 || s3_call_has_code(call, "NotImplemented") ||
-            (call->status == 400 && strcasestr(reply, "If-None-Match") != NULL));
+            (call->status == 400 && s3_call_mentions(call, "If-None-Match")));
 }

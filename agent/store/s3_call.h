@@ -70,14 +70,17 @@ void s3_call_end(struct s3_call *call);
 /* The value of a response header, or "". Valid until the next call of this function or s3_call_end(). */
 const char *s3_call_header(const struct s3_call *call, const char *name);
 
-/* The next four examine a failed call. This one returns true if its HTTP status is valid; an error response counts
+/* The next five examine a failed call. This one returns true if its HTTP status is valid; an error response counts
  * even if the connection then broke. */
 bool s3_call_has_response(const struct s3_call *call);
 bool s3_call_has_code(const struct s3_call *call, const char *code);
+bool s3_call_mentions(const struct s3_call *call, const char *text); /* in the response body, in any case */
 /* The server rejects the temporary credentials of an identity. */
 bool s3_call_needs_renewal(const struct s3_call *call);
 bool s3_call_rejects_condition(const struct s3_call *call); /* the server does not support If-None-Match */
 
+/* Sets the libcurl options that requests to S3 and to the credential services share. `problem` is borrowed. */
+USHER_MUST_CHECK bool s3_set_common_options(CURL *easy, const struct s3_access *access, char problem[CURL_ERROR_SIZE]);
 /* Percent-encodes `text`: every byte becomes %XX, except letters, digits, -._~ and the characters in `also_kept`. */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
 

@@ -1,6 +1,5 @@
 /* Finds the static credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or
  * restore. */
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -91,8 +90,7 @@ static bool refuse_empty_profile(const char *path, const char *profile, struct u
     snprintf(what, sizeof what, "%.1000s has no credentials for the profile %.100s", path, profile);
     return store_refuse(err, what,
                         "add aws_access_key_id = KEY and aws_secret_access_key = SECRET under [PROFILE] in that file, "
-                        "or select another "
-                        "profile with AWS_PROFILE");
+                        "or select another profile with AWS_PROFILE");
 }
 
 static bool read_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
@@ -114,9 +112,7 @@ static bool read_file(const char *path, const char *profile, struct s3_access *o
     case TEXT_FILE_UNREADABLE:
         break;
     }
-    if (text.data != NULL)
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
+    s3_secret_text_done(&text);
     return is_read;
 }
 
@@ -145,9 +141,7 @@ static bool read_mounted_file(const char *directory, const char *name, char *out
     state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
     is_read = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
               copy_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);
-    if (text.data != NULL)
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
+    s3_secret_text_done(&text);
     return is_read;
 }
 

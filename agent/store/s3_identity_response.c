@@ -41,7 +41,7 @@ static bool parse_expiration(const char *text, int64_t now_s, int64_t *out_lifet
 /* A value that fills the buffer may have been truncated. */
 static bool copy_element(const char *xml, const char *name, char *out, size_t out_bytes)
 {
-    return s3_element(&xml, name, out, out_bytes) && strlen(out) + 1 < out_bytes && is_token(out);
+    return s3_element(xml, name, out, out_bytes) && strlen(out) + 1 < out_bytes && is_token(out);
 }
 
 static bool copy_field(const json_t *object, const char *name, char *out, size_t out_bytes)
@@ -144,12 +144,10 @@ void s3_identity_parse_refusal(long status, const char *body, const char *sent_t
 {
     json_t *object = json_loads(body, 0, NULL);
     char code[64] = "", message[S3_REFUSAL_BYTES - sizeof code - 2] = "";
-    const char *at = body;
     size_t length;
 
-    (void)s3_element(&at, "Code", code, sizeof code);
-    at = body;
-    (void)s3_element(&at, "Message", message, sizeof message);
+    (void)s3_element(body, "Code", code, sizeof code);
+    (void)s3_element(body, "Message", message, sizeof message);
     copy_either(object, "Code", "code", code, sizeof code);
     copy_either(object, "Message", "message", message, sizeof message);
     if (status >= 400 && object == NULL &&

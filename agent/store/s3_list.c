@@ -29,11 +29,6 @@ struct listing {
     bool is_complete;
 };
 
-static bool element_of(const char *xml, const char *name, char *out, size_t out_bytes)
-{
-    return s3_element(&xml, name, out, out_bytes);
-}
-
 static int64_t read_time(const char *text)
 {
     struct tm utc = {0};
@@ -46,7 +41,7 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
     char key[STORE_PATH_BYTES], value[64], *name = key + strlen(listing->prefix);
     struct folder_item item = {.name = name, .is_folder = is_folder};
 
-    if (!element_of(element, is_folder ? "Prefix" : "Key", key, sizeof key))
+    if (!s3_element(element, is_folder ? "Prefix" : "Key", key, sizeof key))
         return usher_error_set(err, "%s lists an object without its key", listing->s3->access.host);
     if (strcmp(key, listing->last) > 0)
         memcpy(listing->last, key, sizeof key);
@@ -55,12 +50,12 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
         return true;
     if (is_folder)
         name[strcspn(name, "/")] = '\0';
-    if (name[0] == '\0' ||
-        strchr(name, '/') != NULL) /* the folder's own placeholder, or the server ignores the delimiter */
+    /* Skip the folder's own placeholder, and nested keys from a server that ignores the delimiter. */
+    if (name[0] == '\0' || strchr(name, '/') != NULL)
         return true;
-    if (element_of(element, "Size", value, sizeof value))
+    if (s3_element(element, "Size", value, sizeof value))
         item.bytes = strtoull(value, NULL, 10);
-    if (element_of(element, "LastModified", value, sizeof value))
+    if (s3_element(element, "LastModified", value, sizeof value))
         item.modified_s = read_time(value);
     return listing->visitor->visit(listing->visitor->self, &item, err);
 }
@@ -69,7 +64,7 @@ static bool visit_all(struct listing *listing, const char *page, bool are_folder
 {
     char element[ELEMENT_BYTES];
 
-    while (s3_element_raw(&page, are_folders ? "CommonPrefixes" : "Contents", element, sizeof element))
+    while (s3_next_element(&page, are_folders ? "CommonPrefixes" : "Contents", element, sizeof element))
         if (!visit(listing, element, are_folders, err))
             return false;
     return true;
@@ -86,9 +81,9 @@ static bool incomplete(const struct listing *listing, const char *seen, struct u
 static bool find_next_page(struct listing *listing, const char *page, struct usher_error *err)
 {
     char truncated[16], token[TOKEN_BYTES] = "";
-    bool has_flag = element_of(page, "IsTruncated", truncated, sizeof truncated);
+    bool has_flag = s3_element(page, "IsTruncated", truncated, sizeof truncated);
 
-    (void)element_of(page, "NextContinuationToken", token, sizeof token);
+    (void)s3_element(page, "NextContinuationToken", token, sizeof token);
     listing->is_complete = has_flag && strcasestr(truncated, "false") != NULL;
     if (listing->is_complete)
         return true;
@@ -120,25 +115,22 @@ static void write_query(const struct listing *listing, struct bounded_text *quer
     s3_encode(listing->visitor->prefix, "", query);
 }
 
-static bool read_page(struct listing *listing, const char *page, struct usher_error *err)
-{
-    return visit_all(listing, page, false, err) && visit_all(listing, page, true, err) &&
-           find_next_page(listing, page, err);
-}
-
 static bool list_page(struct listing *listing, struct usher_error *err)
 {
     struct s3_request request = {
         .method = "GET", .key = "", .result = "</ListBucketResult>", .max_reply_bytes = PAGE_BYTES};
     struct bounded_text query;
     struct s3_call call;
+    const char *page;
     bool is_done;
 
     bounded_text_init(&query, QUERY_BYTES);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
-    is_done = s3_execute(listing->s3, &request, listing->folder, listing->limits, &call, err) &&
-              read_page(listing, bounded_text_c(&call.reply), err);
+    is_done = s3_execute(listing->s3, &request, listing->folder, listing->limits, &call, err);
+    page = bounded_text_c(&call.reply);
+    is_done = is_done && visit_all(listing, page, false, err) && visit_all(listing, page, true, err) &&
+              find_next_page(listing, page, err);
     s3_call_end(&call);
     bounded_text_done(&query);
     return is_done;

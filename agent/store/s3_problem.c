@@ -12,80 +12,69 @@ enum { MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
 /* In `headline` and `next`, %p is the location, %b the bucket, %h the server and %i the identity. */
 struct advice {
-    const char *code, *headline, *next;
+    const char *headline, *next;
 };
 
-static const struct advice by_code[] = {
-    {"InvalidAccessKeyId", "%h does not recognize the access key ID",
-     "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
-    {"SignatureDoesNotMatch", "the secret access key does not match the access key ID", "check AWS_SECRET_ACCESS_KEY"},
-    {"ExpiredToken", "the session token for S3 has expired", "provide new credentials"},
-    {"InvalidToken", "the session token does not match the S3 credentials",
-     "check AWS_SESSION_TOKEN: only temporary credentials have one"},
-    {"PathStyleDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"SecondLevelDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"InvalidPathAccess", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"VirtualHostDomainRequired", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"AllAccessDisabled", "all access to the bucket %b is disabled", "contact the provider or the bucket's owner"},
-    {"AccountProblem", "the provider has blocked the account of the bucket %b", "contact the provider"},
-    {"XMinioAdminBucketQuotaExceeded", "the bucket %b is full",
-     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
-    {"NoSuchBucket", "the bucket %b does not exist at %h", "create the bucket, or correct s3://BUCKET/PREFIX"},
-    {"NoSuchKey", "%p does not exist", "check its name"},
-    {"PreconditionFailed", "%p already exists, and was not overwritten", "give the new snapshot another name"},
-    {"ConditionalRequestConflict", "another client is writing %p at the same time",
-     "check whether that upload succeeded, or use another name"},
-    {"InvalidObjectState", "%p is in an archive storage class, and cannot be read directly",
-     "restore the object in S3 first (RestoreObject)"},
-    {"EntityTooLarge", "the snapshot exceeds the object size limit of %h",
-     "raise that limit, or reduce the database size with `etcd-usher defrag`"},
-    {"QuotaExceeded", "the bucket %b is full",
-     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
-    {"XMinioStorageFull", "%h is out of storage space",
-     "free up space there, for example with a lifecycle rule that deletes old snapshots"},
-    {"RequestTimeout", "%h timed out waiting for data", "try again; if it recurs, etcd or this machine is too slow"},
-    {"SlowDown", "%h is busy", "try again"},
-    {"ServiceUnavailable", "%h is busy", "try again"},
-    {"InternalError", "%h reported an internal error", "try again, and check the server's log"},
-};
-
-/* Used if the response has no error code, or an unknown one. */
+/* A row matches by its error code. If no row does, a row matches by its HTTP status. */
 static const struct {
-    long status;
-    struct advice advice;
-} by_status[] = {
-    {404, {NULL, "%p does not exist", "check its name and the S3 endpoint"}},
-    {412, {NULL, "%p already exists, and was not overwritten", "give the new snapshot another name"}},
-    {407,
-     {NULL, "the proxy for %h requires authentication",
-      "add the credentials to the proxy variable, or add the server to NO_PROXY"}},
-    {413,
-     {NULL, "%h, or a proxy in front of it, limits the size of a request",
-      "allow at least 9 MB (in nginx: client_max_body_size)"}},
-    {429, {NULL, "%h is busy", "try again"}},
-    {507,
-     {NULL, "%h is out of storage space",
-      "free up space there, for example with a lifecycle rule that deletes old snapshots"}},
-    {500, {NULL, "%h reported an internal error", "try again, and check the server's log"}},
-    {502, {NULL, "a gateway or proxy cannot reach %h", "try again"}},
-    {503, {NULL, "%h is busy", "try again"}},
-    {504, {NULL, "a gateway or proxy cannot reach %h", "try again"}},
+    const char *code; /* NULL = none */
+    long status;      /* 0 = none */
+    const char *headline, *next;
+} by_response[] = {
+    {"InvalidAccessKeyId", 0, "%h does not recognize the access key ID",
+     "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
+    {"SignatureDoesNotMatch", 0, "the secret access key does not match the access key ID",
+     "check AWS_SECRET_ACCESS_KEY"},
+    {"ExpiredToken", 0, "the session token for S3 has expired", "provide new credentials"},
+    {"InvalidToken", 0, "the session token does not match the S3 credentials",
+     "check AWS_SESSION_TOKEN: only temporary credentials have one"},
+    {"PathStyleDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"SecondLevelDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"InvalidPathAccess", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"VirtualHostDomainRequired", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"AllAccessDisabled", 0, "all access to the bucket %b is disabled", "contact the provider or the bucket's owner"},
+    {"AccountProblem", 0, "the provider has blocked the account of the bucket %b", "contact the provider"},
+    {"XMinioAdminBucketQuotaExceeded", 0, "the bucket %b is full",
+     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
+    {"NoSuchBucket", 0, "the bucket %b does not exist at %h", "create the bucket, or correct s3://BUCKET/PREFIX"},
+    {"NoSuchKey", 0, "%p does not exist", "check its name"},
+    {"PreconditionFailed", 412, "%p already exists, and was not overwritten", "give the new snapshot another name"},
+    {"ConditionalRequestConflict", 0, "another client is writing %p at the same time",
+     "check whether that upload succeeded, or use another name"},
+    {"InvalidObjectState", 0, "%p is in an archive storage class, and cannot be read directly",
+     "restore the object in S3 first (RestoreObject)"},
+    {"EntityTooLarge", 0, "the snapshot exceeds the object size limit of %h",
+     "raise that limit, or reduce the database size with `etcd-usher defrag`"},
+    {"QuotaExceeded", 0, "the bucket %b is full",
+     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
+    {"XMinioStorageFull", 507, "%h is out of storage space",
+     "free up space there, for example with a lifecycle rule that deletes old snapshots"},
+    {"RequestTimeout", 0, "%h timed out waiting for data", "try again; if it recurs, etcd or this machine is too slow"},
+    {"SlowDown", 429, "%h is busy", "try again"},
+    {"ServiceUnavailable", 503, "%h is busy", "try again"},
+    {"InternalError", 500, "%h reported an internal error", "try again, and check the server's log"},
+    {NULL, 404, "%p does not exist", "check its name and the S3 endpoint"},
+    {NULL, 407, "the proxy for %h requires authentication",
+     "add the credentials to the proxy variable, or add the server to NO_PROXY"},
+    {NULL, 413, "%h, or a proxy in front of it, limits the size of a request",
+     "allow at least 9 MB (in nginx: client_max_body_size)"},
+    {NULL, 502, "a gateway or proxy cannot reach %h", "try again"},
+    {NULL, 504, "a gateway or proxy cannot reach %h", "try again"},
 };
 
 static const struct {
     CURLcode result;
-    struct advice advice;
+    const char *headline, *next;
 } by_result[] = {
-    {CURLE_COULDNT_RESOLVE_HOST, {NULL, "cannot resolve %h", "check the S3 endpoint and this machine's DNS"}},
-    {CURLE_COULDNT_CONNECT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
-    {CURLE_OPERATION_TIMEDOUT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
-    {CURLE_PEER_FAILED_VERIFICATION,
-     {NULL, "the certificate of %h is not trusted", "specify its CA with --s3-cacert or AWS_CA_BUNDLE"}},
-    {CURLE_SSL_CACERT_BADFILE,
-     {NULL, "cannot read the CA file for %h", "check that --s3-cacert or AWS_CA_BUNDLE names a readable PEM file"}},
-    {CURLE_SSL_CONNECT_ERROR,
-     {NULL, "the TLS handshake with %h failed",
-      "check the S3 endpoint: if the server does not use TLS, it must begin with http://"}},
+    {CURLE_COULDNT_RESOLVE_HOST, "cannot resolve %h", "check the S3 endpoint and this machine's DNS"},
+    {CURLE_COULDNT_CONNECT, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"},
+    {CURLE_OPERATION_TIMEDOUT, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"},
+    {CURLE_PEER_FAILED_VERIFICATION, "the certificate of %h is not trusted",
+     "specify its CA with --s3-cacert or AWS_CA_BUNDLE"},
+    {CURLE_SSL_CACERT_BADFILE, "cannot read the CA file for %h",
+     "check that --s3-cacert or AWS_CA_BUNDLE names a readable PEM file"},
+    {CURLE_SSL_CONNECT_ERROR, "the TLS handshake with %h failed",
+     "check the S3 endpoint: if the server does not use TLS, it must begin with http://"},
 };
 
 struct response {
@@ -96,15 +85,13 @@ struct response {
 
 static void parse_response(struct response *response)
 {
-    const char *text = bounded_text_c(&response->call->reply), *at = text;
+    const char *text = bounded_text_c(&response->call->reply);
 
-    (void)s3_element(&at, "Code", response->code, sizeof response->code);
-    at = text;
-    (void)s3_element(&at, "Message", response->message, sizeof response->message);
+    (void)s3_element(text, "Code", response->code, sizeof response->code);
+    (void)s3_element(text, "Message", response->message, sizeof response->message);
     while (response->message[0] != '\0' && response->message[strlen(response->message) - 1] == '.')
         response->message[strlen(response->message) - 1] = '\0';
-    at = text;
-    if (!s3_element(&at, "Region", response->region, sizeof response->region))
+    if (!s3_element(text, "Region", response->region, sizeof response->region))
         snprintf(response->region, sizeof response->region, "%s",
                  s3_call_header(response->call, "x-amz-bucket-region"));
 }
@@ -177,21 +164,21 @@ static bool mentions(const struct response *response, const char *text)
 static const struct advice *advice_by_message(const struct response *response, bool reads)
 {
     static const struct advice kms = {
-        NULL, "the KMS key for %p cannot be used",
+        "the KMS key for %p cannot be used",
         "check that the key exists and is enabled; writing needs kms:GenerateDataKey on it, and reading and "
         "multipart uploads need kms:Decrypt"};
     static const struct advice encryption = {
-        NULL, "%h rejects the encryption settings for %p",
+        "%h rejects the encryption settings for %p",
         "make --s3-sse and --s3-sse-kms-key-id match what the server and the bucket support; "
         "customer-provided keys (SSE-C) are not supported"};
     static const struct advice denied_write = {
-        NULL, "a policy explicitly denies writing %p",
+        "a policy explicitly denies writing %p",
         "check its conditions: if it requires encryption, set --s3-sse and --s3-sse-kms-key-id to "
         "match; it may also require HTTPS or a certain network"};
-    static const struct advice denied_read = {NULL, "a policy explicitly denies reading %p",
+    static const struct advice denied_read = {"a policy explicitly denies reading %p",
                                               "check its conditions, such as the principal, HTTPS or the network"};
     static const struct advice condition = {
-        NULL, "%h does not support conditional writes, so an existing snapshot could be overwritten",
+        "%h does not support conditional writes, so an existing snapshot could be overwritten",
         "give a prefix instead of a single object name: each snapshot then gets a unique name"};
 
     if (s3_call_rejects_condition(response->call))
@@ -214,8 +201,7 @@ static const char *permissions_for(enum s3_identity_kind kind, bool reads)
                        "instance's access scopes";
     return reads ? "allow the role s3:GetObject and s3:ListBucket on the bucket %b"
                  : "allow the role s3:PutObject on the bucket %b; if it has that, check whether the bucket policy "
-                   "requires encryption "
-                   "(--s3-sse)";
+                   "requires encryption (--s3-sse)";
 }
 
 static bool report_denied(const struct response *response, bool reads, const char *seen, struct usher_error *err)
@@ -275,14 +261,14 @@ static bool explain_response(const struct response *response, struct usher_error
     if (status == 404 && response->call->access->host_may_be_bucket)
         return report(response, "%p does not exist", seen,
                       "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
-    for (size_t i = 0; i < sizeof by_code / sizeof by_code[0]; i++)
-        if (strcmp(response->code, by_code[i].code) == 0)
-            return report(response, by_code[i].headline, seen, by_code[i].next, err);
+    for (size_t i = 0; i < sizeof by_response / sizeof by_response[0]; i++)
+        if (by_response[i].code != NULL && strcmp(response->code, by_response[i].code) == 0)
+            return report(response, by_response[i].headline, seen, by_response[i].next, err);
     if (status == 401 || status == 403)
         return report_denied(response, reads, seen, err);
-    for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
-        if (status == by_status[i].status && (reads || status != 404)) /* a write does not need an existing object */
-            return report(response, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
+    for (size_t i = 0; i < sizeof by_response / sizeof by_response[0]; i++)
+        if (status != 0 && status == by_response[i].status && (reads || status != 404)) /* a write needs no object */
+            return report(response, by_response[i].headline, seen, by_response[i].next, err);
     return report(response, "%h rejected the request", seen,
                   response->code[0] != '\0' ? "look up this error code in the server's documentation"
                                             : "check that --s3-endpoint is the S3 API",
@@ -355,7 +341,7 @@ static bool explain_transport_error(const struct response *response, struct ushe
             "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
-            return report(response, by_result[i].advice.headline, cause, by_result[i].advice.next, err);
+            return report(response, by_result[i].headline, cause, by_result[i].next, err);
     snprintf(seen, sizeof seen, "after %.1f MB: %s", (double)(call->sent_bytes + call->taken_bytes) / 1e6, cause);
     return report(response, "the connection to %h was lost", seen, "try again", err);
 }

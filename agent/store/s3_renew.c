@@ -46,8 +46,7 @@ static const struct {
          "allow HTTPS to STS in firewalls and network policies, or set AWS_ENDPOINT_URL_STS; a private CA goes into "
          "--s3-cacert",
          "check that the role's trust policy allows sts:AssumeRoleWithWebIdentity for this ServiceAccount, and that "
-         "the "
-         "cluster's OIDC provider is registered in IAM"},
+         "the cluster's OIDC provider is registered in IAM"},
     [S3_IDENTITY_CONTAINER] =
         {"the container credentials endpoint",
          "check that the EKS Pod Identity agent runs on this node, and that network policies allow egress to it",
@@ -146,22 +145,15 @@ static bool set_options(CURL *easy, struct attempt *attempt)
     bool is_sts = access->identity.kind == S3_IDENTITY_WEB,
          may_use_proxy = is_sts && strncmp(attempt->url, "https://", 8) == 0;
 
-    return curl_easy_setopt(easy, CURLOPT_URL, attempt->url) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
+    return s3_set_common_options(easy, access, attempt->problem) &&
+           curl_easy_setopt(easy, CURLOPT_URL, attempt->url) == CURLE_OK &&
            (may_use_proxy || curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK) &&
-           curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
-           (access->cacert[0] == '\0' || curl_easy_setopt(easy, CURLOPT_CAINFO, access->cacert) == CURLE_OK) &&
-           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)(is_sts ? STS_TIMEOUT_MS : NODE_TIMEOUT_MS)) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, check_limits) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_XFERINFODATA, attempt) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, collect) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_WRITEDATA, attempt) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, attempt->problem) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
+           curl_easy_setopt(easy, CURLOPT_WRITEDATA, attempt) == CURLE_OK;
 }
 
 static int64_t date_of(CURL *easy)
@@ -234,9 +226,7 @@ static bool read_token_file(struct attempt *attempt, struct usher_error *err)
             err, "the token file %.1000s does not exist" TEXT_NEXT "mount the projected ServiceAccount token there",
             path);
     is_read = state == TEXT_FILE_READ && set_token(attempt, path, bounded_text_c(&text), text.length_bytes, err);
-    if (text.data != NULL)
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
+    s3_secret_text_done(&text);
     return is_read;
 }
 
@@ -257,9 +247,7 @@ static bool request_web(struct attempt *attempt, struct usher_error *err)
     s3_encode(attempt->token, "", &form);
     is_done = form.overflowed ? usher_error_set(err, "out of memory")
                               : request(attempt, "POST", "", bounded_text_c(&form), err);
-    if (form.data != NULL)
-        OPENSSL_cleanse(form.data, form.length_bytes);
-    bounded_text_done(&form);
+    s3_secret_text_done(&form);
     return is_done;
 }
 

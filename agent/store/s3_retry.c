@@ -24,12 +24,9 @@ enum s3_failure s3_failure_of_result(CURLcode result)
 
 enum s3_failure s3_failure_of_status(long status)
 {
-    static const long statuses[] = {408, 429, 500, 502, 503, 504};
+    bool is_transient = status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
 
-    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++)
-        if (status == statuses[i])
-            return S3_FAILURE_TRANSIENT;
-    return S3_FAILURE_UNKNOWN;
+    return is_transient ? S3_FAILURE_TRANSIENT : S3_FAILURE_UNKNOWN;
 }
 
 /* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200.

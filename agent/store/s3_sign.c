@@ -6,18 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/store/result_json.h"
 #include "usher/util/bounded_text.h"
 
-enum { HEX_BYTES = 2 * SHA256_DIGEST_LENGTH + 1, NAMES_BYTES = 384, CANONICAL_BYTES = 64 * 1024 };
-
-static void write_hex(const unsigned char digest[SHA256_DIGEST_LENGTH], char out[HEX_BYTES])
-{
-    for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++)
-        snprintf(out + 2 * i, 3, "%02x", digest[i]);
-}
+enum { NAMES_BYTES = 384, CANONICAL_BYTES = 64 * 1024 };
 
 static bool hash_canonical_request(const struct s3_signed_request *request, char out_names[NAMES_BYTES],
-                                   char out_hash[HEX_BYTES])
+                                   char out_hash[STORE_SUM_TEXT_BYTES])
 {
     unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
     struct bounded_text text;
@@ -36,15 +31,13 @@ static bool hash_canonical_request(const struct s3_signed_request *request, char
     }
     is_done = bounded_text_printf(&text, "\n%s\n" S3_UNSIGNED_PAYLOAD, out_names) && /* fails if any addition did */
               EVP_Digest(text.data, text.length_bytes, digest, NULL, EVP_sha256(), NULL) == 1;
-    write_hex(digest, out_hash);
-    if (text.data != NULL) /* it holds the session token */
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
+    store_sum_text(digest, out_hash);
+    s3_secret_text_done(&text); /* it holds the session token */
     return is_done;
 }
 
 /* Each HMAC is the key of the next. */
-static bool chain_hmacs(const char *secret, const char *const texts[], size_t count, char out[HEX_BYTES])
+static bool chain_hmacs(const char *secret, const char *const texts[], size_t count, char out[STORE_SUM_TEXT_BYTES])
 {
     unsigned char key[S3_KEY_BYTES + 8], digest[SHA256_DIGEST_LENGTH] = {0};
     int key_bytes = snprintf((char *)key, sizeof key, "AWS4%s", secret);
@@ -56,14 +49,15 @@ static bool chain_hmacs(const char *secret, const char *const texts[], size_t co
         memcpy(key, digest, sizeof digest);
         key_bytes = sizeof digest;
     }
-    write_hex(digest, out);
+    store_sum_text(digest, out);
     OPENSSL_cleanse(key, sizeof key);
     return is_done;
 }
 
 bool s3_sign(const struct s3_access *access, const struct s3_signed_request *request, char out[S3_AUTHORIZATION_BYTES])
 {
-    char names[NAMES_BYTES], hash[HEX_BYTES], signature[HEX_BYTES], date[9], scope[S3_REGION_BYTES + 32], to_sign[256];
+    char names[NAMES_BYTES], hash[STORE_SUM_TEXT_BYTES], signature[STORE_SUM_TEXT_BYTES], date[9],
+        scope[S3_REGION_BYTES + 32], to_sign[256];
     const char *const texts[] = {date, access->region, "s3", "aws4_request", to_sign};
 
     if (!hash_canonical_request(request, names, hash))

@@ -16,11 +16,6 @@
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 
 /* --- interpreting error responses --------------------------------------------------------------------------------- */
-static bool mentions(const struct s3_call *call, const char *text)
-{
-    return strcasestr(bounded_text_c(&call->reply), text) != NULL;
-}
-
 /* If-None-Match may be dropped only for a generated name, which cannot belong to an older snapshot. */
 static bool drop_condition(struct s3 *s3, const struct s3_call *call)
 {
@@ -33,9 +28,9 @@ static bool drop_condition(struct s3 *s3, const struct s3_call *call)
 /* Object Lock requires Content-MD5, and proxies limit the size of a request. */
 static bool needs_buffering(const struct s3_call *call)
 {
-    return s3_call_has_response(call) &&
-           ((call->status == 400 && (mentions(call, "Content-MD5") || s3_call_has_code(call, "MissingContentMD5"))) ||
-            call->status == 413 || s3_call_has_code(call, "EntityTooLarge"));
+    return s3_call_has_response(call) && ((call->status == 400 && (s3_call_mentions(call, "Content-MD5") ||
+                                                                   s3_call_has_code(call, "MissingContentMD5"))) ||
+                                          call->status == 413 || s3_call_has_code(call, "EntityTooLarge"));
 }
 
 static bool exists_already(const struct s3 *s3, struct usher_error *err)
@@ -59,8 +54,8 @@ static bool record_failure(struct s3 *s3, const struct s3_call *call, struct ush
     bool has_response = s3_call_has_response(call);
 
     s3->write.is_taken = has_response && (call->status == 412 || s3_call_has_code(call, "ConditionalRequestConflict"));
-    if (has_response &&
-        s3_call_has_code(call, "NoSuchUpload")) /* it was aborted, or completed by an attempt that got no response */
+    /* The upload was aborted, or completed by an attempt that got no response. */
+    if (has_response && s3_call_has_code(call, "NoSuchUpload"))
         s3->write.failure = S3_FAILURE_TRANSIENT;
     return s3->write.is_taken && s3->mode.may_be_stored ? exists_already(s3, err) : false;
 }
@@ -94,7 +89,7 @@ static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_err
     char key[STORE_BUCKET_BYTES + STORE_PATH_BYTES], misplaced[sizeof key];
 
     snprintf(misplaced, sizeof misplaced, "%s/%s", s3->write.target->bucket, s3->write.target->path);
-    return !s3_element(&reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
+    return !s3_element(reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
            usher_error_set(err,
                            "the S3 endpoint also contains the bucket name" TEXT_SEEN
                            "%s would store the key %s" TEXT_NEXT
@@ -113,15 +108,15 @@ static bool begin_parts(struct s3 *s3, struct usher_error *err)
     struct s3_call call;
     char id[sizeof s3->write.upload / 3] = "";
     bool is_done = send_request(s3, &request, &call, err);
-    const char *at = bounded_text_c(&call.reply);
+    const char *reply = bounded_text_c(&call.reply);
 
     bounded_text_init(&upload, sizeof s3->write.upload - 1);
-    if (is_done && s3_element(&at, "UploadId", id, sizeof id))
+    if (is_done && s3_element(reply, "UploadId", id, sizeof id))
         s3_encode(id, "", &upload);
     snprintf(s3->write.upload, sizeof s3->write.upload, "%s", bounded_text_c(&upload));
     is_done =
         is_done && (s3->write.upload[0] != '\0' || usher_error_set(err, "%s returned no UploadId", s3->access.host)) &&
-        confirm_key(s3, bounded_text_c(&call.reply), err) &&
+        confirm_key(s3, reply, err) &&
         (bounded_text_add_c(&s3->write.parts, "<CompleteMultipartUpload>") || usher_error_set(err, "out of memory"));
     bounded_text_done(&upload);
     s3_call_end(&call);

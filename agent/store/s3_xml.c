@@ -28,24 +28,24 @@ static char decode(const char **at)
 {
     static const struct {
         const char *entity;
-        char means;
+        char character;
     } entities[] = {{"&amp;", '&'},   {"&lt;", '<'},  {"&gt;", '>'},  {"&quot;", '"'},
                     {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
 
     for (size_t i = 0; i < sizeof entities / sizeof entities[0]; i++)
         if (strncmp(*at, entities[i].entity, strlen(entities[i].entity)) == 0) {
             *at += strlen(entities[i].entity);
-            return entities[i].means;
+            return entities[i].character;
         }
     return *(*at)++;
 }
 
-bool s3_element(const char **at, const char *name, char *out, size_t out_bytes)
+bool s3_element(const char *xml, const char *name, char *out, size_t out_bytes)
 {
     const char *from, *to;
     size_t used = 0;
 
-    if (!find_content(at, name, &from, &to))
+    if (!find_content(&xml, name, &from, &to))
         return false;
     for (; from < to && used + 1 < out_bytes; used++) {
         out[used] = decode(&from);
@@ -56,7 +56,7 @@ bool s3_element(const char **at, const char *name, char *out, size_t out_bytes)
     return true;
 }
 
-bool s3_element_raw(const char **at, const char *name, char *out, size_t out_bytes)
+bool s3_next_element(const char **at, const char *name, char *out, size_t out_bytes)
 {
     const char *from, *to;
 

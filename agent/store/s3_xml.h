@@ -6,12 +6,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Copies the text of the next element `name` at or after *at, and moves *at behind it. Entities are decoded, control
- * characters become spaces, and the text is truncated to fit. Returns false if there is no such element. */
-bool s3_element(const char **at, const char *name, char *out, size_t out_bytes);
+/* Copies the text of the first element `name`. Entities are decoded, control characters become spaces, and the text is
+ * truncated to fit. Returns false if there is no such element. */
+bool s3_element(const char *xml, const char *name, char *out, size_t out_bytes);
 
-/* Like s3_element(), but copies the content unchanged, so that its children can be searched without running into the
- * next element. */
-bool s3_element_raw(const char **at, const char *name, char *out, size_t out_bytes);
+/* Copies the content of the next element `name` unchanged, so that its children can be searched without running into
+ * the following element, and moves *at behind it. Returns false if there is no such element. */
+bool s3_next_element(const char **at, const char *name, char *out, size_t out_bytes);
 
 #endif

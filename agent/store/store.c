@@ -1,6 +1,7 @@
 #include "usher/store/store.h"
 
 #include <inttypes.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +46,7 @@ void store_close(struct store *store)
         return;
     store_write_end(store);
     if (store->s3 != NULL)
-        s3_access_erase(&store->s3->access);
+        OPENSSL_cleanse(&store->s3->access, sizeof store->s3->access);
     free(store->s3);
     free(store);
 }

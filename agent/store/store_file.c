@@ -54,8 +54,8 @@ static bool visit_entry(DIR *entries, const char *name, const struct folder_visi
         strncmp(name, visitor->prefix, strlen(visitor->prefix)) != 0 ||
         strncmp(name, ATOMIC_FILE_TEMP_PREFIX, strlen(ATOMIC_FILE_TEMP_PREFIX)) == 0)
         return true;
-    if (fstatat(dirfd(entries), name, &entry, 0) !=
-        0) /* unless retention has just deleted it, it may be the newest snapshot */
+    /* Unless retention has just deleted it, an unreadable entry may be the newest snapshot. */
+    if (fstatat(dirfd(entries), name, &entry, 0) != 0)
         return errno == ENOENT || visitor->visit(visitor->self, &item, err);
     item.is_folder = S_ISDIR(entry.st_mode);
     item.bytes = (uint64_t)entry.st_size;
@@ -77,13 +77,6 @@ bool store_file_walk(const char *directory, const struct folder_visitor *visitor
         is_done = usher_error_errno(err, errno, "cannot read %s", directory);
     closedir(entries);
     return is_done;
-}
-
-bool store_file_list(const char *directory, struct name_list *out, struct usher_error *err)
-{
-    const struct folder_visitor visitor = name_list_visitor(out);
-
-    return store_file_walk(directory, &visitor, err);
 }
 
 bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err)
@@ -168,17 +161,16 @@ bool store_prune(struct store *store, const struct snapshot_retention *retention
 
     if (store->location.kind != STORE_FILE || store->location.is_single || retention->keep == 0)
         return true;
-    is_done = store_file_list(store->location.path, &list, err);
+    is_done = store_list_names(store, &list, err);
     deletes = calloc(list.count + 1, sizeof *deletes);
     if (deletes == NULL) {
-        name_list_done(&list);
+        free(list.names);
         return usher_error_set(err, "out of memory");
     }
-    name_list_sort(&list);
     snapshot_retention_decide(retention, list.names, list.count, deletes);
     for (size_t i = 0; i < list.count && is_done; i++)
         is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
     free(deletes);
-    name_list_done(&list);
+    free(list.names);
     return is_done;
 }

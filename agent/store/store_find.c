@@ -1,6 +1,7 @@
 /* Resolves a location to one snapshot: the file or object that it names, or the newest snapshot in the folder. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -146,8 +147,7 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
         usher_error_set(err,
                         "the latest snapshot has a lower revision than an earlier one" TEXT_SEEN
                         "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
-                        "data, or a clock was "
-                        "wrong" TEXT_NEXT "specify the snapshot to use",
+                        "data, or a clock was wrong" TEXT_NEXT "specify the snapshot to use",
                         other_location, location);
     if (err != NULL)
         err->exit = USHER_EXIT_REFUSED;
@@ -177,20 +177,18 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
 bool store_find(struct store *store, struct store_location *out, struct usher_error *err)
 {
     struct name_list list = {0};
-    const struct folder_visitor visitor = name_list_visitor(&list);
     struct folder_item single;
-    bool is_single = store->location.is_single, is_found = is_single || store_walk(store, &visitor, err);
+    bool is_single = store->location.is_single, is_found = is_single || store_list_names(store, &list, err);
 
     store->result = (struct store_result){.reason = !is_found && store_is_absent(store, &store->location)
                                                         ? REASON_STORE_NOT_FOUND
                                                         : REASON_STORE_UNREADABLE};
     if (!is_single && list.count == 0)
         is_found = store_probe_single(store, is_found, &is_single, &single, err);
-    name_list_sort(&list);
     if (is_single)
         *out = store->location;
     else
         is_found = is_found && choose(store, &list, out, err);
-    name_list_done(&list);
+    free(list.names);
     return is_found;
 }

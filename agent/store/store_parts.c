@@ -25,12 +25,6 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
 }
 
 /* --- name lists --------------------------------------------------------------------------------------------------- */
-void name_list_done(struct name_list *list)
-{
-    free(list->names);
-    *list = (struct name_list){0};
-}
-
 static bool ensure_capacity(struct name_list *list, struct usher_error *err)
 {
     size_t capacity = list->capacity == 0 ? 64 : 2 * list->capacity;
@@ -59,13 +53,12 @@ static bool name_list_add(void *self, const struct folder_item *item, struct ush
     return true;
 }
 
-struct folder_visitor name_list_visitor(struct name_list *list)
+bool store_list_names(const struct store *store, struct name_list *out, struct usher_error *err)
 {
-    return (struct folder_visitor){.prefix = "etcd-", .visit = name_list_add, .self = list};
-}
+    const struct folder_visitor visitor = {.prefix = "etcd-", .visit = name_list_add, .self = out};
+    bool is_listed = store_walk(store, &visitor, err);
 
-void name_list_sort(struct name_list *list)
-{
-    if (list->count > 1)
-        qsort(list->names, list->count, sizeof *list->names, snapshot_name_compare);
+    if (out->count > 1)
+        qsort(out->names, out->count, sizeof *out->names, snapshot_name_compare);
+    return is_listed;
 }

@@ -177,10 +177,11 @@ static void feed_place(const char *bytes, size_t length)
 static void feed_s3(const char *bytes, size_t length)
 {
     static const char *const names[] = {"Code", "Message", "Key"};
-    char text[16];
+    char text[16], raw[16];
 
     for (size_t i = 0; i < 3; i++)
-        for (const char *at = bytes; s3_element(&at, names[i], text, sizeof text);) {
+        for (const char *at = bytes; s3_element(at, names[i], text, sizeof text);) {
+            fuzz_require(s3_next_element(&at, names[i], raw, sizeof raw), "both find the same element");
             fuzz_require(at > bytes && at <= bytes + length, "it goes on, and not too far");
             fuzz_require(fuzz_is_terminated(text, sizeof text) && strpbrk(text, "\n\r\x1b") == NULL, "text stays text");
         }

@@ -195,14 +195,17 @@ static void elements_of_an_answer(void **state)
     char word[32], small[4];
 
     (void)state;
-    assert_true(s3_element(&at, "Code", word, sizeof word));
+    assert_true(s3_element(text, "Code", word, sizeof word));
     assert_string_equal(word, "A&B <x> &unknown; &");
-    assert_true(s3_element(&at, "Code", small, sizeof small));
+    assert_true(s3_next_element(&at, "Code", word, sizeof word));
+    assert_string_equal(word, "A&amp;B &lt;x&gt; &unknown; &");
+    assert_true(s3_element(at, "Code", small, sizeof small));
     assert_string_equal(small, "sec");
-    assert_false(s3_element(&at, "Code", word, sizeof word));
-    assert_true(s3_element(&at, "Message", word, sizeof word));
+    assert_true(s3_next_element(&at, "Code", word, sizeof word));
+    assert_false(s3_element(at, "Code", word, sizeof word));
+    assert_true(s3_element(at, "Message", word, sizeof word));
     assert_string_equal(word, "");
-    assert_false(s3_element(&at, "Open", word, sizeof word));
+    assert_false(s3_element(at, "Open", word, sizeof word));
 }
 
 int main(void)
