@@ -1,9 +1,8 @@
-/* Reads, writes and lists snapshots in an S3 bucket. Every function retries transient failures (s3_retry.h). */
+/* Reads, writes and lists snapshots in an S3 bucket. Every function retries transient failures. */
 #ifndef USHER_STORE_S3_H
 #define USHER_STORE_S3_H
 
-#include "s3_renew.h"
-#include "s3_retry.h"
+#include "s3_call.h"
 #include "store_parts.h"
 
 /* The largest single PUT: 5 GiB at AWS, 5 MiB less at Cloudflare R2. */

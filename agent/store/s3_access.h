@@ -3,9 +3,8 @@
 #define USHER_STORE_S3_ACCESS_H
 
 #include "s3_identity.h"
-#include "usher/store/location.h"
+#include "usher/store/store.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/deadline.h"
 
 enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_REGION_BYTES = 64 };
 
@@ -22,20 +21,28 @@ struct s3_access {
     struct deadline renewal, expires; /* of the temporary credentials; zeroed = none obtained yet */
 };
 
-/* Reads the address from the settings, and static credentials as s3_credentials_read() does. If there are none, it
- * selects an identity with s3_identity_select(). It sends no request. On failure, err names the missing or invalid
- * setting, and contains no secret. */
-USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
-                                     struct s3_access *out, struct usher_error *err);
-/* Fills in key, secret and token from the first of:
+/* Reads the address from the settings, and static credentials from the first of:
  *   1. standard input, if credentials_file is "-";
  *   2. a mounted Secret, if credentials_file is a directory with the files AWS_ACCESS_KEY_ID and so on;
  *   3. the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN;
  *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials (unless settings->identity is set).
- * If there are none, it succeeds and leaves the key empty. */
-USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[],
-                                          struct s3_access *out, struct usher_error *err);
+ * If there are none, it selects an identity with s3_identity_select(). It sends no request. No file is cached, so a
+ * changed file takes effect with the next snapshot or restore. On failure, err names the missing or invalid setting,
+ * and contains no secret. */
+USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
+                                     struct s3_access *out, struct usher_error *err);
+void s3_access_erase(struct s3_access *access);
 /* Like bounded_text_done(), but erases the text first. */
 void s3_secret_text_done(struct bounded_text *text);
+
+/* --- temporary credentials (s3_renew.c) --------------------------------------------------------------------------- */
+/* Call it before each request to the object store. It does nothing for static credentials, and for temporary ones that
+ * are not due. Transient failures are retried with back-off (s3_retry_wait()). If a renewal fails while the current
+ * credentials are still valid, they stay in use, and a later call tries again. False if there are no valid credentials;
+ * err then has the service's explanation, and no secret. */
+USHER_MUST_CHECK bool s3_renew(struct s3_access *access, int64_t backoff_ms, const struct store_limits *limits,
+                               struct usher_error *err);
+/* The object store has rejected the credentials as expired: the next s3_renew() must replace them. */
+void s3_renew_expire(struct s3_access *access);
 
 #endif

@@ -2,12 +2,13 @@
 
 #include <inttypes.h>
 #include <openssl/crypto.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "s3_sign.h"
-#include "s3_xml.h"
 #include "store_parts.h"
+#include "usher/store/result_json.h"
 #include "usher/util/text_parts.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
@@ -21,6 +22,89 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
                         strchr("-._~", byte) != NULL || strchr(also_kept, byte) != NULL;
         bounded_text_printf(out, is_plain ? "%c" : "%%%02X", byte);
     }
+}
+
+/* --- signing ------------------------------------------------------------------------------------------------------ */
+/* AWS Signature Version 4, with an unsigned payload. libcurl can sign too, but before 8.10 it misorders two headers
+ * when one name is a prefix of the other, as with x-amz-server-side-encryption and
+ * x-amz-server-side-encryption-aws-kms-key-id. */
+#define S3_UNSIGNED_PAYLOAD "UNSIGNED-PAYLOAD"
+
+enum { S3_AUTHORIZATION_BYTES = 1280, NAMES_BYTES = 384, CANONICAL_BYTES = 64 * 1024 };
+
+struct s3_header {
+    const char *name;  /* in lower case */
+    const char *value; /* NULL = the header is not sent */
+};
+
+struct s3_signed_request {
+    const char *method, *path, *query; /* percent-encoded; the query's parameters are sorted */
+    const char *time;                  /* the value of x-amz-date: 20261231T235959Z */
+    const struct s3_header *headers;   /* sorted by name */
+    size_t header_count;
+};
+
+static bool hash_canonical_request(const struct s3_signed_request *request, char out_names[NAMES_BYTES],
+                                   char out_hash[STORE_SUM_TEXT_BYTES])
+{
+    unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
+    struct bounded_text text;
+    bool is_done;
+
+    out_names[0] = '\0';
+    bounded_text_init(&text, CANONICAL_BYTES);
+    (void)bounded_text_printf(&text, "%s\n%s\n%s\n", request->method, request->path, request->query);
+    for (size_t i = 0; i < request->header_count; i++) {
+        const struct s3_header *header = &request->headers[i];
+        size_t used = strlen(out_names);
+        if (header->value == NULL)
+            continue;
+        (void)bounded_text_printf(&text, "%s:%s\n", header->name, header->value);
+        snprintf(out_names + used, NAMES_BYTES - used, "%s%s", used > 0 ? ";" : "", header->name);
+    }
+    is_done = bounded_text_printf(&text, "\n%s\n" S3_UNSIGNED_PAYLOAD, out_names) && /* fails if any addition did */
+              EVP_Digest(text.data, text.length_bytes, digest, NULL, EVP_sha256(), NULL) == 1;
+    store_sum_text(digest, out_hash);
+    s3_secret_text_done(&text); /* it holds the session token */
+    return is_done;
+}
+
+/* Each HMAC is the key of the next. */
+static bool chain_hmacs(const char *secret, const char *const texts[], size_t count, char out[STORE_SUM_TEXT_BYTES])
+{
+    unsigned char key[S3_KEY_BYTES + 8], digest[SHA256_DIGEST_LENGTH] = {0};
+    int key_bytes = snprintf((char *)key, sizeof key, "AWS4%s", secret);
+    bool is_done = true;
+
+    for (size_t i = 0; i < count && is_done; i++) {
+        is_done =
+            HMAC(EVP_sha256(), key, key_bytes, (const unsigned char *)texts[i], strlen(texts[i]), digest, NULL) != NULL;
+        memcpy(key, digest, sizeof digest);
+        key_bytes = sizeof digest;
+    }
+    store_sum_text(digest, out);
+    OPENSSL_cleanse(key, sizeof key);
+    return is_done;
+}
+
+/* Computes the value of the Authorization header. Returns false if out of memory. */
+static bool sign(const struct s3_access *access, const struct s3_signed_request *request,
+                 char out[S3_AUTHORIZATION_BYTES])
+{
+    char names[NAMES_BYTES], hash[STORE_SUM_TEXT_BYTES], signature[STORE_SUM_TEXT_BYTES], date[9],
+        scope[S3_REGION_BYTES + 32], to_sign[256];
+    const char *const texts[] = {date, access->region, "s3", "aws4_request", to_sign};
+
+    if (!hash_canonical_request(request, names, hash))
+        return false;
+    snprintf(date, sizeof date, "%.8s", request->time);
+    snprintf(scope, sizeof scope, "%s/%s/s3/aws4_request", date, access->region);
+    snprintf(to_sign, sizeof to_sign, "AWS4-HMAC-SHA256\n%.16s\n%s\n%s", request->time, scope, hash);
+    if (!chain_hmacs(access->secret, texts, sizeof texts / sizeof texts[0], signature))
+        return false;
+    snprintf(out, S3_AUTHORIZATION_BYTES, "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s",
+             access->key, scope, names, signature);
+    return true;
 }
 
 /* --- libcurl callbacks -------------------------------------------------------------------------------------------- */
@@ -140,7 +224,7 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
     for (size_t i = 0; i < to_sign.header_count; i++)
         if (headers[i].value != NULL && !add_header(call, headers[i].name, headers[i].value))
             return false;
-    return s3_sign(access, &to_sign, authorization) && add_header(call, "Authorization", authorization) &&
+    return sign(access, &to_sign, authorization) && add_header(call, "Authorization", authorization) &&
            curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
 }
 
@@ -349,47 +433,4 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
         return false;
     call->is_unconfirmed = !is_confirmed(call);
     return !call->is_unconfirmed;
-}
-
-/* --- examining the outcome ---------------------------------------------------------------------------------------- */
-bool s3_call_has_response(const struct s3_call *call)
-{
-    return call->is_over && !call->has_local_error &&
-           (call->result == CURLE_OK ||
-            (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
-}
-
-bool s3_call_has_code(const struct s3_call *call, const char *code)
-{
-    char found[64];
-
-    return s3_element(bounded_text_c(&call->reply), "Code", found, sizeof found) && strcmp(found, code) == 0;
-}
-
-bool s3_call_mentions(const struct s3_call *call, const char *text)
-{
-    return strcasestr(bounded_text_c(&call->reply), text) != NULL;
-}
-
-/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage
- * responds 401. */
-bool s3_call_needs_renewal(const struct s3_call *call)
-{
-    static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId",
-                                        "InvalidAccessKeyId"};
-
-    if (!s3_call_has_response(call) || call->access->identity.kind == S3_IDENTITY_UNKNOWN)
-        return false;
-    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
-        if (s3_call_has_code(call, codes[i]))
-            return true;
-    return call->status == 401;
-}
-
-/* A server without a key service says NotImplemented about the encryption headers too. */
-bool s3_call_rejects_condition(const struct s3_call *call)
-{
-    return call->request.is_conditional && s3_call_has_response(call) && !s3_call_mentions(call, "encryption") &&
-           (call->status == 501 || s3_call_has_code(call, "NotImplemented") ||
-            (call->status == 400 && s3_call_mentions(call, "If-None-Match")));
 }

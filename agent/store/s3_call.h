@@ -70,8 +70,13 @@ void s3_call_end(struct s3_call *call);
 /* The value of a response header, or "". Valid until the next call of this function or s3_call_end(). */
 const char *s3_call_header(const struct s3_call *call, const char *name);
 
-/* The next five examine a failed call. This one returns true if its HTTP status is valid; an error response counts
- * even if the connection then broke. */
+/* Sets the libcurl options that requests to S3 and to the credential services share. `problem` is borrowed. */
+USHER_MUST_CHECK bool s3_set_common_options(CURL *easy, const struct s3_access *access, char problem[CURL_ERROR_SIZE]);
+/* Percent-encodes `text`: every byte becomes %XX, except letters, digits, -._~ and the characters in `also_kept`. */
+void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
+
+/* --- failed calls (s3_retry.c, s3_problem.c) ---------------------------------------------------------------------- */
+/* Returns true if the HTTP status is valid. An error response counts even if the connection then broke. */
 bool s3_call_has_response(const struct s3_call *call);
 bool s3_call_has_code(const struct s3_call *call, const char *code);
 bool s3_call_mentions(const struct s3_call *call, const char *text); /* in the response body, in any case */
@@ -79,13 +84,35 @@ bool s3_call_mentions(const struct s3_call *call, const char *text); /* in the r
 bool s3_call_needs_renewal(const struct s3_call *call);
 bool s3_call_rejects_condition(const struct s3_call *call); /* the server does not support If-None-Match */
 
-/* Sets the libcurl options that requests to S3 and to the credential services share. `problem` is borrowed. */
-USHER_MUST_CHECK bool s3_set_common_options(CURL *easy, const struct s3_access *access, char problem[CURL_ERROR_SIZE]);
-/* Percent-encodes `text`: every byte becomes %XX, except letters, digits, -._~ and the characters in `also_kept`. */
-void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
-
 /* Sets err to the cause of a failed call: the server's own message, what it means and what to do. `location` is the
  * location named in the message. Always returns false. */
 bool s3_call_explain(const struct s3_call *call, const struct store_location *location, struct usher_error *err);
+
+enum { S3_ATTEMPTS_MAX = 5, S3_BACKOFF_MS = 500 };
+
+enum s3_failure {
+    S3_FAILURE_UNKNOWN = 0, /* permanent, or a local error */
+    S3_FAILURE_TRANSIENT,   /* the server is busy or failed, or the connection did, or the credentials need renewal */
+    S3_FAILURE_TIMEOUT,     /* transient too, but every attempt takes long */
+};
+
+/* Starts zeroed; zero it again after progress. */
+struct s3_retry {
+    unsigned failures, timeouts;
+};
+
+/* Classifies a call that failed. */
+enum s3_failure s3_failure_of(const struct s3_call *call);
+/* The same for any request: by libcurl's result if there was no response, else by its HTTP status. */
+enum s3_failure s3_failure_of_result(CURLcode result);
+enum s3_failure s3_failure_of_status(long status);
+/* Whether a failed call sent everything needed to store an object, so that its outcome is unknown. */
+bool s3_may_have_stored(const struct s3_call *call);
+
+/* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier
+ * failure. False if the failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end
+ * the wait. */
+bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
+                   const struct store_limits *limits);
 
 #endif

@@ -1,5 +1,5 @@
-/* Temporary credentials for the identity of this pod or machine: which service issues them (s3_identity.c), and what it
- * responds (s3_identity_response.c). Nothing declared here does any I/O; s3_renew.h sends the requests. */
+/* Temporary credentials for the identity of this pod or machine: which service issues them, and what it responds.
+ * Nothing declared here does any I/O; s3_renew() sends the requests. */
 #ifndef USHER_STORE_S3_IDENTITY_H
 #define USHER_STORE_S3_IDENTITY_H
 

@@ -1,12 +1,11 @@
-#include "s3_renew.h"
-
+/* Obtains and renews the temporary credentials of an identity (s3_identity.h). */
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "s3_retry.h"
+#include "s3_call.h"
 #include "store_parts.h"
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"

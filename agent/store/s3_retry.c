@@ -1,14 +1,58 @@
-/* The rules follow the AWS SDKs' "standard" retry mode. */
-#include "s3_retry.h"
-
+/* Examines a failed request, and decides whether to retry it. The rules follow the AWS SDKs' "standard" retry mode. */
 #include <poll.h>
 #include <string.h>
 #include <sys/random.h>
 
+#include "s3_call.h"
+#include "s3_xml.h"
 #include "store_parts.h"
 
 enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };
 
+/* --- examining the outcome ---------------------------------------------------------------------------------------- */
+bool s3_call_has_response(const struct s3_call *call)
+{
+    return call->is_over && !call->has_local_error &&
+           (call->result == CURLE_OK ||
+            (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
+}
+
+bool s3_call_has_code(const struct s3_call *call, const char *code)
+{
+    char found[64];
+
+    return s3_element(bounded_text_c(&call->reply), "Code", found, sizeof found) && strcmp(found, code) == 0;
+}
+
+bool s3_call_mentions(const struct s3_call *call, const char *text)
+{
+    return strcasestr(bounded_text_c(&call->reply), text) != NULL;
+}
+
+/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage
+ * responds 401. */
+bool s3_call_needs_renewal(const struct s3_call *call)
+{
+    static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId",
+                                        "InvalidAccessKeyId"};
+
+    if (!s3_call_has_response(call) || call->access->identity.kind == S3_IDENTITY_UNKNOWN)
+        return false;
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
+        if (s3_call_has_code(call, codes[i]))
+            return true;
+    return call->status == 401;
+}
+
+/* A server without a key service says NotImplemented about the encryption headers too. */
+bool s3_call_rejects_condition(const struct s3_call *call)
+{
+    return call->request.is_conditional && s3_call_has_response(call) && !s3_call_mentions(call, "encryption") &&
+           (call->status == 501 || s3_call_has_code(call, "NotImplemented") ||
+            (call->status == 400 && s3_call_mentions(call, "If-None-Match")));
+}
+
+/* --- retrying ----------------------------------------------------------------------------------------------------- */
 enum s3_failure s3_failure_of_result(CURLcode result)
 {
     static const CURLcode results[] = {CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY,

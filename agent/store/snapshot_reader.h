@@ -4,7 +4,7 @@
 #ifndef USHER_STORE_SNAPSHOT_READER_H
 #define USHER_STORE_SNAPSHOT_READER_H
 
-#include "bare_database.h"
+#include "snapshot_format.h"
 #include "unpack.h"
 #include "usher/disk/bolt_stream.h"
 #include "usher/disk/snapshot_checksum.h"

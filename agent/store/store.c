@@ -1,7 +1,6 @@
 #include "usher/store/store.h"
 
 #include <inttypes.h>
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,27 @@
 
 #include "s3.h"
 #include "usher/disk/restore_space.h"
+#include "usher/util/text_parts.h"
+
+bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
+{
+    if (limits->is_over != NULL && limits->is_over(limits->self))
+        return !usher_error_set(err, "the operation was interrupted");
+    if (!deadline_is_over(limits->deadline))
+        return false;
+    usher_error_set(err, "the operation timed out");
+    if (err != NULL)
+        err->exit = USHER_EXIT_TIMEOUT;
+    return true;
+}
+
+bool store_refuse(struct usher_error *err, const char *what, const char *next)
+{
+    usher_error_set(err, "%s" TEXT_NEXT "%s", what, next);
+    if (err != NULL)
+        err->exit = USHER_EXIT_USAGE;
+    return false;
+}
 
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[],
                     struct usher_error *err)
@@ -46,7 +66,7 @@ void store_close(struct store *store)
         return;
     store_write_end(store);
     if (store->s3 != NULL)
-        OPENSSL_cleanse(&store->s3->access, sizeof store->s3->access);
+        s3_access_erase(&store->s3->access);
     free(store->s3);
     free(store);
 }

@@ -8,7 +8,7 @@
 #include "s3.h"
 #include "usher/util/text_parts.h"
 
-enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
+enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200, NAME_LIST_MAX = 1000 * 1000 };
 
 bool store_location_join(const struct store_location *folder, const char *name, struct store_location *out,
                          struct usher_error *err)
@@ -116,6 +116,44 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 }
 
 /* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
+static bool ensure_capacity(struct name_list *list, struct usher_error *err)
+{
+    size_t capacity = list->capacity == 0 ? 64 : 2 * list->capacity;
+    struct snapshot_name *names;
+
+    if (list->count < list->capacity)
+        return true;
+    names = capacity <= NAME_LIST_MAX ? reallocarray(list->names, capacity, sizeof *names) : NULL;
+    if (names == NULL)
+        return usher_error_set(err, "the backup location has more than %zu snapshots, too many to list", list->count);
+    list->names = names;
+    list->capacity = capacity;
+    return true;
+}
+
+static bool name_list_add(void *self, const struct folder_item *item, struct usher_error *err)
+{
+    struct name_list *list = self;
+    struct snapshot_name name;
+
+    if (item->is_folder || !snapshot_name_read(item->name, &name))
+        return true;
+    if (!ensure_capacity(list, err))
+        return false;
+    list->names[list->count++] = name;
+    return true;
+}
+
+bool store_list_names(const struct store *store, struct name_list *out, struct usher_error *err)
+{
+    const struct folder_visitor visitor = {.prefix = "etcd-", .visit = name_list_add, .self = out};
+    bool is_listed = store_walk(store, &visitor, err);
+
+    if (out->count > 1)
+        qsort(out->names, out->count, sizeof *out->names, snapshot_name_compare);
+    return is_listed;
+}
+
 static bool location_of(const struct store *store, const struct snapshot_name *name, struct store_location *out,
                         struct usher_error *err)
 {

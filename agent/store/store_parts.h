@@ -10,8 +10,6 @@ struct name_list {
     size_t count, capacity;
 };
 
-enum { NAME_LIST_MAX = 1000 * 1000 };
-
 /* One file, object or subfolder of a listing. */
 struct folder_item {
     const char *name; /* without its folder; valid during the visit */

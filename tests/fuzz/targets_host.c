@@ -4,9 +4,9 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "../../agent/store/bare_database.h"
 #include "../../agent/store/s3_call.h"
 #include "../../agent/store/s3_xml.h"
+#include "../../agent/store/snapshot_format.h"
 #include "../../agent/store/unpack.h"
 #include "targets.h"
 #include "usher/core/join/join_decision.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/store/s3_renew.h"
+#include "../../agent/store/s3_access.h"
 
 #define WEB "AWS_ROLE_ARN=arn:aws:iam::1:role/r", "AWS_WEB_IDENTITY_TOKEN_FILE=/token"
 #define FULL "AWS_CONTAINER_CREDENTIALS_FULL_URI="
