@@ -8,7 +8,7 @@
 #include "s3_xml.h"
 #include "usher/util/text_parts.h"
 
-enum { MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
+enum { S3_MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
 /* In `headline` and `next`, %p is the location, %b the bucket, %h the server and %i the identity. */
 struct advice {
@@ -80,7 +80,7 @@ static const struct {
 struct response {
     const struct s3_call *call;
     const struct store_location *location;
-    char code[64], message[MESSAGE_BYTES], region[S3_REGION_BYTES];
+    char code[64], message[S3_MESSAGE_BYTES], region[S3_REGION_BYTES];
 };
 
 static void parse_response(struct response *response)
@@ -241,7 +241,7 @@ static bool explain_response(const struct response *response, struct usher_error
     bool reads = strcmp(response->call->request.method, "GET") == 0;
     long status = response->call->status;
     const struct advice *advice = advice_by_message(response, reads);
-    char seen[2 * MESSAGE_BYTES];
+    char seen[2 * S3_MESSAGE_BYTES];
 
     if (response->call->is_unconfirmed)
         return report_unconfirmed(response, err);

@@ -83,3 +83,16 @@ bool bounded_text_printf(struct bounded_text *text, const char *format, ...)
     text->length_bytes += (size_t)length;
     return true;
 }
+
+void text_append(char *text, size_t text_bytes, const char *separator, const char *format, ...)
+{
+    size_t length = strlen(text);
+    va_list values;
+
+    if (length > 0)
+        snprintf(text + length, text_bytes - length, "%s", separator);
+    length = strlen(text);
+    va_start(values, format);
+    vsnprintf(text + length, text_bytes - length, format, values);
+    va_end(values);
+}

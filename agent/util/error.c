@@ -1,8 +1,6 @@
 #include "usher/util/error.h"
 
 #include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,25 +12,60 @@ bool usher_error_set(struct usher_error *err, const char *format, ...)
         return false;
     err->exit = USHER_EXIT_FAILED;
     va_start(values, format);
-    vsnprintf(err->text, sizeof err->text, format, values);
+    message_vset(&err->message, format, values);
+    va_end(values);
+    return false;
+}
+
+bool usher_error_reason(struct usher_error *err, enum reason reason)
+{
+    usher_error_set(err, "%s", reason_sentence(reason));
+    return usher_error_next(err, "%s", reason_remedy(reason));
+}
+
+bool usher_error_message(struct usher_error *err, const struct message *message)
+{
+    if (err == NULL)
+        return false;
+    err->exit = USHER_EXIT_FAILED;
+    err->message = *message;
+    return false;
+}
+
+bool usher_error_seen(struct usher_error *err, const char *format, ...)
+{
+    va_list values;
+
+    if (err == NULL)
+        return false;
+    va_start(values, format);
+    message_vadd(&err->message, MESSAGE_AFTER_SEEN, format, values);
+    va_end(values);
+    return false;
+}
+
+bool usher_error_next(struct usher_error *err, const char *format, ...)
+{
+    va_list values;
+
+    if (err == NULL)
+        return false;
+    va_start(values, format);
+    message_vadd(&err->message, MESSAGE_AFTER_NEXT, format, values);
     va_end(values);
     return false;
 }
 
 bool usher_error_wrap(struct usher_error *err, const char *format, ...)
 {
-    char old[ERROR_TEXT_BYTES];
     va_list values;
-    size_t length;
 
     if (err == NULL)
         return false;
-    memcpy(old, err->text, sizeof old);
+    message_prepend(&err->message, ": ");
     va_start(values, format);
-    vsnprintf(err->text, sizeof err->text, format, values);
+    message_vadd(&err->message, MESSAGE_BEFORE_HEADLINE, format, values);
     va_end(values);
-    length = strlen(err->text);
-    snprintf(err->text + length, sizeof err->text - length, ": %s", old);
     return false;
 }
 
@@ -42,16 +75,14 @@ bool usher_error_wrap(struct usher_error *err, const char *format, ...)
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...)
 {
     va_list values;
-    size_t length;
 
     if (err == NULL)
         return false;
     err->exit = USHER_EXIT_FAILED;
     va_start(values, format);
-    vsnprintf(err->text, sizeof err->text, format, values);
+    message_vset(&err->message, format, values);
     va_end(values);
-    length = strlen(err->text);
-    snprintf(err->text + length, sizeof err->text - length, ": %s%s", strerror(number),
-             number == EROFS && getenv("INVOCATION_ID") != NULL ? SANDBOX : "");
+    message_append(&err->message, ": %s%s", strerror(number),
+                   number == EROFS && getenv("INVOCATION_ID") != NULL ? SANDBOX : "");
     return false;
 }

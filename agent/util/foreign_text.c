@@ -16,3 +16,11 @@ json_t *foreign_text(const char *text)
     free(plain);
     return value;
 }
+
+json_t *foreign_text_part(struct message_part part)
+{
+    char text[MESSAGE_BYTES];
+
+    snprintf(text, sizeof text, "%.*s", (int)part.bytes, part.at);
+    return foreign_text(text);
+}

@@ -9,9 +9,6 @@
 #include <unistd.h>
 
 #include "usher/util/foreign_text.h"
-#include "usher/util/text_parts.h"
-
-enum { MESSAGE_BYTES = 4096 };
 
 static struct {
     enum log_format format;
@@ -54,20 +51,12 @@ static void time_text(char out[64])
     snprintf(out, 64, "%s.%03ldZ", seconds, now.tv_nsec / 1000000);
 }
 
-static json_t *part_json(const struct text_part *part)
-{
-    char text[MESSAGE_BYTES];
-
-    snprintf(text, sizeof text, "%.*s", (int)part->bytes, part->at);
-    return foreign_text(text);
-}
-
 static void write_json(enum log_level level, const char *reason, json_t *fields, const char *time_of_line,
-                       const char *message)
+                       const struct message *message)
 {
-    const struct text_parts parts = text_parts_read(message);
+    const struct message_parts parts = message_parts(message);
     json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_name(level), "component",
-                             logger.component, "message", part_json(&parts.headline));
+                             logger.component, "message", foreign_text_part(parts.headline));
     char *dump;
 
     if (line == NULL) {
@@ -77,9 +66,9 @@ static void write_json(enum log_level level, const char *reason, json_t *fields,
     if (reason != NULL)
         json_object_set_new(line, "reason", json_string(reason));
     if (parts.seen.bytes > 0)
-        json_object_set_new(line, "seen", part_json(&parts.seen));
+        json_object_set_new(line, "seen", foreign_text_part(parts.seen));
     if (parts.next.bytes > 0)
-        json_object_set_new(line, "next", part_json(&parts.next));
+        json_object_set_new(line, "next", foreign_text_part(parts.next));
     if (fields != NULL)
         json_object_update(line, fields);
     dump = json_dumps(line, JSON_COMPACT | JSON_PRESERVE_ORDER);
@@ -89,24 +78,23 @@ static void write_json(enum log_level level, const char *reason, json_t *fields,
     free(dump);
 }
 
-static void write_text(enum log_level level, const char *reason, const char *time_of_line, const char *message)
+static void write_text(enum log_level level, const char *reason, const char *time_of_line,
+                       const struct message *message)
 {
     char before[128], after[96] = "";
 
     snprintf(before, sizeof before, "%s %-5s %s: ", time_of_line, level_name(level), logger.component);
     if (reason != NULL)
         snprintf(after, sizeof after, " [%s]", reason);
-    text_parts_print(stderr, before, message, after);
+    message_print(stderr, before, message, after);
 }
 
-static USHER_PRINTF(4, 0) void write_line(enum log_level level, const char *reason, json_t *fields, const char *format,
-                                          va_list values)
+void log_message_with_fields(enum log_level level, const char *reason, json_t *fields, const struct message *message)
 {
     int saved_errno = errno;
-    char message[MESSAGE_BYTES], time_of_line[64];
+    char time_of_line[64];
 
     if (level >= logger.level) {
-        vsnprintf(message, sizeof message, format, values);
         time_text(time_of_line);
         if (logger.format == LOG_FORMAT_JSON)
             write_json(level, reason, fields, time_of_line, message);
@@ -117,20 +105,43 @@ static USHER_PRINTF(4, 0) void write_line(enum log_level level, const char *reas
     errno = saved_errno;
 }
 
-void log_line(enum log_level level, const char *reason, const char *format, ...)
+void log_message(enum log_level level, const char *reason, const struct message *message)
 {
+    log_message_with_fields(level, reason, NULL, message);
+}
+
+void log_failure(enum log_level level, const struct usher_error *err, const char *format, ...)
+{
+    struct message message = err->message;
     va_list values;
 
+    message_prepend(&message, ": ");
     va_start(values, format);
-    write_line(level, reason, NULL, format, values);
+    message_vadd(&message, MESSAGE_BEFORE_HEADLINE, format, values);
     va_end(values);
+    log_message(level, NULL, &message);
+}
+
+void log_line(enum log_level level, const char *reason, const char *format, ...)
+{
+    struct message message;
+    va_list values;
+
+    if (level < logger.level)
+        return;
+    va_start(values, format);
+    message_vset(&message, format, values);
+    va_end(values);
+    log_message(level, reason, &message);
 }
 
 void log_with_fields(enum log_level level, const char *reason, json_t *fields, const char *format, ...)
 {
+    struct message message;
     va_list values;
 
     va_start(values, format);
-    write_line(level, reason, fields, format, values);
+    message_vset(&message, format, values);
     va_end(values);
+    log_message_with_fields(level, reason, fields, &message);
 }

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "usher/compiler.h"
+#include "usher/util/message.h"
 
 /* The exit codes of every command (docs/design.md, Exit codes). */
 enum usher_exit {
@@ -15,17 +16,28 @@ enum usher_exit {
     USHER_EXIT_TIMEOUT = 4,
 };
 
-enum { ERROR_TEXT_BYTES = 4096 }; /* what Kubernetes shows of /dev/termination-log */
+enum { ERROR_TEXT_BYTES = MESSAGE_BYTES };
 
 struct usher_error {
     enum usher_exit exit; /* USHER_EXIT_FAILED unless set otherwise */
-    char text[ERROR_TEXT_BYTES];
+    union {
+        struct message message;
+        char text[MESSAGE_BYTES]; /* short for message.text */
+    };
 };
 
-/* Sets text and exit = USHER_EXIT_FAILED. `err` may be NULL. Always returns false, so that `return
- * usher_error_set(...)` reads well. */
+/* Each function accepts NULL as `err`, and returns false, so that `return usher_error_set(...)` reads well. */
+
+/* Sets the headline, and exit = USHER_EXIT_FAILED. */
 bool usher_error_set(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
-/* Prepends "context: " to the existing text. Returns false. */
+/* As usher_error_set, with a reason's sentence, and its remedy as the next step. */
+bool usher_error_reason(struct usher_error *err, enum reason reason);
+/* As usher_error_set, with all parts of a message. */
+bool usher_error_message(struct usher_error *err, const struct message *message);
+/* Append to the evidence and to the next step of an error that is set. */
+bool usher_error_seen(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
+bool usher_error_next(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
+/* Prepends "context: " to the headline. */
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* As usher_error_set, with ": strerror(number)" after it. */
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...) USHER_PRINTF(3, 4);

@@ -4,6 +4,8 @@
 #define USHER_UTIL_LOG_H
 
 #include "usher/compiler.h"
+#include "usher/util/error.h"
+#include "usher/util/message.h"
 
 struct json_t;
 
@@ -15,11 +17,16 @@ enum log_format {
 }; /* LOG_FORMAT_UNKNOWN selects text on a terminal, else JSON */
 
 void log_setup(enum log_format format, enum log_level level, const char *component);
-/* Logs a message in the format of util/text_parts.h. In JSON its headline becomes the field "message", and the other
- * parts "seen" and "next"; on a terminal each part is a paragraph. `reason` is a reason's name or NULL, and becomes the
- * field "reason". */
-void log_line(enum log_level level, const char *reason, const char *format, ...) USHER_PRINTF(3, 4);
+/* Logs a message. In JSON its headline becomes the field "message", and the other parts "seen" and "next"; on a
+ * terminal each part is a paragraph. `reason` is a reason's name or NULL, and becomes the field "reason". */
+void log_message(enum log_level level, const char *reason, const struct message *message);
 /* The same, with further fields in a JSON line. Releases `fields`, an object that may be NULL. */
+void log_message_with_fields(enum log_level level, const char *reason, struct json_t *fields,
+                             const struct message *message);
+/* Logs "context: error", with the error's evidence and next step. */
+void log_failure(enum log_level level, const struct usher_error *err, const char *format, ...) USHER_PRINTF(3, 4);
+/* Logs a message that has only a headline. */
+void log_line(enum log_level level, const char *reason, const char *format, ...) USHER_PRINTF(3, 4);
 void log_with_fields(enum log_level level, const char *reason, struct json_t *fields, const char *format, ...)
     USHER_PRINTF(4, 5);
 #define log_debug(...) log_line(LOG_LEVEL_DEBUG, NULL, __VA_ARGS__)
