@@ -1,462 +1,435 @@
 /* Reads single facts from the buckets of etcd's database: members, alarms, version, revision, authentication. */
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "bolt_format.h"
+#include "data_paths.h"
+#include "protobuf.h"
 #include "usher/core/cluster/version.h"
 #include "usher/disk/data_health.h"
 
 enum { FIRST_PAGES = 4 }; /* the size of a database that was never written to */
+enum { BUCKET_NAME_BYTES = 16, KEY_TEXT_BYTES = 32 };
+
+enum bucket {
+    BUCKET_ALARM,
+    BUCKET_AUTH,
+    BUCKET_AUTH_ROLES,
+    BUCKET_AUTH_USERS,
+    BUCKET_CLUSTER,
+    BUCKET_KEY,
+    BUCKET_LEASE,
+    BUCKET_MEMBERS,
+    BUCKET_MEMBERS_REMOVED,
+    BUCKET_META,
+    BUCKET_COUNT
+};
+
+static const char bucket_names[BUCKET_COUNT][BUCKET_NAME_BYTES] = {
+    [BUCKET_ALARM] = "alarm",
+    [BUCKET_AUTH] = "auth",
+    [BUCKET_AUTH_ROLES] = "authRoles",
+    [BUCKET_AUTH_USERS] = "authUsers",
+    [BUCKET_CLUSTER] = "cluster",
+    [BUCKET_KEY] = "key",
+    [BUCKET_LEASE] = "lease",
+    [BUCKET_MEMBERS] = "members",
+    [BUCKET_MEMBERS_REMOVED] = "members_removed",
+    [BUCKET_META] = "meta",
+};
+
+/* A branch or leaf page, or an inline bucket. A zeroed node is an empty leaf. */
+struct node {
+    uint64_t at, count; /* its offset in the file, and its number of elements */
+    bool is_branch;
+};
 
 struct database {
     int fd;
-    uint64_t page_bytes;
+    uint64_t page_bytes;               /* 0 without a valid meta page */
+    struct node buckets[BUCKET_COUNT]; /* the root of each; zeroed if it was not found */
+    bool has_all_buckets;              /* the whole list was read, so a bucket that was not found does not exist */
 };
 
-static bool read_at(const struct database *database, uint64_t offset, uint8_t *out, size_t bytes)
+struct entry {
+    char key[KEY_TEXT_BYTES];
+    uint64_t value_at, value_bytes;
+};
+
+/* --- nodes --- */
+static bool read_at(const struct database *database, uint64_t offset, void *out, size_t bytes)
 {
     return pread(database->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
-/* The number of entries in each bucket of a fresh database, which lists only its own member. Users, leases and alarms
- * count as cluster data, like keys. */
-enum { BUCKET_NAME_BYTES = 16 };
-static const struct {
-    char name[BUCKET_NAME_BYTES];
-    uint64_t initial_count;
-} data_buckets[] = {{"key", 0},   {"lease", 0},   {"authUsers", 0},      {"authRoles", 0},
-                    {"alarm", 0}, {"members", 1}, {"members_removed", 0}};
-
-static bool exceeds_initial_count(const char *name, uint64_t count)
+static bool read_node(const struct database *database, uint64_t at, struct node *out)
 {
-    for (size_t i = 0; i < sizeof data_buckets / sizeof data_buckets[0]; i++)
-        if (strcmp(data_buckets[i].name, name) == 0)
-            return count > data_buckets[i].initial_count;
-    return false;
+    uint8_t bytes[HEADER_BYTES];
+    struct bolt_header header;
+
+    if (!read_at(database, at, bytes, sizeof bytes))
+        return false;
+    header = bolt_header_parse(bytes);
+    if (header.kind != PAGE_LEAF && header.kind != PAGE_BRANCH)
+        return false;
+    *out = (struct node){.at = at, .count = header.count, .is_branch = header.kind == PAGE_BRANCH};
+    return true;
 }
 
-struct bucket {
-    char name[BUCKET_NAME_BYTES]; /* "" if too long; no bucket of interest has such a name */
-    uint64_t page_at, count;      /* offset and element count of its first page */
-    bool is_leaf;                 /* that page holds all its elements */
-};
-
-/* The root bucket lists etcd's buckets by name. A small bucket is stored inline, after a page number of 0. */
-static bool read_bucket(const struct database *database, uint64_t element_at, struct bucket *out)
+/* out->position becomes the offset of the key in the file. */
+static bool read_element(const struct database *database, const struct node *node, uint64_t i, struct bolt_element *out)
 {
-    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES], bucket[16];
-    uint64_t name_at, name_bytes;
+    uint64_t at = node->at + HEADER_BYTES + i * ELEMENT_BYTES;
+    uint8_t bytes[ELEMENT_BYTES];
 
-    *out = (struct bucket){.name = ""};
-    if (!read_at(database, element_at, element, sizeof element))
+    if (!read_at(database, at, bytes, sizeof bytes))
         return false;
-    name_at = element_at + bolt_number(element + 4, 4);
-    name_bytes = bolt_number(element + 8, 4);
-    if (name_bytes >= sizeof out->name)
-        return true;
-    if (!read_at(database, name_at, (uint8_t *)out->name, name_bytes) ||
-        !read_at(database, name_at + name_bytes, bucket, sizeof bucket))
-        return false;
-    out->page_at = bolt_number(bucket, 8) == 0 ? name_at + name_bytes + sizeof bucket
-                                               : bolt_number(bucket, 8) * database->page_bytes;
-    if (!read_at(database, out->page_at, header, sizeof header))
-        return false;
-    out->is_leaf = bolt_number(header + 8, 2) == PAGE_LEAF;
-    out->count = bolt_number(header + 10, 2);
-    return out->is_leaf || bolt_number(header + 8, 2) == PAGE_BRANCH;
+    *out = bolt_element_parse(bytes, node->is_branch);
+    out->position += at;
+    return true;
 }
 
-static enum tri visit_leaf(const struct database *database, uint64_t page,
-                           bool (*visit)(void *self, const struct database *, const struct bucket *), void *self)
+static bool read_child(const struct database *database, const struct node *branch, uint64_t i, struct node *out)
 {
-    uint8_t header[HEADER_BYTES];
-    uint64_t at = page * database->page_bytes;
-    struct bucket bucket;
+    struct bolt_element element;
 
-    if (!read_at(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
+    return read_element(database, branch, i, &element) &&
+           read_node(database, element.child * database->page_bytes, out);
+}
+
+/* These two enumerate the leaves of a tree with one or two levels. That is enough for etcd's list of buckets, and for
+ * its members, of which about a dozen fill a page. */
+static uint64_t leaf_count(const struct node *root) { return root->is_branch ? root->count : 1; }
+
+static bool read_leaf(const struct database *database, const struct node *root, uint64_t i, struct node *out)
+{
+    *out = *root;
+    return !root->is_branch || (read_child(database, root, i, out) && !out->is_branch);
+}
+
+static bool read_entry(const struct database *database, const struct node *leaf, uint64_t i, struct entry *out)
+{
+    struct bolt_element element;
+
+    if (!read_element(database, leaf, i, &element) || element.key_bytes >= sizeof out->key)
+        return false;
+    *out = (struct entry){.value_at = element.position + element.key_bytes, .value_bytes = element.value_bytes};
+    return read_at(database, element.position, out->key, element.key_bytes);
+}
+
+/* Searches a bucket of one page. TRI_NO: there is no such key. */
+static enum tri find_entry(const struct database *database, enum bucket bucket, const char *key, struct entry *out)
+{
+    const struct node *leaf = &database->buckets[bucket];
+
+    if (leaf->is_branch || (leaf->at == 0 && !database->has_all_buckets))
         return TRI_UNKNOWN;
-    for (uint64_t i = 0; i < bolt_number(header + 10, 2); i++) {
-        if (!read_bucket(database, at + HEADER_BYTES + i * ELEMENT_BYTES, &bucket))
+    for (uint64_t i = 0; i < leaf->count; i++) {
+        if (!read_entry(database, leaf, i, out))
             return TRI_UNKNOWN;
-        if (visit(self, database, &bucket))
+        if (strcmp(out->key, key) == 0)
             return TRI_YES;
     }
     return TRI_NO;
 }
 
-/* Calls `visit` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
- * buckets can outgrow one page, so the root may be a branch; etcd has too few buckets for a third level. */
-static enum tri visit_buckets(const struct database *database, uint64_t root,
-                              bool (*visit)(void *self, const struct database *, const struct bucket *), void *self)
+/* Like find_entry(), and reads the first `bytes` of the value. */
+static enum tri read_value(const struct database *database, enum bucket bucket, const char *key, void *out,
+                           size_t bytes)
 {
-    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
-    uint64_t at = root * database->page_bytes;
-    enum tri result = TRI_NO;
+    struct entry entry;
+    enum tri exists = find_entry(database, bucket, key, &entry);
 
-    if (!read_at(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_BRANCH ||
-        bolt_number(header + 10, 2) == 0)
-        return visit_leaf(database, root, visit, self);
-    for (uint64_t i = 0; i < bolt_number(header + 10, 2) && result == TRI_NO; i++)
-        result = read_at(database, at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element)
-                     ? visit_leaf(database, bolt_number(element + 8, 8), visit, self)
-                     : TRI_UNKNOWN;
-    return result;
+    return exists == TRI_YES && !read_at(database, entry.value_at, out, bytes) ? TRI_UNKNOWN : exists;
 }
 
-static enum tri visit_file(const char *path, bool (*visit)(void *self, const struct database *, const struct bucket *),
-                           void *self)
+/* --- the list of buckets --- */
+/* The root bucket lists etcd's buckets by name. A small bucket is stored inline, after a page number of 0. */
+static bool read_bucket(struct database *database, const struct node *leaf, uint64_t i)
 {
-    struct database database = {.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-    enum tri result = TRI_UNKNOWN;
+    char name[BUCKET_NAME_BYTES] = "";
+    uint8_t header[BUCKET_HEADER_BYTES];
+    struct bolt_element element;
+    uint64_t header_at, page;
+    struct node root;
+
+    if (!read_element(database, leaf, i, &element))
+        return false;
+    if (element.key_bytes >= sizeof name) /* no bucket of interest has such a name */
+        return true;
+    header_at = element.position + element.key_bytes;
+    if (!read_at(database, element.position, name, element.key_bytes) ||
+        !read_at(database, header_at, header, sizeof header))
+        return false;
+    page = bolt_number(header, 8);
+    if (!read_node(database, page == 0 ? header_at + sizeof header : page * database->page_bytes, &root))
+        return false;
+    for (size_t bucket = 0; bucket < BUCKET_COUNT; bucket++) {
+        if (strcmp(name, bucket_names[bucket]) != 0)
+            continue;
+        if (database->buckets[bucket].at != 0) /* a duplicate name is corruption */
+            return false;
+        database->buckets[bucket] = root;
+    }
+    return true;
+}
+
+/* Inline buckets can outgrow one page, so the root may be a branch. */
+static bool read_buckets(struct database *database, uint64_t root_page)
+{
+    struct node root, leaf;
+
+    if (!read_node(database, root_page * database->page_bytes, &root) || leaf_count(&root) == 0)
+        return false;
+    for (uint64_t i = 0; i < leaf_count(&root); i++) {
+        if (!read_leaf(database, &root, i, &leaf))
+            return false;
+        for (uint64_t k = 0; k < leaf.count; k++)
+            if (!read_bucket(database, &leaf, k))
+                return false;
+    }
+    return true;
+}
+
+/* Finds the buckets, as far as they can be read. Returns false with errno if the file cannot be opened; otherwise the
+ * caller closes out->fd. */
+static bool open_database(const char *path, struct database *out)
+{
     struct bolt_meta meta;
 
-    if (database.fd < 0)
-        return result;
-    if (bolt_meta_of_file(database.fd, &meta)) {
-        database.page_bytes = meta.page_bytes;
-        result = visit_buckets(&database, meta.root, visit, self);
+    *out = (struct database){.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+    if (out->fd >= 0 && bolt_meta_of_file(out->fd, &meta)) {
+        out->page_bytes = meta.page_bytes;
+        out->has_all_buckets = read_buckets(out, meta.root);
     }
-    close(database.fd);
-    return result;
+    return out->fd >= 0;
 }
 
-static bool has_cluster_data(void *self, const struct database *database, const struct bucket *bucket)
+/* --- facts --- */
+/* A fresh database lists only its own member. Users, leases and alarms count as cluster data, like keys. */
+static bool has_cluster_data(const struct node buckets[BUCKET_COUNT])
 {
-    (void)self;
-    (void)database;
-    return exceeds_initial_count(bucket->name, bucket->count);
-}
-
-/* Returns -1 and sets errno on failure. */
-static int open_database(const char *data_dir)
-{
-    char path[4096];
-
-    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
-    return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    return buckets[BUCKET_KEY].count > 0 || buckets[BUCKET_LEASE].count > 0 || buckets[BUCKET_AUTH_USERS].count > 0 ||
+           buckets[BUCKET_AUTH_ROLES].count > 0 || buckets[BUCKET_ALARM].count > 0 ||
+           buckets[BUCKET_MEMBERS].count > 1 || buckets[BUCKET_MEMBERS_REMOVED].count > 0;
 }
 
 enum tri data_holds_keys(const char *data_dir)
 {
-    struct database database = {.fd = open_database(data_dir)};
-    struct bolt_meta meta;
+    char path[PATH_TEXT_BYTES];
+    struct database database;
     struct stat file;
     enum tri has_keys = TRI_UNKNOWN;
 
-    if (database.fd < 0)
+    data_path_of_database(data_dir, path);
+    if (!open_database(path, &database))
         return errno == ENOENT ? TRI_NO : TRI_UNKNOWN;
     if (fstat(database.fd, &file) == 0 && S_ISREG(file.st_mode)) {
-        if (bolt_meta_of_file(database.fd, &meta)) {
-            database.page_bytes = meta.page_bytes;
-            has_keys = visit_buckets(&database, meta.root, has_cluster_data, NULL);
-        } else if (file.st_size <= FIRST_PAGES * (off_t)sysconf(_SC_PAGESIZE)) {
+        bool is_unwritten = database.page_bytes == 0 && file.st_size <= FIRST_PAGES * (off_t)sysconf(_SC_PAGESIZE);
+
+        if (has_cluster_data(database.buckets))
+            has_keys = TRI_YES;
+        else if (database.has_all_buckets || is_unwritten)
             has_keys = TRI_NO;
-        }
     }
     close(database.fd);
     return has_keys;
 }
 
-/* Reads the key of element `i` as text, and the offset of its value. */
-static bool read_key(const struct database *database, const struct bucket *bucket, uint64_t i, char out_key[32],
-                     uint64_t *out_value_at)
-{
-    uint64_t element_at = bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, key_at, key_bytes;
-    uint8_t element[ELEMENT_BYTES];
-
-    if (!read_at(database, element_at, element, sizeof element))
-        return false;
-    key_at = element_at + bolt_number(element + 4, 4);
-    key_bytes = bolt_number(element + 8, 4);
-    if (key_bytes >= 32 || !read_at(database, key_at, (uint8_t *)out_key, key_bytes))
-        return false;
-    out_key[key_bytes] = '\0';
-    *out_value_at = key_at + key_bytes;
-    return true;
-}
-
 /* An alarm's key is its protobuf encoding: field 1 is the member ID, field 2 the alarm type. */
-static struct member_id parse_corrupt_alarm(const char *key)
+static void note_corrupt_alarm(struct database_facts *facts, const char *key)
 {
-    struct member_id id = {0};
-    unsigned shift = 0;
+    struct span alarm = {(const uint8_t *)key, (const uint8_t *)key + strlen(key)};
+    uint64_t id;
 
-    if (*key++ != 1 << 3)
-        return id;
-    for (; (*key & 0x80) != 0 && shift < 63; shift += 7)
-        id.value |= (uint64_t)(*key++ & 0x7f) << shift;
-    id.value |= (uint64_t)(*key++ & 0x7f) << shift;
-    return strcmp(key, "\x10\x02") == 0 ? id : (struct member_id){0};
+    if (protobuf_expect(&alarm, 1, WIRE_VARINT, &id) && id != 0 && strcmp((const char *)alarm.at, "\x10\x02") == 0)
+        facts->corrupt.value = id;
 }
 
 /* "members" and "members_removed" have the IDs as keys, and "meta" has the index of the last entry that was applied. */
-static bool read_element(struct database_facts *facts, const struct database *database, const struct bucket *leaf,
-                         uint64_t i)
+static bool add_fact(struct database_facts *facts, const struct database *database, enum bucket bucket,
+                     const struct entry *entry)
 {
-    bool is_member = strcmp(leaf->name, "members") == 0;
-    uint64_t value_at;
-    uint8_t index[8];
-    char key[32];
+    uint64_t index;
 
-    if (!read_key(database, leaf, i, key, &value_at))
-        return false;
-    if (strcmp(leaf->name, "alarm") == 0) {
-        struct member_id corrupt = parse_corrupt_alarm(key);
-        facts->corrupt = member_id_is_known(corrupt) ? corrupt : facts->corrupt;
-    } else if (strcmp(leaf->name, "meta") != 0) {
+    if (bucket == BUCKET_ALARM) {
+        note_corrupt_alarm(facts, entry->key);
+    } else if (bucket == BUCKET_MEMBERS || bucket == BUCKET_MEMBERS_REMOVED) {
         if (facts->known_count == KNOWN_MEMBERS_MAX) /* etcd never forgets a removed member */
-            return !is_member;
-        if (!id_from_hex(key, &facts->known[facts->known_count].value))
+            return bucket == BUCKET_MEMBERS_REMOVED;
+        if (!id_from_hex(entry->key, &facts->known[facts->known_count].value))
             return false;
         facts->known_count++;
-        facts->member_count += is_member ? 1 : 0;
-    } else if (strcmp(key, "consistent_index") == 0) {
-        if (!read_at(database, value_at, index, sizeof index))
+        facts->member_count += bucket == BUCKET_MEMBERS ? 1 : 0;
+    } else if (strcmp(entry->key, "consistent_index") == 0) {
+        if (!read_at(database, entry->value_at, &index, sizeof index))
             return false;
-        for (size_t k = 0; k < sizeof index; k++)
-            facts->applied_index = facts->applied_index << 8 | index[k];
+        facts->applied_index = be64toh(index);
     }
     return true;
 }
 
-static bool read_leaf(struct database_facts *facts, const struct database *database, const struct bucket *leaf)
+static bool add_facts(struct database_facts *facts, const struct database *database, enum bucket bucket)
 {
-    for (uint64_t i = 0; i < leaf->count; i++)
-        if (!read_element(facts, database, leaf, i))
-            return false;
-    return true;
-}
+    const struct node *root = &database->buckets[bucket];
+    struct node leaf;
+    struct entry entry;
 
-/* About a dozen members fill a page. Two levels hold more than etcd can run. */
-static bool read_branch(struct database_facts *facts, const struct database *database, const struct bucket *branch)
-{
-    struct bucket leaf = *branch;
-    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
-
-    for (uint64_t i = 0; i < branch->count; i++) {
-        if (!read_at(database, branch->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
+    for (uint64_t i = 0; i < leaf_count(root); i++) {
+        if (!read_leaf(database, root, i, &leaf))
             return false;
-        leaf.page_at = bolt_number(element + 8, 8) * database->page_bytes;
-        if (!read_at(database, leaf.page_at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
-            return false;
-        leaf.count = bolt_number(header + 10, 2);
-        if (!read_leaf(facts, database, &leaf))
-            return false;
+        for (uint64_t k = 0; k < leaf.count; k++)
+            if (!read_entry(database, &leaf, k, &entry) || !add_fact(facts, database, bucket, &entry))
+                return false;
     }
     return true;
-}
-
-/* Stops at a read error. Removed members are read only if they fit one page, since few of a longer list would be
- * kept. */
-static bool visit_facts(void *self, const struct database *database, const struct bucket *bucket)
-{
-    if (strcmp(bucket->name, "members_removed") == 0)
-        return bucket->is_leaf && !read_leaf(self, database, bucket);
-    if (strcmp(bucket->name, "members") != 0 && strcmp(bucket->name, "meta") != 0 && strcmp(bucket->name, "alarm") != 0)
-        return false;
-    return !(bucket->is_leaf ? read_leaf(self, database, bucket) : read_branch(self, database, bucket));
 }
 
 void data_read_facts(const char *data_dir, struct database_facts *out)
 {
-    struct database database = {.fd = open_database(data_dir)};
     struct database_facts facts = {0};
-    struct bolt_meta meta;
+    char path[PATH_TEXT_BYTES];
+    struct database database;
+    bool is_read;
 
     *out = facts;
-    if (database.fd < 0)
+    data_path_of_database(data_dir, path);
+    if (!open_database(path, &database))
         return;
-    if (bolt_meta_of_file(database.fd, &meta)) {
-        database.page_bytes = meta.page_bytes;
-        if (visit_buckets(&database, meta.root, visit_facts, &facts) == TRI_NO)
-            *out = facts;
-    }
+    is_read = database.has_all_buckets && add_facts(&facts, &database, BUCKET_ALARM) &&
+              add_facts(&facts, &database, BUCKET_MEMBERS) && add_facts(&facts, &database, BUCKET_META);
+    /* Removed members are read only if they fit one page, since few of a longer list would be kept. */
+    if (is_read && !database.buckets[BUCKET_MEMBERS_REMOVED].is_branch)
+        is_read = add_facts(&facts, &database, BUCKET_MEMBERS_REMOVED);
     close(database.fd);
-}
-
-/* The version is the value of "clusterVersion" in the bucket "cluster", without a terminator. */
-static bool visit_version(void *self, const struct database *database, const struct bucket *bucket)
-{
-    char key[32], *out = self;
-    uint8_t element[ELEMENT_BYTES];
-    uint64_t value_at, length;
-
-    if (strcmp(bucket->name, "cluster") != 0 || !bucket->is_leaf)
-        return false;
-    for (uint64_t i = 0; i < bucket->count; i++) {
-        if (!read_key(database, bucket, i, key, &value_at))
-            return true;
-        if (strcmp(key, "clusterVersion") != 0 ||
-            !read_at(database, bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
-            continue;
-        length = bolt_number(element + 12, 4);
-        if (length >= VERSION_BYTES || !read_at(database, value_at, (uint8_t *)out, length))
-            length = 0;
-        out[length] = '\0';
-    }
-    return true;
+    if (is_read)
+        *out = facts;
 }
 
 void data_cluster_version(const char *path, char out[VERSION_BYTES])
 {
-    char stored[VERSION_BYTES] = "";
+    char stored[VERSION_BYTES] = ""; /* the value has no terminator */
+    struct database database;
+    struct entry entry;
 
-    (void)visit_file(path, visit_version, stored);
-    version_text(version_parse(stored), out, VERSION_BYTES);
+    out[0] = '\0';
+    if (!open_database(path, &database))
+        return;
+    if (find_entry(&database, BUCKET_CLUSTER, "clusterVersion", &entry) == TRI_YES &&
+        entry.value_bytes < sizeof stored && read_at(&database, entry.value_at, stored, entry.value_bytes))
+        version_text(version_parse(stored), out, VERSION_BYTES);
+    close(database.fd);
 }
 
-static uint64_t big_endian(const uint8_t bytes[8])
+/* The keys of the bucket "key" are revisions, so its last key is the newest. *out is 0 if the bucket is empty. */
+static bool read_key_revision(const struct database *database, uint64_t *out)
 {
-    uint64_t value = 0;
+    struct node node = database->buckets[BUCKET_KEY];
+    struct bolt_element last;
 
-    for (size_t i = 0; i < 8; i++)
-        value = value << 8 | bytes[i];
-    return value;
-}
-
-/* Reads the first `bytes` of the value of `name` in a bucket of one page. TRI_NO: there is no such key. */
-static enum tri read_value(const struct database *database, const struct bucket *bucket, const char *name, uint8_t *out,
-                           size_t bytes)
-{
-    uint64_t value_at;
-    char key[32];
-
-    if (!bucket->is_leaf)
-        return TRI_UNKNOWN;
-    for (uint64_t i = 0; i < bucket->count; i++) {
-        if (!read_key(database, bucket, i, key, &value_at))
-            return TRI_UNKNOWN;
-        if (strcmp(key, name) == 0)
-            return read_at(database, value_at, out, bytes) ? TRI_YES : TRI_UNKNOWN;
-    }
-    return TRI_NO;
-}
-
-/* The keys of the bucket "key" are revisions, so its last key is the newest. TRI_NO: the bucket is empty. */
-static enum tri read_last_revision(const struct database *database, const struct bucket *bucket, uint8_t out[8])
-{
-    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
-    uint64_t at = bucket->page_at;
-
-    if (bucket->is_leaf && bucket->count == 0)
-        return TRI_NO;
-    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
-        uint64_t last;
-        if (!read_at(database, at, header, sizeof header) || bolt_number(header + 10, 2) == 0)
-            break;
-        last = at + HEADER_BYTES + (bolt_number(header + 10, 2) - 1) * ELEMENT_BYTES;
-        if (!read_at(database, last, element, sizeof element))
-            break;
-        if (bolt_number(header + 8, 2) == PAGE_LEAF)
-            return read_at(database, last + bolt_number(element + 4, 4), out, 8) ? TRI_YES : TRI_UNKNOWN;
-        if (bolt_number(header + 8, 2) != PAGE_BRANCH)
-            break;
-        at = bolt_number(element + 8, 8) * database->page_bytes;
-    }
-    return TRI_UNKNOWN;
-}
-
-static bool raise_revision(uint64_t *revision, enum tri found, const uint8_t bytes[8])
-{
-    if (found == TRI_YES && big_endian(bytes) > *revision)
-        *revision = big_endian(bytes);
-    return found != TRI_UNKNOWN;
-}
-
-/* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. Stops at what
- * it cannot read. */
-static bool visit_revision(void *self, const struct database *database, const struct bucket *bucket)
-{
-    uint8_t bytes[8] = {0};
-
-    if (strcmp(bucket->name, "key") == 0)
-        return !raise_revision(self, read_last_revision(database, bucket, bytes), bytes);
-    return strcmp(bucket->name, "meta") == 0 &&
-           !(raise_revision(self, read_value(database, bucket, "finishedCompactRev", bytes, sizeof bytes), bytes) &&
-             raise_revision(self, read_value(database, bucket, "scheduledCompactRev", bytes, sizeof bytes), bytes));
-}
-
-static bool visit_auth(void *self, const struct database *database, const struct bucket *bucket)
-{
-    enum tri *is_enabled = self;
-    uint8_t value = 0;
-
-    if (strcmp(bucket->name, "auth") != 0)
+    *out = 0;
+    if (!database->has_all_buckets)
         return false;
-    *is_enabled = read_value(database, bucket, "authEnabled", &value, 1);
-    if (*is_enabled == TRI_YES && value != 1)
-        *is_enabled = TRI_NO;
+    if (!node.is_branch && node.count == 0)
+        return true;
+    for (unsigned depth = 1; node.is_branch; depth++)
+        if (depth == DEPTH_MAX || node.count == 0 || !read_child(database, &node, node.count - 1, &node))
+            return false;
+    if (node.count == 0 || !read_element(database, &node, node.count - 1, &last) ||
+        !read_at(database, last.position, out, sizeof *out))
+        return false;
+    *out = be64toh(*out);
     return true;
-}
-
-uint64_t data_file_revision(const char *path)
-{
-    uint64_t revision = 1;
-
-    return visit_file(path, visit_revision, &revision) == TRI_NO ? revision : 0;
-}
-
-static bool visit_key_revision(void *self, const struct database *database, const struct bucket *bucket)
-{
-    return strcmp(bucket->name, "key") == 0 && visit_revision(self, database, bucket);
 }
 
 uint64_t data_file_key_revision(const char *path)
 {
-    uint64_t revision = 0;
+    struct database database;
+    uint64_t revision;
+    bool is_read;
 
-    return visit_file(path, visit_key_revision, &revision) == TRI_NO ? revision : 0;
+    if (!open_database(path, &database))
+        return 0;
+    is_read = read_key_revision(&database, &revision);
+    close(database.fd);
+    return is_read ? revision : 0;
 }
 
-struct user_search {
-    const char *name;
-    char *hash;
-    enum tri is_found;
-};
-
-/* The value is the protobuf message authpb.User: field 1 is the name, field 2 the bcrypt hash. */
-static bool visit_password_hash(void *self, const struct database *database, const struct bucket *bucket)
+/* Raises *revision to the compaction revision under this key, if there is one. */
+static bool raise_to_compaction(const struct database *database, const char *key, uint64_t *revision)
 {
-    enum { NAME_TAG = 0x0a, HASH_TAG = 0x12, NAME_MAX_BYTES = 30, HASH_BYTES = PASSWORD_HASH_BYTES - 1 };
-    struct user_search *search = self;
-    size_t length = strlen(search->name);
-    uint8_t value[2 + NAME_MAX_BYTES + 2 + HASH_BYTES];
+    uint64_t stored = 0;
 
-    if (strcmp(bucket->name, "authUsers") != 0 || length > NAME_MAX_BYTES)
+    if (read_value(database, BUCKET_META, key, &stored, sizeof stored) == TRI_UNKNOWN)
         return false;
-    search->is_found = read_value(database, bucket, search->name, value, 2 + length + 2 + HASH_BYTES);
-    if (search->is_found != TRI_YES)
-        return true;
-    if (value[0] != NAME_TAG || value[1] != length || value[2 + length] != HASH_TAG || value[3 + length] != HASH_BYTES)
-        search->is_found = TRI_UNKNOWN;
-    memcpy(search->hash, value + 4 + length, HASH_BYTES);
-    search->hash[HASH_BYTES] = '\0';
+    if (be64toh(stored) > *revision)
+        *revision = be64toh(stored);
     return true;
 }
 
-enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES])
+/* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. */
+uint64_t data_file_revision(const char *path)
 {
-    struct user_search search = {.name = user, .hash = out};
+    struct database database;
+    uint64_t revision;
+    bool is_read;
 
-    out[0] = '\0';
-    return visit_file(path, visit_password_hash, &search) == TRI_YES ? search.is_found : TRI_UNKNOWN;
-}
-
-enum tri data_file_has_auth(const char *path)
-{
-    enum tri is_enabled = TRI_NO;
-
-    return visit_file(path, visit_auth, &is_enabled) == TRI_UNKNOWN ? TRI_UNKNOWN : is_enabled;
+    if (!open_database(path, &database))
+        return 0;
+    is_read = read_key_revision(&database, &revision) &&
+              raise_to_compaction(&database, "finishedCompactRev", &revision) &&
+              raise_to_compaction(&database, "scheduledCompactRev", &revision);
+    close(database.fd);
+    if (!is_read)
+        return 0;
+    return revision > 0 ? revision : 1;
 }
 
 uint64_t data_newest_revision(const char *data_dir)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
-    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    data_path_of_database(data_dir, path);
     return data_file_revision(path);
+}
+
+enum tri data_file_has_auth(const char *path)
+{
+    struct database database;
+    uint8_t value = 0;
+    enum tri exists;
+
+    if (!open_database(path, &database))
+        return TRI_UNKNOWN;
+    exists = read_value(&database, BUCKET_AUTH, "authEnabled", &value, sizeof value);
+    close(database.fd);
+    return exists == TRI_YES && value != 1 ? TRI_NO : exists;
+}
+
+/* The value is the protobuf message authpb.User: field 1 is the name, field 2 the bcrypt hash. */
+enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES])
+{
+    enum { NAME_TAG = 0x0a, HASH_TAG = 0x12, NAME_MAX_BYTES = 30, HASH_BYTES = PASSWORD_HASH_BYTES - 1 };
+    uint8_t value[2 + NAME_MAX_BYTES + 2 + HASH_BYTES];
+    size_t length = strlen(user);
+    struct database database;
+    enum tri exists = TRI_UNKNOWN;
+
+    out[0] = '\0';
+    if (length > NAME_MAX_BYTES || !open_database(path, &database))
+        return TRI_UNKNOWN;
+    if (database.buckets[BUCKET_AUTH_USERS].at != 0)
+        exists = read_value(&database, BUCKET_AUTH_USERS, user, value, 2 + length + 2 + HASH_BYTES);
+    close(database.fd);
+    if (exists != TRI_YES)
+        return exists;
+    if (value[0] != NAME_TAG || value[1] != length || value[2 + length] != HASH_TAG || value[3 + length] != HASH_BYTES)
+        return TRI_UNKNOWN;
+    memcpy(out, value + 4 + length, HASH_BYTES);
+    out[HASH_BYTES] = '\0';
+    return TRI_YES;
 }

@@ -1,9 +1,7 @@
 /* The bbolt file format, as far as the readers in this directory share it. Numbers are little-endian.
  *
- * A page header holds the page's own number (8 bytes), its kind (2), its number of elements (2) and its number of
- * overflow pages (4). Pages 0 and 1 are meta pages; the valid one with the higher transaction ID names the root. A
- * branch element is the key's position (4), the key's size (4) and a page (8). A leaf element is flags (4), the key's
- * position (4), the key's size (4) and the value's size (4). */
+ * Pages 0 and 1 are meta pages; the valid one with the higher transaction ID names the root. Every other page in use
+ * starts with a header and a table of elements, and may continue into overflow pages. */
 #ifndef USHER_DISK_BOLT_FORMAT_H
 #define USHER_DISK_BOLT_FORMAT_H
 
@@ -27,6 +25,37 @@ static inline uint64_t bolt_number(const uint8_t *at, size_t bytes)
     while (bytes-- > 0)
         value = value << 8 | at[bytes];
     return value;
+}
+
+struct bolt_header {
+    uint64_t page; /* its own number */
+    uint64_t kind, count, overflow_pages;
+};
+
+static inline struct bolt_header bolt_header_parse(const uint8_t at[HEADER_BYTES])
+{
+    return (struct bolt_header){.page = bolt_number(at, 8),
+                                .kind = bolt_number(at + 8, 2),
+                                .count = bolt_number(at + 10, 2),
+                                .overflow_pages = bolt_number(at + 12, 4)};
+}
+
+struct bolt_element {
+    uint64_t position; /* of the key, relative to the element; the value follows the key */
+    uint64_t key_bytes, value_bytes;
+    uint64_t child; /* a page; only in a branch */
+    bool is_bucket;
+};
+
+static inline struct bolt_element bolt_element_parse(const uint8_t at[ELEMENT_BYTES], bool is_branch)
+{
+    if (is_branch)
+        return (struct bolt_element){
+            .position = bolt_number(at, 4), .key_bytes = bolt_number(at + 4, 4), .child = bolt_number(at + 8, 8)};
+    return (struct bolt_element){.is_bucket = (at[0] & ELEMENT_IS_BUCKET) != 0,
+                                 .position = bolt_number(at + 4, 4),
+                                 .key_bytes = bolt_number(at + 8, 4),
+                                 .value_bytes = bolt_number(at + 12, 4)};
 }
 
 /* Finds the meta page that bbolt would use. `read` fetches the start of a page, and returns false if it cannot. */

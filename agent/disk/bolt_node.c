@@ -2,43 +2,27 @@
 
 #include <string.h>
 
+#include "protobuf.h"
 #include "usher/core/fnv1a.h"
 
-enum { REVISION_BYTES = 17, VARINT_BYTES_MAX = 10 };
-enum { WIRE_VARINT = 0, WIRE_BYTES = 2, FIELD_KEY = 1, FIELD_VALUE = 5, FIELD_LEASE = 6 };
-
-struct element {
-    uint64_t position, key_bytes, value_bytes, child;
-    bool is_bucket;
-};
+enum { REVISION_BYTES = 17 };
+enum { FIELD_KEY = 1, FIELD_VALUE = 5, FIELD_LEASE = 6 };
 
 static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
 
-static struct element element_at(const uint8_t *elements, size_t index, bool is_branch)
-{
-    const uint8_t *at = elements + index * ELEMENT_BYTES;
-
-    if (is_branch)
-        return (struct element){
-            .position = bolt_number(at, 4), .key_bytes = bolt_number(at + 4, 4), .child = bolt_number(at + 8, 8)};
-    return (struct element){.is_bucket = (at[0] & ELEMENT_IS_BUCKET) != 0,
-                            .position = bolt_number(at + 4, 4),
-                            .key_bytes = bolt_number(at + 8, 4),
-                            .value_bytes = bolt_number(at + 12, 4)};
-}
-
 /* bbolt writes keys and values without gaps after the element table. Returns the node's size, or 0 if the table says
  * otherwise or is longer than `available_bytes`. */
-static uint64_t layout_bytes(const uint8_t *header, uint64_t available_bytes)
+static uint64_t layout_bytes(const uint8_t *bytes, uint64_t available_bytes)
 {
-    uint64_t kind = bolt_number(header + 8, 2), count = bolt_number(header + 10, 2),
-             end = HEADER_BYTES + count * ELEMENT_BYTES;
+    struct bolt_header header = bolt_header_parse(bytes);
+    uint64_t end = HEADER_BYTES + header.count * ELEMENT_BYTES;
 
-    if ((kind != PAGE_LEAF && (kind != PAGE_BRANCH || count == 0)) || end > available_bytes)
+    if ((header.kind != PAGE_LEAF && (header.kind != PAGE_BRANCH || header.count == 0)) || end > available_bytes)
         return 0;
-    for (size_t i = 0; i < count; i++) {
-        struct element element = element_at(header + HEADER_BYTES, i, kind == PAGE_BRANCH);
-        if (element.key_bytes == 0 || HEADER_BYTES + i * ELEMENT_BYTES + element.position != end)
+    for (size_t i = 0; i < header.count; i++) {
+        size_t at = HEADER_BYTES + i * ELEMENT_BYTES;
+        struct bolt_element element = bolt_element_parse(bytes + at, header.kind == PAGE_BRANCH);
+        if (element.key_bytes == 0 || at + element.position != end)
             return 0;
         end += element.key_bytes + element.value_bytes;
     }
@@ -47,23 +31,29 @@ static uint64_t layout_bytes(const uint8_t *header, uint64_t available_bytes)
 
 bool bolt_node_begins(const struct bolt_meta *meta, uint64_t page, const uint8_t *bytes)
 {
-    uint64_t overflow = bolt_number(bytes + 12, 4), size;
+    struct bolt_header header = bolt_header_parse(bytes);
+    uint64_t overflow_bytes = header.overflow_pages * meta->page_bytes, size;
 
-    if (bolt_number(bytes, 8) != page || page + overflow >= meta->page_count)
+    if (header.page != page || page + header.overflow_pages >= meta->page_count)
         return false;
     size = layout_bytes(bytes, meta->page_bytes);
     /* Older versions of bbolt allocate one more page for a node that fills its last page exactly. */
-    return size > 0 && size >= overflow * meta->page_bytes && size <= (overflow + 1) * meta->page_bytes;
+    return size > 0 && size >= overflow_bytes && size <= overflow_bytes + meta->page_bytes;
 }
 
-static struct bolt_cursor cursor_of(const uint8_t *header, uint64_t offset)
+static struct bolt_cursor cursor_of(const uint8_t *bytes, uint64_t offset)
 {
-    size_t count = (size_t)bolt_number(header + 10, 2);
+    struct bolt_header header = bolt_header_parse(bytes);
 
-    return (struct bolt_cursor){.elements = header + HEADER_BYTES,
-                                .count = count,
-                                .is_branch = bolt_number(header + 8, 2) == PAGE_BRANCH,
-                                .at = offset + HEADER_BYTES + count * ELEMENT_BYTES};
+    return (struct bolt_cursor){.elements = bytes + HEADER_BYTES,
+                                .count = (size_t)header.count,
+                                .is_branch = header.kind == PAGE_BRANCH,
+                                .at = offset + HEADER_BYTES + header.count * ELEMENT_BYTES};
+}
+
+static struct bolt_element current_element(const struct bolt_cursor *cursor)
+{
+    return bolt_element_parse(cursor->elements + cursor->index * ELEMENT_BYTES, cursor->is_branch);
 }
 
 void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64_t page, const uint8_t *bytes)
@@ -105,7 +95,7 @@ static bool is_revision(const uint8_t *key, uint64_t key_bytes)
     return (key_bytes == REVISION_BYTES || key_bytes == REVISION_BYTES + 1) && key[0] == 0 && key[8] == '_';
 }
 
-static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct element *element,
+static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct bolt_element *element,
                                    const struct bolt_window *window)
 {
     size_t prefix_bytes = (size_t)smaller(element->key_bytes, KEY_PREFIX_BYTES);
@@ -126,16 +116,11 @@ static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct elem
     return NODE_SOUND;
 }
 
-static bool read_varint(const uint8_t *bytes, size_t available, size_t *at, uint64_t *out)
+static bool has_expected_wire_type(const struct protobuf_field *field)
 {
-    *out = 0;
-    for (unsigned shift = 0; shift < 64 && *at < available; shift += 7) {
-        uint8_t byte = bytes[(*at)++];
-        *out |= (uint64_t)(byte & 0x7f) << shift;
-        if ((byte & 0x80) == 0)
-            return true;
-    }
-    return false;
+    bool has_payload = field->number == FIELD_KEY || field->number == FIELD_VALUE;
+
+    return field->number > FIELD_LEASE || (field->number != 0 && (field->wire == WIRE_BYTES) == has_payload);
 }
 
 /* etcd decodes every mvccpb.KeyValue when it starts, and exits at the first that is malformed. Fields of later versions
@@ -143,23 +128,20 @@ static bool read_varint(const uint8_t *bytes, size_t available, size_t *at, uint
 static enum bolt_progress read_key_value(struct bolt_cursor *cursor, const struct bolt_window *window)
 {
     while (cursor->at < cursor->value_end) {
-        size_t available = (size_t)smaller(cursor->value_end - cursor->at, (uint64_t)2 * VARINT_BYTES_MAX), used = 0;
+        size_t available = (size_t)smaller(cursor->value_end - cursor->at, (uint64_t)2 * VARINT_BYTES_MAX);
         const uint8_t *bytes = peek(window, cursor->at, available);
-        uint64_t tag, value, field, wire;
+        struct protobuf_field field;
+        struct span rest;
 
         if (bytes == NULL)
             return NODE_INCOMPLETE;
-        if (!read_varint(bytes, available, &used, &tag) || !read_varint(bytes, available, &used, &value))
+        rest = (struct span){bytes, bytes + available};
+        if (!protobuf_read_field(&rest, &field) || !has_expected_wire_type(&field))
             return NODE_DAMAGED;
-        field = tag >> 3;
-        wire = tag & 7;
-        if (field == 0 || (wire != WIRE_VARINT && wire != WIRE_BYTES) ||
-            (field <= FIELD_LEASE && (wire == WIRE_BYTES) != (field == FIELD_KEY || field == FIELD_VALUE)))
+        cursor->at += (uint64_t)(rest.at - bytes);
+        if (field.wire == WIRE_BYTES && field.value > cursor->value_end - cursor->at)
             return NODE_DAMAGED;
-        cursor->at += used;
-        if (wire == WIRE_BYTES && value > cursor->value_end - cursor->at)
-            return NODE_DAMAGED;
-        cursor->at += wire == WIRE_BYTES ? value : 0;
+        cursor->at += field.wire == WIRE_BYTES ? field.value : 0;
     }
     return NODE_SOUND;
 }
@@ -177,10 +159,10 @@ static bool is_sound_inline(const struct bolt_window *window, uint64_t at, uint6
     const uint8_t *header = window->bytes + (at - window->begin);
     struct bolt_cursor cursor;
 
-    if (bytes < HEADER_BYTES || bolt_number(header + 8, 2) != PAGE_LEAF || layout_bytes(header, bytes) != bytes)
+    if (bytes < HEADER_BYTES || bolt_header_parse(header).kind != PAGE_LEAF || layout_bytes(header, bytes) != bytes)
         return false;
     for (cursor = cursor_of(header, at); cursor.index < cursor.count; next_element(&cursor)) {
-        struct element element = element_at(cursor.elements, cursor.index, false);
+        struct bolt_element element = current_element(&cursor);
         if (element.is_bucket || read_key(&cursor, &element, window) != NODE_SOUND ||
             (cursor.has_revisions && read_key_value(&cursor, window) != NODE_SOUND))
             return false;
@@ -216,7 +198,7 @@ enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_m
                                      const struct bolt_window *window)
 {
     for (struct bolt_cursor *cursor = &node->cursor; cursor->index < cursor->count; next_element(cursor)) {
-        struct element element = element_at(cursor->elements, cursor->index, cursor->is_branch);
+        struct bolt_element element = current_element(cursor);
         enum bolt_progress progress = cursor->is_in_value ? NODE_SOUND : read_key(cursor, &element, window);
 
         if (progress != NODE_SOUND)

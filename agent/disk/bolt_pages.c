@@ -2,11 +2,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "bolt_format.h"
+#include "data_paths.h"
 #include "usher/disk/data_health.h"
 
 enum { PAGES_PER_DEADLINE_CHECK = 1024 };
@@ -44,8 +44,9 @@ static enum data_health read_at(const struct walk *walk, uint64_t offset, uint8_
  * roots of etcd's buckets. */
 static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
 {
-    uint64_t at = page * walk->page_bytes, kind;
-    uint8_t header[HEADER_BYTES];
+    uint64_t at = page * walk->page_bytes;
+    uint8_t bytes[HEADER_BYTES];
+    struct bolt_header header;
     enum data_health health;
 
     if (walk->seen++ % PAGES_PER_DEADLINE_CHECK == 0 && deadline_is_over(walk->deadline)) {
@@ -56,21 +57,20 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
         usher_error_set(walk->err, "the database is corrupt: invalid reference to page %" PRIu64, page);
         return DATA_DAMAGED;
     }
-    health = read_at(walk, at, header, sizeof header);
+    health = read_at(walk, at, bytes, sizeof bytes);
     if (health != DATA_INTACT)
         return health;
-    kind = bolt_number(header + 8, 2);
-    if (bolt_number(header, 8) != page || (kind != PAGE_BRANCH && kind != PAGE_LEAF) ||
-        at + (bolt_number(header + 12, 4) + 1) * walk->page_bytes > walk->file_bytes) {
+    header = bolt_header_parse(bytes);
+    if (header.page != page || (header.kind != PAGE_BRANCH && header.kind != PAGE_LEAF) ||
+        at + (header.overflow_pages + 1) * walk->page_bytes > walk->file_bytes) {
         usher_error_set(walk->err, "the database is corrupt: page %" PRIu64 " has an invalid header", page);
         return DATA_DAMAGED;
     }
-    if (kind == PAGE_BRANCH || is_in_root_bucket)
-        walk->levels[walk->depth++] =
-            (struct level){.next_at = at + HEADER_BYTES,
-                           .end_at = at + HEADER_BYTES + bolt_number(header + 10, 2) * ELEMENT_BYTES,
-                           .is_branch = kind == PAGE_BRANCH,
-                           .is_in_root_bucket = is_in_root_bucket};
+    if (header.kind == PAGE_BRANCH || is_in_root_bucket)
+        walk->levels[walk->depth++] = (struct level){.next_at = at + HEADER_BYTES,
+                                                     .end_at = at + HEADER_BYTES + header.count * ELEMENT_BYTES,
+                                                     .is_branch = header.kind == PAGE_BRANCH,
+                                                     .is_in_root_bucket = is_in_root_bucket};
     return DATA_INTACT;
 }
 
@@ -78,7 +78,8 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
 static enum data_health step(struct walk *walk)
 {
     struct level *level = &walk->levels[walk->depth - 1];
-    uint8_t element[ELEMENT_BYTES], root[8];
+    uint8_t bytes[ELEMENT_BYTES], root[8];
+    struct bolt_element element;
     uint64_t at = level->next_at;
     enum data_health health;
 
@@ -87,14 +88,15 @@ static enum data_health step(struct walk *walk)
         return DATA_INTACT;
     }
     level->next_at += ELEMENT_BYTES;
-    health = read_at(walk, at, element, sizeof element);
+    health = read_at(walk, at, bytes, sizeof bytes);
     if (health != DATA_INTACT)
         return health;
+    element = bolt_element_parse(bytes, level->is_branch);
     if (level->is_branch)
-        return enter(walk, bolt_number(element + 8, 8), level->is_in_root_bucket);
-    if ((bolt_number(element, 4) & ELEMENT_IS_BUCKET) == 0)
+        return enter(walk, element.child, level->is_in_root_bucket);
+    if (!element.is_bucket)
         return DATA_INTACT;
-    health = read_at(walk, at + bolt_number(element + 4, 4) + bolt_number(element + 8, 4), root, sizeof root);
+    health = read_at(walk, at + element.position + element.key_bytes, root, sizeof root);
     return health != DATA_INTACT || bolt_number(root, 8) == 0 ? health : enter(walk, bolt_number(root, 8), false);
 }
 
@@ -127,10 +129,10 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
 enum data_health data_pages_read(const char *data_dir, struct deadline deadline, struct usher_error *err)
 {
     enum data_health health = DATA_HEALTH_UNKNOWN;
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
     int fd;
 
-    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    data_path_of_database(data_dir, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         usher_error_errno(err, errno, "cannot open the database %s", path);
@@ -139,14 +141,4 @@ enum data_health data_pages_read(const char *data_dir, struct deadline deadline,
     health = bolt_pages_read(fd, deadline, err);
     close(fd);
     return health;
-}
-
-bool bolt_extent_read(int fd, struct bolt_extent *out)
-{
-    struct bolt_meta meta;
-
-    if (!bolt_meta_of_file(fd, &meta))
-        return false;
-    *out = (struct bolt_extent){.transaction = meta.transaction, .bytes = meta.page_count * meta.page_bytes};
-    return true;
 }

@@ -16,8 +16,7 @@ enum {
     OPEN_NODES_MAX = 4,
     PENDING_WORDS_MIN = 16 * 1024,
     PENDING_WORDS_MAX = 4 * 1024 * 1024,
-    RECORD_HEADER_WORDS =
-        2, /* of a record in `pending`: the node's own reference, and the number of references that follow */
+    RECORD_HEADER_WORDS = 2, /* in `pending`: the node's own reference, and the number of references that follow */
     CAUSES = 4096,
 };
 
@@ -65,7 +64,7 @@ void bolt_stream_free(struct bolt_stream *stream)
 /* --- references --- */
 /* Decides the node `own` if its references allow that. Otherwise writes its record at pending[at], which may overlap
  * `references` from below. Returns the number of words written. */
-static size_t settle(struct bolt_stream *stream, uint32_t own, const uint32_t *references, size_t count, size_t at)
+static size_t resolve(struct bolt_stream *stream, uint32_t own, const uint32_t *references, size_t count, size_t at)
 {
     uint32_t page = bolt_reference_page(own), *record = stream->pending + at, left = 0;
 
@@ -98,7 +97,7 @@ static void sweep(struct bolt_stream *stream)
         const uint32_t *record = stream->pending + at;
         size_t count = record[1];
 
-        kept += settle(stream, record[0], record + RECORD_HEADER_WORDS, count, kept);
+        kept += resolve(stream, record[0], record + RECORD_HEADER_WORDS, count, kept);
         at += RECORD_HEADER_WORDS + count;
     }
     stream->pending_words = kept;
@@ -109,8 +108,8 @@ static void accept_node(struct bolt_stream *stream, const struct bolt_node *node
 {
     if (stream->stage != STAGE_PAGES)
         return;
-    stream->pending_words += settle(stream, bolt_reference(node->page, node->mark), node->references,
-                                    node->reference_count, stream->pending_words);
+    stream->pending_words += resolve(stream, bolt_reference(node->page, node->mark), node->references,
+                                     node->reference_count, stream->pending_words);
     if (stream->pending_words < stream->sweep_at_words)
         return;
     sweep(stream);
@@ -158,8 +157,10 @@ static void advance_nodes(struct bolt_stream *stream)
 
 static void check_page(struct bolt_stream *stream, const uint8_t *bytes)
 {
+    struct bolt_header header = bolt_header_parse(bytes);
+
     if (stream->page == stream->meta.freelist)
-        stream->has_freelist = bolt_number(bytes, 8) == stream->page && bolt_number(bytes + 8, 2) == PAGE_FREELIST;
+        stream->has_freelist = header.page == stream->page && header.kind == PAGE_FREELIST;
     if (bolt_node_begins(&stream->meta, stream->page, bytes)) {
         size_t i = free_node(stream);
         bolt_node_init(&stream->nodes[i], &stream->meta, stream->page, bytes);

@@ -2,11 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-enum { PATH_TEXT_BYTES = 4600 };
+#include "data_paths.h"
 
 enum data_health data_health_read(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                   struct usher_error *err)
@@ -15,11 +14,8 @@ enum data_health data_health_read(const char *data_dir, const char *wal_dir, str
     enum data_health health = DATA_HEALTH_UNKNOWN;
     int fd;
 
-    snprintf(database, sizeof database, "%s/member/snap/db", data_dir);
-    if (wal_dir != NULL && wal_dir[0] != '\0')
-        snprintf(wal, sizeof wal, "%s", wal_dir);
-    else
-        snprintf(wal, sizeof wal, "%s/member/wal", data_dir);
+    data_path_of_database(data_dir, database);
+    data_path_of_wal(data_dir, wal_dir, wal);
     fd = open(database, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         usher_error_errno(err, errno, "cannot open %s", database);

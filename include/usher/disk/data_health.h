@@ -49,13 +49,6 @@ uint64_t data_newest_revision(const char *data_dir);
 /* Is authentication enabled in the snapshot or member/snap/db at `path`? TRI_UNKNOWN if it cannot be read. */
 enum tri data_file_has_auth(const char *path);
 
-/* The database's transaction ID, which changes with every write, and the bytes in use; bbolt grows the file beyond
- * those. bolt_extent_read() returns false if there is no valid meta page. */
-struct bolt_extent {
-    uint64_t transaction, bytes;
-};
-USHER_MUST_CHECK bool bolt_extent_read(int fd, struct bolt_extent *out);
-
 /* Reads the cluster version, such as "3.6.0", from the database or snapshot at `path`; "" if it is unknown. */
 void data_cluster_version(const char *path, char out[VERSION_BYTES]);
 
