@@ -17,14 +17,14 @@
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/archives.h"
 #include "usher/disk/wal_header.h"
-#include "usher/util/bounded_text.h"
-#include "usher/util/text_file.h"
 
 static bool is_directory(const char *path)
 {
     struct stat entry;
     return stat(path, &entry) == 0 && S_ISDIR(entry.st_mode);
 }
+
+static bool is_absent(const char *path) { return access(path, F_OK) != 0 && errno == ENOENT; }
 
 enum mount_relation { MOUNT_UNKNOWN = 0, MOUNT_NONE, MOUNT_ABOVE, MOUNT_EXACT };
 
@@ -62,10 +62,7 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
     char path[PATH_TEXT_BYTES];
     struct stat entry;
 
-    if (wal_dir[0] != '\0')
-        snprintf(path, sizeof path, "%s", wal_dir);
-    else
-        snprintf(path, sizeof path, "%s/member/wal", data_dir);
+    data_path_of_wal(data_dir, wal_dir, path);
     if (lstat(path, &entry) != 0 || !S_ISDIR(entry.st_mode) || find_mount(path) != MOUNT_EXACT)
         return false;
     snprintf(out_detail, detail_bytes, "a volume is mounted at %s", path);
@@ -73,36 +70,36 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
 }
 
 /* Returns the directory itself if it exists, or else the parent in which etcd will create it. */
-static void directory_or_parent(const char *path, char out_home[PATH_TEXT_BYTES])
+static void directory_or_parent(const char *path, char out[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(path, '/');
 
     if (is_directory(path))
-        snprintf(out_home, PATH_TEXT_BYTES, "%s", path);
+        snprintf(out, PATH_TEXT_BYTES, "%s", path);
     else if (slash == NULL)
-        snprintf(out_home, PATH_TEXT_BYTES, ".");
+        snprintf(out, PATH_TEXT_BYTES, ".");
     else
-        snprintf(out_home, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+        snprintf(out, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
 }
 
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
                                             char *out_detail, size_t detail_bytes)
 {
     bool has_wal_dir = wal_dir != NULL && wal_dir[0] != '\0';
-    char wal_home[PATH_TEXT_BYTES];
+    char wal_parent[PATH_TEXT_BYTES];
 
     out_detail[0] = '\0';
     if (!is_directory(data_dir)) {
         snprintf(out_detail, detail_bytes, "%s is not a directory", data_dir);
         return DATA_DIR_MISSING;
     }
-    directory_or_parent(has_wal_dir ? wal_dir : data_dir, wal_home);
-    if (!is_directory(wal_home)) {
-        snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_home);
+    directory_or_parent(has_wal_dir ? wal_dir : data_dir, wal_parent);
+    if (!is_directory(wal_parent)) {
+        snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_parent);
         return DATA_DIR_MISSING;
     }
     /* If only etcd's container mounted the WAL volume, the agent would see leftover data without a WAL. */
-    if (needs_mount && (!is_on_mounted_volume(data_dir) || !is_on_mounted_volume(wal_home))) {
+    if (needs_mount && (!is_on_mounted_volume(data_dir) || !is_on_mounted_volume(wal_parent))) {
         snprintf(out_detail, detail_bytes, "%s is in the container's file system, not on a volume",
                  is_on_mounted_volume(data_dir) ? wal_dir : data_dir);
         return DATA_DIR_NOT_MOUNTED;
@@ -161,14 +158,24 @@ void data_dir_free_entries(struct dirent **entries, int count)
     free(entries);
 }
 
-bool data_dir_has_archive(const char *data_dir)
+/* Returns false if there is no archive, or the directory cannot be listed. */
+static bool find_newest_archive(const char *data_dir, char out_name[NAME_MAX + 1])
 {
     struct dirent **entries = NULL;
     int count = data_dir_scan_archives(data_dir, &entries);
 
+    if (count > 0)
+        snprintf(out_name, NAME_MAX + 1, "%s", entries[0]->d_name);
     if (count >= 0)
         data_dir_free_entries(entries, count);
     return count > 0;
+}
+
+bool data_dir_has_archive(const char *data_dir)
+{
+    char name[NAME_MAX + 1];
+
+    return find_newest_archive(data_dir, name);
 }
 
 static bool sync_directory(const char *path)
@@ -188,7 +195,7 @@ static int lock_database(const char *data_dir, struct usher_error *err)
     char path[PATH_TEXT_BYTES];
     int fd;
 
-    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    data_path_of_database(data_dir, path);
     fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
         return -2;
@@ -207,18 +214,14 @@ static int lock_database(const char *data_dir, struct usher_error *err)
 /* Archives are pruned by the time in their names, so a new one must sort last even if the clock was set back. */
 static time_t time_of_archive(const char *data_dir)
 {
-    struct dirent **entries = NULL;
-    int count = data_dir_scan_archives(data_dir, &entries);
-    time_t now = time(NULL), newest;
+    char newest[NAME_MAX + 1];
+    time_t now = time(NULL);
     struct tm parts = {0};
 
-    if (count > 0 && strptime(entries[0]->d_name + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) != NULL) {
-        newest = timegm(&parts);
-        now = newest >= now ? newest + 1 : now;
-    }
-    if (count >= 0)
-        data_dir_free_entries(entries, count);
-    return now;
+    if (!find_newest_archive(data_dir, newest) ||
+        strptime(newest + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) == NULL)
+        return now;
+    return timegm(&parts) >= now ? timegm(&parts) + 1 : now;
 }
 
 /* The WAL half of an archive is a sibling of the WAL directory, because etcd deletes that whole directory when it
@@ -235,23 +238,17 @@ void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, ch
  * one would overwrite. `wal_dir` is empty if the WAL is inside member/. */
 static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
 {
-    char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
-    struct dirent **entries = NULL;
-    int count = data_dir_scan_archives(data_dir, &entries);
-    bool is_interrupted = false;
+    char member[PATH_TEXT_BYTES + 16], wal_parent[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
+    char newest[NAME_MAX + 1];
 
-    if (count > 0) {
-        snprintf(out, PATH_TEXT_BYTES, "%s/%s", data_dir, entries[0]->d_name);
-        snprintf(member, sizeof member, "%s/member", out);
-        if (wal_dir[0] != '\0')
-            data_dir_wal_archive_path(wal_dir, entries[0]->d_name, wal_home);
-        snprintf(wal, sizeof wal, "%s/wal", wal_home);
-        is_interrupted =
-            access(member, F_OK) != 0 && errno == ENOENT && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
-    }
-    if (count >= 0)
-        data_dir_free_entries(entries, count);
-    return is_interrupted;
+    if (!find_newest_archive(data_dir, newest))
+        return false;
+    snprintf(out, PATH_TEXT_BYTES, "%s/%s", data_dir, newest);
+    snprintf(member, sizeof member, "%s/member", out);
+    if (wal_dir[0] != '\0')
+        data_dir_wal_archive_path(wal_dir, newest, wal_parent);
+    snprintf(wal, sizeof wal, "%s/wal", wal_parent);
+    return is_absent(member) && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
 }
 
 static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
@@ -278,16 +275,16 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
  * member and is archived at the next start. */
 static bool archive_wal_dir(const char *wal_dir, const char *archive_name, struct usher_error *err)
 {
-    char home[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
+    char parent[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
 
     if (rmdir(wal_dir) == 0 || errno == ENOENT)
         return true; /* it was empty, or is already gone */
-    data_dir_wal_archive_path(wal_dir, archive_name, home);
-    snprintf(target, sizeof target, "%s/wal", home);
-    if ((mkdir(home, 0700) == 0 || errno == EEXIST) && rename(wal_dir, target) == 0 && sync_directory(home))
+    data_dir_wal_archive_path(wal_dir, archive_name, parent);
+    snprintf(target, sizeof target, "%s/wal", parent);
+    if ((mkdir(parent, 0700) == 0 || errno == EEXIST) && rename(wal_dir, target) == 0 && sync_directory(parent))
         return true;
     usher_error_errno(err, errno, "cannot move %s to %s", wal_dir, target);
-    (void)rmdir(home);
+    (void)rmdir(parent);
     return false;
 }
 
@@ -341,7 +338,7 @@ static int remove_entry(const char *path, const struct stat *entry, int type, st
 
 bool data_dir_remove_tree(const char *path, struct usher_error *err)
 {
-    if (access(path, F_OK) != 0 && errno == ENOENT)
+    if (is_absent(path))
         return true;
     if (nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0)
         return usher_error_errno(err, errno, "cannot delete %s", path);
@@ -384,24 +381,23 @@ bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even
 }
 
 /* Detects an interruption between the last two steps of a restore: moving the WAL into place, then member/. */
-static bool is_restore_interrupted(const char *data_dir, const char *wal_folder)
+static bool is_restore_interrupted(const char *data_dir, const char *restored_wal)
 {
-    char done[PATH_TEXT_BYTES + 32], member[PATH_TEXT_BYTES + 8];
+    char done[PATH_TEXT_BYTES + 32], database[PATH_TEXT_BYTES];
 
     snprintf(done, sizeof done, "%s/" RESTORE_DONE "/member", data_dir);
-    snprintf(member, sizeof member, "%s/member/snap/db", data_dir);
-    return access(done, F_OK) == 0 && access(wal_folder, F_OK) != 0 && errno == ENOENT && access(member, F_OK) != 0 &&
-           errno == ENOENT;
+    data_path_of_database(data_dir, database);
+    return access(done, F_OK) == 0 && is_absent(restored_wal) && is_absent(database);
 }
 
 bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err)
 {
     static const char *const names[] = {RESTORE_DONE, RESTORE_FOLDER, RESTORE_SNAPSHOT};
-    char path[PATH_TEXT_BYTES + 32], wal_folder[PATH_TEXT_BYTES + 32] = "";
+    char path[PATH_TEXT_BYTES + 32], restored_wal[PATH_TEXT_BYTES + 32] = "";
 
     if (data_dir_has_separate_wal(data_dir, wal_dir)) {
-        snprintf(wal_folder, sizeof wal_folder, "%s" RESTORE_FOLDER, wal_dir);
-        if (is_restore_interrupted(data_dir, wal_folder) && rename(wal_dir, wal_folder) != 0 && errno != ENOENT)
+        snprintf(restored_wal, sizeof restored_wal, "%s" RESTORE_FOLDER, wal_dir);
+        if (is_restore_interrupted(data_dir, restored_wal) && rename(wal_dir, restored_wal) != 0 && errno != ENOENT)
             return usher_error_errno(err, errno, "cannot roll back an interrupted restore: cannot move %s", wal_dir);
     }
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -409,5 +405,5 @@ bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct 
         if (!data_dir_remove_tree(path, err))
             return false;
     }
-    return wal_folder[0] == '\0' || data_dir_remove_tree(wal_folder, err);
+    return restored_wal[0] == '\0' || data_dir_remove_tree(restored_wal, err);
 }

@@ -4,9 +4,8 @@
 
 #include <dirent.h>
 
+#include "data_paths.h"
 #include "usher/util/error.h"
-
-enum { PATH_TEXT_BYTES = 4096 };
 
 /* The archives in `data_dir`, newest first. Returns their number, or -1 with errno. Release them with
  * data_dir_free_entries(). */

@@ -44,12 +44,12 @@ static enum tri has_hash(const char *password, const char *hash)
 enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path)
 {
     char password[NAME_BYTES], hash[PASSWORD_HASH_BYTES];
-    enum tri fits = TRI_UNKNOWN;
+    enum tri matches = TRI_UNKNOWN;
 
     if (settings->user[0] != '\0' && password_read(settings, password))
-        fits = data_file_password_hash(path, settings->user, hash);
-    if (fits == TRI_YES)
-        fits = has_hash(password, hash);
+        matches = data_file_password_hash(path, settings->user, hash);
+    if (matches == TRI_YES)
+        matches = has_hash(password, hash);
     OPENSSL_cleanse(password, sizeof password);
-    return fits;
+    return matches;
 }

@@ -12,16 +12,16 @@ bool snapshot_checksum_init(struct snapshot_checksum *sum, struct usher_error *e
 /* Holds back the last 32 bytes, because they may be the checksum, which does not cover itself. */
 bool snapshot_checksum_add(struct snapshot_checksum *sum, const void *data, size_t bytes, struct usher_error *err)
 {
-    const unsigned char *piece = data;
+    const unsigned char *chunk = data;
     size_t all = sum->last_bytes + bytes, summed = all > SNAPSHOT_CHECKSUM_BYTES ? all - SNAPSHOT_CHECKSUM_BYTES : 0;
-    size_t of_last = summed < sum->last_bytes ? summed : sum->last_bytes, of_piece = summed - of_last;
+    size_t of_last = summed < sum->last_bytes ? summed : sum->last_bytes, of_chunk = summed - of_last;
 
-    if (EVP_DigestUpdate(sum->sum, sum->last, of_last) != 1 || EVP_DigestUpdate(sum->sum, piece, of_piece) != 1)
+    if (EVP_DigestUpdate(sum->sum, sum->last, of_last) != 1 || EVP_DigestUpdate(sum->sum, chunk, of_chunk) != 1)
         return usher_error_set(err, "cannot compute the SHA-256 checksum");
     sum->last_bytes -= of_last;
     memmove(sum->last, sum->last + of_last, sum->last_bytes);
-    memcpy(sum->last + sum->last_bytes, piece + of_piece, bytes - of_piece);
-    sum->last_bytes += bytes - of_piece;
+    memcpy(sum->last + sum->last_bytes, chunk + of_chunk, bytes - of_chunk);
+    sum->last_bytes += bytes - of_chunk;
     sum->bytes += bytes;
     return true;
 }

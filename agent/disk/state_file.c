@@ -9,13 +9,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "data_paths.h"
 #include "usher/disk/data_dir.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 
 enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
 
-static void path_of(const char *data_dir, char out[4096]) { snprintf(out, 4096, "%s/usher.json", data_dir); }
+static void path_of(const char *data_dir, char out[PATH_TEXT_BYTES])
+{
+    snprintf(out, PATH_TEXT_BYTES, "%s/usher.json", data_dir);
+}
 
 /* Requires both IDs or no pair. Ignoring a partial `left` mark would restart a removed member's data, and ignoring a
  * partial join record would orphan a learner. */
@@ -96,7 +100,7 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
     struct bounded_text text;
     json_error_t problem;
     json_t *root = NULL;
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
     path_of(data_dir, path);
     bounded_text_init(&text, FILE_BYTES);
@@ -128,30 +132,23 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
     return state;
 }
 
-static bool put_id(json_t *object, const char *key, uint64_t id)
+static json_t *id_json(uint64_t id)
 {
     char hex[ID_TEXT_BYTES];
 
-    if (id == 0)
-        return true;
     id_to_hex(id, hex);
-    return json_object_set_new(object, key, json_string(hex)) == 0;
+    return json_string(hex);
 }
 
 static bool put_pair(json_t *root, const char *key, struct cluster_id cluster, struct member_id member)
 {
-    json_t *pair;
-
     if (!member_id_is_known(member))
         return true;
     if (!cluster_id_is_known(cluster)) /* read_pair() would reject it */
         return false;
-    pair = json_object();
-    if (!put_id(pair, "cluster-id", cluster.value) || !put_id(pair, "member-id", member.value)) {
-        json_decref(pair);
-        return false;
-    }
-    return json_object_set_new(root, key, pair) == 0;
+    return json_object_set_new(
+               root, key,
+               json_pack("{s:o, s:o}", "cluster-id", id_json(cluster.value), "member-id", id_json(member.value))) == 0;
 }
 
 static bool put_urls(json_t *root, const char *key, const char (*urls)[URL_BYTES], size_t count)
@@ -169,11 +166,8 @@ static bool put_lists(json_t *root, const struct state_file *file)
     json_t *voters = json_array();
     bool is_put = json_object_set_new(root, "voters", voters) == 0;
 
-    for (size_t i = 0; is_put && i < file->voter_count; i++) {
-        char hex[ID_TEXT_BYTES];
-        id_to_hex(file->voters[i].value, hex);
-        is_put = json_array_append_new(voters, json_string(hex)) == 0;
-    }
+    for (size_t i = 0; is_put && i < file->voter_count; i++)
+        is_put = json_array_append_new(voters, id_json(file->voters[i].value)) == 0;
     return is_put && put_urls(root, "voter-urls", file->voter_urls, file->voter_count) &&
            put_urls(root, "endpoints", file->endpoints, file->endpoint_count) &&
            put_urls(root, "peer-urls", file->registered.url, file->registered.count);
@@ -186,7 +180,9 @@ static json_t *render(const struct state_file *file)
         json_pack("{s:i, s:s, s:s, s:b, s:b}", "version", (int)FILE_VERSION, "namespace", file->pod_namespace, "slot",
                   file->slot, "nonce-used", (int)file->nonce_was_used, "was-voter", (int)file->was_voter);
     bool is_put =
-        root != NULL && put_id(root, "cluster-id", file->cluster.value) &&
+        root != NULL &&
+        (!cluster_id_is_known(file->cluster) ||
+         json_object_set_new(root, "cluster-id", id_json(file->cluster.value)) == 0) &&
         put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
         put_pair(root, "left", file->left.cluster, file->left.member) &&
         (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
@@ -208,7 +204,7 @@ static bool with_hint(bool is_done, struct usher_error *err)
 
 bool state_file_can_write(const char *data_dir, struct usher_error *err)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
     path_of(data_dir, path);
     return with_hint(text_file_can_write(path, FILE_BYTES, err), err);
@@ -238,7 +234,7 @@ static bool write_in_place(const char *path, const char *text, size_t length_byt
 
 bool state_file_preserve(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
     path_of(data_dir, path);
     for (unsigned n = 1; n < 100; n++) {
@@ -254,7 +250,7 @@ bool state_file_preserve(const char *data_dir, char *out_kept, size_t kept_bytes
 
 bool state_file_write(const char *data_dir, const struct state_file *file, struct usher_error *err)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
     json_t *root = render(file);
     char *dump = root == NULL ? NULL : json_dumps(root, JSON_INDENT(2));
     bool is_written;

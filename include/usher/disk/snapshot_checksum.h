@@ -17,7 +17,7 @@ struct snapshot_checksum {
 
 /* Call snapshot_checksum_done() afterwards, even on failure. That function also accepts a zeroed struct. */
 USHER_MUST_CHECK bool snapshot_checksum_init(struct snapshot_checksum *sum, struct usher_error *err);
-USHER_MUST_CHECK bool snapshot_checksum_add(struct snapshot_checksum *sum, const void *piece, size_t bytes,
+USHER_MUST_CHECK bool snapshot_checksum_add(struct snapshot_checksum *sum, const void *chunk, size_t bytes,
                                             struct usher_error *err);
 /* Call once, after the last chunk. Returns true if the checksum matches. */
 USHER_MUST_CHECK bool snapshot_checksum_matches(struct snapshot_checksum *sum);
