@@ -83,13 +83,14 @@ UNIT_SOURCES := $(sort $(wildcard tests/unit/*.c))
 WIRE_SOURCES := $(sort $(wildcard tests/wire/*.c))
 MODEL_SOURCES := $(sort $(wildcard tests/model/*.c))
 SIM_SOURCES := $(sort $(wildcard tests/sim/*.c))
+STUB_SOURCES := $(sort $(wildcard tests/stubs/*.c))
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
 objects_of = $(patsubst %.c,$(BUILD)/%.o,$(1))
 programs_of = $(patsubst tests/$(1)/%.c,$(BUILD)/$(1)/%,$(filter tests/$(1)/test_%.c,$(2)))
 helpers_of = $(call objects_of,$(filter-out tests/$(1)/test_%.c,$(2)))
 UNIT_TESTS := $(call programs_of,unit,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,wire,$(WIRE_SOURCES))
-TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
+TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
 .PHONY: help all plugin reference install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
@@ -153,7 +154,7 @@ $(BUILD)/etcd-usher: $(BUILD)/agent/main.o $(LIBRARY)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) -Wl,--build-id=none $(LIBRARIES) -o $@ 2>$(BUILD)/link; \
 	status=$$?; grep -vE $(GLIBC_WARNS) $(BUILD)/link >&2; exit $$status
 
-$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $(call helpers_of,unit,$(UNIT_SOURCES)) $(LIBRARY)
+$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $(call helpers_of,unit,$(UNIT_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(TEST_LINKER) -lcmocka $(LIBRARIES) -o $@
@@ -180,7 +181,7 @@ $(BUILD)/fuzz: $(call objects_of,$(FUZZ_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
-$(BUILD)/sim: $(call objects_of,$(SIM_SOURCES)) $(LIBRARY)
+$(BUILD)/sim: $(call objects_of,$(SIM_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 

@@ -24,7 +24,7 @@ static void print_line(void *self, const char *line)
     fflush(stdout);
 }
 
-/* SIGINT is blocked, so Ctrl-C is only visible through world->is_stopping(). */
+/* SIGINT is blocked, so Ctrl-C is only visible through world->clock.is_stopping(). */
 static bool confirm(void *self, const char *question)
 {
     enum { INTERRUPT_POLL_MS = 200 };
@@ -35,7 +35,7 @@ static bool confirm(void *self, const char *question)
     fputs(question, stdout);
     fflush(stdout);
     while (poll(&keyboard, 1, INTERRUPT_POLL_MS) == 0)
-        if (world->is_stopping(world->self))
+        if (world->clock.is_stopping(world->self))
             return false;
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }

@@ -97,7 +97,7 @@ void publish_members(const struct sidecar *sidecar, const struct published_membe
                      struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     take_list(sidecar, before, before_count, out);
     for (size_t i = 0; i < out->member_count; i++) {

@@ -120,8 +120,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     parts->real.on_status = on_status;
     parts->real.on_status_self = parts;
-    if (!settings->with_init) /* only init fetches the snapshot to bootstrap from */
-        parts->real.world.fetch = NULL;
+    parts->real.never_fetches = !settings->with_init;
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
         return false;

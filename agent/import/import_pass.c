@@ -243,7 +243,7 @@ static bool lease_for(const struct import *import, struct leases *leases, int64_
                       struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    int64_t passed_s = (world->now_ms(world->self) - import->tree.read_at_ms) / 1000;
+    int64_t passed_s = (world_now_ms(world) - import->tree.read_at_ms) / 1000;
     void *grown;
 
     *out_id = 0;
@@ -395,7 +395,7 @@ static bool read_tree_and_records(struct import *import, struct usher_error *err
 bool import_pass(struct import *import, const char *flags, struct import_counts *out_counts, struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    int64_t began_ms = world->now_ms(world->self);
+    int64_t began_ms = world_now_ms(world);
     struct steps steps = {0};
     bool is_done;
 
@@ -416,7 +416,7 @@ bool import_pass(struct import *import, const char *flags, struct import_counts 
     if (is_done && !import->admin->settings->is_dry_run)
         is_done = write_all(import, flags, &steps, out_counts, err);
     free(steps.of);
-    out_counts->took_ms = world->now_ms(world->self) - began_ms;
+    out_counts->took_ms = world_now_ms(world) - began_ms;
     return is_done;
 }
 

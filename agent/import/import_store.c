@@ -147,8 +147,8 @@ bool import_request(const struct import *import, const char *path, const char *b
     struct plain_response answer = {0};
     json_t *reply;
 
-    world->ask(world->self, import->address, path, body,
-               deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &answer);
+    world->maintenance.raw_request(world->self, import->address, path, body,
+                                   deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &answer);
     reply = answer.status == 200 ? json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL) : NULL;
     if (answer.status != 200)
         (void)refused(&answer, err);

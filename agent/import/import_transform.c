@@ -193,7 +193,7 @@ static bool failed(const struct admin_command *admin, const struct child *child,
 {
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
 
-    if (admin->world->is_stopping(admin->world->self))
+    if (admin->world->clock.is_stopping(admin->world->self))
         return usher_error_set(err, "the import was interrupted while the transformer ran; nothing was written");
     if (deadline_is_over(admin->deadline)) {
         usher_error_set(err, "the transformer did not finish within --timeout; nothing was written");
@@ -234,12 +234,13 @@ static bool await_exit(const struct import *import, struct child *child, struct 
     struct deadline late = deadline_in_ms(REPORT_AFTER_MS);
     bool fits = true;
 
-    while (fits && !child_has_exited(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
+    while (fits && !child_has_exited(child) && !world->clock.is_stopping(world->self) &&
+           files->output.bytes < PAIRS_BYTES) {
         if (deadline_is_over(late)) {
             admin_print(admin, "waiting for the transformer to finish: %.200s", admin->settings->transformer);
             late = deadline_never();
         }
-        (void)world->wait(world->self, deadline_in_ms(POLL_MS));
+        (void)world->clock.wait(world->self, deadline_in_ms(POLL_MS));
         fits = output_fits(import, files, err);
     }
     child_done(child);

@@ -40,8 +40,8 @@ bool import_read_index(const struct import *import, uint64_t *out_index, struct 
     json_t *reply;
     bool is_read;
 
-    world->ask(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true", NULL,
-               deadline_earlier(import->admin->deadline, deadline_in_ms(INDEX_MS)), &answer);
+    world->maintenance.raw_request(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true",
+                                   NULL, deadline_earlier(import->admin->deadline, deadline_in_ms(INDEX_MS)), &answer);
     reply = answer.status == 0 ? NULL : json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
     is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 &&
               json_is_integer(json_object_get(reply, "index"));
@@ -225,9 +225,10 @@ static bool read_keys(struct reading *reading, struct usher_error *err)
     struct plain_response answer = {.take_piece = take_piece, .self = reading->stream};
     bool is_read;
 
-    import->tree.read_at_ms = world->now_ms(world->self);
-    world->ask(world->self, import->address, import->admin->settings->writers_moved ? quorum_path : path, NULL,
-               deadline_earlier(import->admin->deadline, deadline_in_ms(TREE_MS)), &answer);
+    import->tree.read_at_ms = world_now_ms(world);
+    world->maintenance.raw_request(world->self, import->address,
+                                   import->admin->settings->writers_moved ? quorum_path : path, NULL,
+                                   deadline_earlier(import->admin->deadline, deadline_in_ms(TREE_MS)), &answer);
     is_read = check_response(reading, &answer, err);
     bounded_text_done(&answer.text);
     return is_read && finish_keys(reading, err);

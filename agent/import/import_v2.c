@@ -65,7 +65,7 @@ struct retry {
 
 static bool may_retry(const struct admin_command *admin, const struct retry *retry)
 {
-    return !admin->world->is_stopping(admin->world->self) && !deadline_is_over(retry->by) &&
+    return !admin->world->clock.is_stopping(admin->world->self) && !deadline_is_over(retry->by) &&
            !deadline_is_over(admin->deadline);
 }
 
@@ -81,7 +81,7 @@ static bool prepare_retry(struct import *import, struct retry *retry, struct ush
     if (strcmp(retry->last_error, err->text) != 0)
         admin_print(admin, "  retrying: %s", err->text);
     memcpy(retry->last_error, err->text, sizeof retry->last_error);
-    (void)admin->world->wait(admin->world->self, deadline_in_ms(PAUSE_MS));
+    (void)admin->world->clock.wait(admin->world->self, deadline_in_ms(PAUSE_MS));
     admin_poll(admin);
     if (!choose_member(import, &problem) && problem.exit == USHER_EXIT_REFUSED)
         *err = problem;
@@ -116,7 +116,7 @@ static bool pass(struct import *import, const char *flags, struct deadline by, s
 /* --- Following changes --- */
 static bool is_stopped(const struct admin_command *admin)
 {
-    return admin->world->is_stopping(admin->world->self) || deadline_is_over(admin->deadline);
+    return admin->world->clock.is_stopping(admin->world->self) || deadline_is_over(admin->deadline);
 }
 
 static enum usher_exit report_taken_over(const struct admin_command *admin)
@@ -178,15 +178,15 @@ static enum usher_exit follow(struct import *import, const char *flags, struct u
             deleted += counts.deleted;
             kept += counts.kept_for_v3;
         }
-        if (written + deleted + kept > 0 && world->now_ms(world->self) >= report_at_ms) {
+        if (written + deleted + kept > 0 && world_now_ms(world) >= report_at_ms) {
             admin_print(admin, "  %zu written, %zu deleted%s", written, deleted,
                         kept > 0 ? "; keys that v3 clients wrote were kept" : "");
             written = deleted = kept = 0;
-            report_at_ms = world->now_ms(world->self) + REPORT_EVERY_MS;
+            report_at_ms = world_now_ms(world) + REPORT_EVERY_MS;
         }
         release_pass(import);
-        (void)world->wait(world->self,
-                          deadline_earlier(admin->deadline, deadline_in_ms(PAUSE_MS + PAUSE_TIMES * counts.took_ms)));
+        (void)world->clock.wait(
+            world->self, deadline_earlier(admin->deadline, deadline_in_ms(PAUSE_MS + PAUSE_TIMES * counts.took_ms)));
     }
     if (!is_stopped(admin))
         return err->exit;

@@ -35,7 +35,7 @@ static enum apply_result judge_answer(struct usher *usher, const struct etcd_ans
     }
     usher_error_set(err, "%s: %s", what, answer->message[0] != '\0' ? answer->message : "no response");
     *out_again_in_ms =
-        retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->random(usher->world->self));
+        retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->clock.random(usher->world->self));
     usher->attempts++;
     if (outcome == CALL_REFUSED)
         return APPLY_REFUSED;
@@ -61,7 +61,7 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
     char text[LEARNER_TEXT_BYTES];
 
     usher->learners_refused = member_list_learner_count(&usher->view.list);
-    usher->learners_refused_at_ms = usher->world->now_ms(usher->world->self);
+    usher->learners_refused_at_ms = world_now_ms(usher->world);
     usher_describe_learner(usher, text, sizeof text);
     if (text[0] != '\0')
         usher_error_set(
@@ -73,7 +73,7 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
  * s. */
 static void describe_unavailable_voters(struct usher *usher, const char *address, struct usher_error *err)
 {
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     bool is_lasting =
         usher->waiting_for == REASON_VOTER_AWAY && now_ms - usher->waiting_since_ms >= UNAVAILABLE_AFTER_MS;
 
@@ -126,9 +126,9 @@ static void add(const struct usher *usher, const char *address, bool as_voter, s
     const struct world *world = usher->world;
 
     if (as_voter)
-        world->add_voter(world->self, address, urls, deadline, out, out_list);
+        world->etcd.add_voter(world->self, address, urls, deadline, out, out_list);
     else
-        world->add_learner(world->self, address, urls, deadline, out, out_list);
+        world->etcd.add_learner(world->self, address, urls, deadline, out, out_list);
 }
 
 static enum apply_result add_local_member(struct usher *usher, bool as_voter, struct member_list *list,
@@ -207,9 +207,9 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
         if (!apply_state(usher, err))
             return failed(out_again_in_ms);
     }
-    world->remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->etcd.remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_NOT_SENT)
-        usher->our_removal_at_ms = world->now_ms(world->self);
+        usher->our_removal_at_ms = world_now_ms(world);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
         answer.outcome = CALL_OK; /* already removed, as the next poll will show */
     result = judge_answer(usher, &answer, "member remove failed", out_again_in_ms, err);
@@ -410,6 +410,6 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
     address = usher_some_voter(usher, usher->added);
     if (address == NULL)
         return usher_error_set(err, "no voter is reachable");
-    world->remove(world->self, address, usher->added, deadline, &answer);
+    world->etcd.remove(world->self, address, usher->added, deadline, &answer);
     return answer.outcome == CALL_OK || usher_error_set(err, "%s", answer.message);
 }

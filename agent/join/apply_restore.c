@@ -55,8 +55,7 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
     const char *address = usher->facts.restored.address;
     struct volume_report successor = {0};
 
-    if (world->read_agent_volumes != NULL)
-        world->read_agent_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
+    world->agents.read_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
     if (!cluster_id_equals(successor.cluster, usher->facts.restored.cluster))
         return usher_error_set(
             err, "cannot join the restored cluster yet: the other site's agent at %s no longer confirms its cluster ID",

@@ -46,7 +46,7 @@ void ask_members(const struct world *world, const struct cluster_view *view, con
         out->address[i] = NULL;
     choose(view, wanted, &queries);
     if (queries.count > 0)
-        world->statuses(world->self, queries.addresses, queries.count, deadline, answers, has_answered);
+        world->etcd.read_statuses(world->self, queries.addresses, queries.count, deadline, answers, has_answered);
     for (size_t k = 0; k < queries.count; k++) {
         size_t i = queries.members[k];
         if (!has_answered[k] || out->address[i] != NULL ||

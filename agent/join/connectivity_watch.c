@@ -40,9 +40,9 @@ enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch,
     if (asked != NULL && view->live == LIVE_REACHABLE) {
         peer_connectivity_choose(asked, view, target);
         find_addresses(asked, world, view);
-        world->read_peer_metrics(world->self, asked->addresses, asked->count, target, deadline, asked->readings);
-        verdict = peer_connectivity_judge(watch, asked, member_list_voter_count(&view->list), target,
-                                          world->now_ms(world->self));
+        world->etcd.read_peer_metrics(world->self, asked->addresses, asked->count, target, deadline, asked->readings);
+        verdict =
+            peer_connectivity_judge(watch, asked, member_list_voter_count(&view->list), target, world_now_ms(world));
     }
     free(asked);
     return verdict;

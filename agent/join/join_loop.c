@@ -63,7 +63,7 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
     if (!is_observing)
         usher->observing_since_ms = -1;
     else if (usher->observing_since_ms < 0)
-        usher->observing_since_ms = usher->world->now_ms(usher->world->self);
+        usher->observing_since_ms = world_now_ms(usher->world);
 }
 
 /* The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
@@ -100,7 +100,7 @@ static void log_decision(struct usher *usher, const struct join_decision *decisi
 /* Logs a new wait immediately, and a continuing one every 10 s with its duration. */
 static void log_wait(struct usher *usher, enum reason reason, const char *text)
 {
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     usher->counters.waits++;
     usher->last_logged = REASON_UNKNOWN;
@@ -191,7 +191,7 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
 /* If every pod waits in its init container, no sidecar runs that could give this advice. */
 static void advise(struct usher *usher, int64_t *quorum_at_ms, int64_t *line_at_ms)
 {
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     if (usher->view.live == LIVE_REACHABLE || usher->view.access != REASON_UNKNOWN)
         *quorum_at_ms = now_ms;
@@ -201,7 +201,7 @@ static void advise(struct usher *usher, int64_t *quorum_at_ms, int64_t *line_at_
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err)
 {
     const struct world *world = usher->world;
-    int64_t quorum_at_ms = world->now_ms(world->self), advice_line_at_ms = 0;
+    int64_t quorum_at_ms = world_now_ms(world), advice_line_at_ms = 0;
 
     for (;;) {
         struct join_iteration turn = {0};
@@ -213,7 +213,7 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
             usher_error_set(err, "%s", usher->message);
             return USHER_EXIT_REFUSED;
         }
-        if (world->is_stopping(world->self))
+        if (world->clock.is_stopping(world->self))
             return stopped(usher, err);
         if (deadline_is_over(deadline)) {
             usher_error_set(err, "timed out waiting: %s", usher->message);
@@ -221,8 +221,8 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
         }
         advise(usher, &quorum_at_ms, &advice_line_at_ms);
         if (turn.again_in_ms > 0)
-            world->wait(world->self, deadline_earlier(deadline, deadline_in_ms(turn.again_in_ms)));
-        if (world->is_stopping(world->self))
+            world->clock.wait(world->self, deadline_earlier(deadline, deadline_in_ms(turn.again_in_ms)));
+        if (world->clock.is_stopping(world->self))
             return stopped(usher, err);
     }
 }

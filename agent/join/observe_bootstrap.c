@@ -20,7 +20,7 @@ static void query_other_agents(const struct usher *usher, struct peer_agent out_
             urls[count] = view->endpoints[i].address;
             index_of[count++] = i;
         }
-    world->neighbours(world->self, urls, count, deadline_in_ms(REACHABILITY_MS), answers);
+    world->agents.read_states(world->self, urls, count, deadline_in_ms(REACHABILITY_MS), answers);
     for (size_t i = 0; i < count; i++) {
         out_neighbours[index_of[i]] = answers[i];
         if (url_list_contains(&usher->settings->client_urls,
@@ -49,8 +49,8 @@ static size_t find_our_position(const struct usher *usher)
     for (size_t i = 0; i < settings->endpoint_count; i++)
         if (is_url(settings->endpoints[i]))
             urls[count++] = settings->endpoints[i];
-    if (usher->world->resolve_urls != NULL && ours->count > 0 && count > ours->count)
-        usher->world->resolve_urls(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), places);
+    if (ours->count > 0 && count > ours->count)
+        usher->world->network.resolve_urls(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), places);
     count = ours->count;
     for (size_t i = 0; i < settings->endpoint_count; i++)
         if (is_url(settings->endpoints[i]) && resolved_urls_overlap(places, ours->count, &places[count++], 1))
@@ -81,17 +81,17 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
 
 /* An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
  * does the work of init can report that while they wait; the other pods are configured like ours. */
-static void check_older_volumes(struct usher *usher, const struct peer_agent *neighbours_or_null)
+static void check_older_volumes(struct usher *usher, const struct peer_agent *neighbours)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
     struct older_volumes elders = {0};
 
-    if (world->elder_volumes == NULL || facts->set.answer != API_FOUND || !usher->settings->with_init)
+    if (facts->set.answer != API_FOUND || !usher->settings->with_init)
         return;
-    if (world->elder_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
+    if (world->kube.find_older_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
         facts->bootstrap.has_older_volume =
-            bootstrap_peers_older_volume_unreported(facts, neighbours_or_null, &elders, &facts->bootstrap.elder);
+            bootstrap_peers_older_volume_unreported(facts, neighbours, &elders, &facts->bootstrap.elder);
     else
         facts->set.answer = API_UNKNOWN; /* a partial result counts as unknown */
 }
@@ -110,7 +110,7 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
     }
     if (!out->ours_is_published)
         snprintf(usher->reader, sizeof usher->reader, "%016llx",
-                 (unsigned long long)usher->world->random(usher->world->self));
+                 (unsigned long long)usher->world->clock.random(usher->world->self));
     if (store->readers(store->self, usher->reader, deadline_in_ms(RECORD_READ_MS), out->ids, &usher->record_problem))
         return out;
     usher->record = (struct set_record){.state = RECORD_UNREADABLE};
@@ -124,15 +124,13 @@ static void evaluate_other_agents(struct usher *usher, bool is_unclear, const ch
     struct join_facts *facts = &usher->facts;
     struct peer_agent neighbours[ENDPOINTS_MAX] = {{0}};
     struct record_readers readers;
-    bool has_neighbours = usher->world->neighbours != NULL;
 
-    if (has_neighbours)
-        query_other_agents(usher, neighbours);
+    query_other_agents(usher, neighbours);
     if (is_unclear)
         bootstrap_peers_trust_empty(&usher->view, neighbours);
-    facts->bootstrap = bootstrap_peers_evaluate(facts, has_neighbours ? neighbours : NULL,
-                                                register_as_reader(usher, &readers), before_us, count);
-    check_older_volumes(usher, has_neighbours ? neighbours : NULL);
+    facts->bootstrap =
+        bootstrap_peers_evaluate(facts, neighbours, register_as_reader(usher, &readers), before_us, count);
+    check_older_volumes(usher, neighbours);
     usher->stands_first =
         facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }

@@ -28,7 +28,7 @@ static struct peer_metrics read_peer_metric(const struct usher *usher, const cha
     const struct world *world = usher->world;
     struct peer_metrics reading = {0};
 
-    world->read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+    world->etcd.read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
     return reading;
 }
 
@@ -44,7 +44,7 @@ static bool has_peer_traffic(const struct usher *usher, const char *address, str
     while (next.was_read && next.shows_connected && next.has_received_bytes && increases < INCREASES_MIN &&
            deadline_left_ms(until) > 0) {
         uint64_t received_bytes = next.received_bytes;
-        (void)world->wait(world->self, deadline_in_ms(TRAFFIC_EVERY_MS));
+        (void)world->clock.wait(world->self, deadline_in_ms(TRAFFIC_EVERY_MS));
         next = read_peer_metric(usher, address, id);
         increases += next.was_read && next.received_bytes > received_bytes ? 1 : 0;
     }

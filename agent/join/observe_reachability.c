@@ -33,7 +33,7 @@ void observe_reach(struct usher *usher, struct deadline deadline)
     add_urls(&probes, &usher->settings->join.peer_urls, ways->ours);
     for (size_t i = 0; i < list->count; i++)
         add_urls(&probes, &list->members[i].peer_urls, ways->members[i]);
-    usher->world->reach(usher->world->self, probes.urls, probes.count, deadline, reached);
+    usher->world->network.probe(usher->world->self, probes.urls, probes.count, deadline, reached);
     for (size_t i = 0; i < probes.count; i++)
         *probes.answers[i] = reached[i];
     ways->is_asked = true;
@@ -55,9 +55,9 @@ static struct resolved_url *resolve_peer_urls(const struct usher *usher, const s
     for (size_t i = 0; i < list->count; i++)
         for (size_t k = 0; k < list->members[i].peer_urls.count; k++)
             urls[count++] = list->members[i].peer_urls.url[k];
-    places = world->resolve_urls != NULL && count > 0 ? calloc(count, sizeof *places) : NULL;
+    places = count > 0 ? calloc(count, sizeof *places) : NULL;
     if (places != NULL)
-        world->resolve_urls(world->self, urls, count, deadline, places);
+        world->network.resolve_urls(world->self, urls, count, deadline, places);
     return places;
 }
 
@@ -79,13 +79,13 @@ bool observe_resolves_to_us(const struct usher *usher, const struct url_list *ur
     const char *asked[2 * MEMBER_URLS_MAX];
     size_t count = 0;
 
-    if (urls->count == 0 || url_list_overlaps(urls, ours) || usher->world->resolve_urls == NULL)
+    if (urls->count == 0 || url_list_overlaps(urls, ours))
         return url_list_overlaps(urls, ours);
     for (size_t i = 0; i < ours->count; i++)
         asked[count++] = ours->url[i];
     for (size_t i = 0; i < urls->count; i++)
         asked[count++] = urls->url[i];
-    usher->world->resolve_urls(usher->world->self, asked, count, deadline, places);
+    usher->world->network.resolve_urls(usher->world->self, asked, count, deadline, places);
     return resolved_urls_overlap(places, ours->count, places + ours->count, urls->count);
 }
 
@@ -99,8 +99,7 @@ static bool peer_port_has_listener(const struct usher *usher)
 
     for (size_t i = 0; i < ours->count; i++)
         urls[i] = ours->url[i];
-    if (usher->world->reach != NULL)
-        usher->world->reach(usher->world->self, urls, ours->count, deadline_in_ms(REACHABILITY_MS), reached);
+    usher->world->network.probe(usher->world->self, urls, ours->count, deadline_in_ms(REACHABILITY_MS), reached);
     for (size_t i = 0; i < ours->count; i++)
         is_accepted |= reached[i] == REACH_ACCEPTS;
     return is_accepted;
@@ -140,7 +139,7 @@ static void identify_listener(struct usher *usher, struct deadline deadline)
 
     for (size_t i = 0; !ways->holder.is_held && i < ours->count; i++) {
         if (ways->ours[i] != REACH_ACCEPTS ||
-            !world->knows_members(world->self, ours->url[i], &usher->view.list, deadline))
+            !world->network.knows_members(world->self, ours->url[i], &usher->view.list, deadline))
             continue;
         ways->holder.is_held = true;
         memcpy(ways->holder.url, ours->url[i], sizeof ways->holder.url);
@@ -154,9 +153,10 @@ static void observe_peer_dials(struct usher *usher, const struct join_decision *
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
 
-    if (world->peer_port_is_dialed != NULL && decision->reason == REASON_START_AWAITED && ours->count > 0 &&
+    if (decision->reason == REASON_START_AWAITED && ours->count > 0 &&
         !member_id_equals(usher->state_file.join_record.member, decision->target))
-        usher->facts.is_called = world->peer_port_is_dialed(world->self, ours->url[0], deadline_in_ms(REACHABILITY_MS));
+        usher->facts.is_called =
+            world->network.peer_port_is_dialed(world->self, ours->url[0], deadline_in_ms(REACHABILITY_MS));
 }
 
 void observe_reachability(struct usher *usher)
@@ -168,18 +168,18 @@ void observe_reachability(struct usher *usher)
     if (decision.action == JOIN_START_JOINING)
         facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
     observe_peer_dials(usher, &decision);
-    if (usher->world->reach == NULL || decision.action != JOIN_ADD) {
+    if (decision.action != JOIN_ADD) {
         usher->probing_since_ms = -1;
         return;
     }
     observe_reach(usher,
                   /* Existing data must start by its own deadline. */
                   deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
-    now_ms = usher->world->now_ms(usher->world->self);
+    now_ms = world_now_ms(usher->world);
     if (usher->probing_since_ms < 0)
         usher->probing_since_ms = now_ms;
     facts->ways.asked_for_ms = now_ms - usher->probing_since_ms;
-    if (usher->world->resolve_urls == NULL || join_decide(facts).action != JOIN_ADD)
+    if (join_decide(facts).action != JOIN_ADD)
         return;
     facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
     identify_listener(usher, deadline_in_ms(REACHABILITY_MS));

@@ -45,8 +45,8 @@ static void observe_limits(struct usher *usher)
         flags.is_whole = true;
         etcd_flags_parse_argument(&flags, "--quota-backend-bytes", report);
         facts->quota_bytes = etcd_flags_quota(&flags);
-    } else if (facts->quota_bytes == 0 && world->own_flags != NULL) {
-        world->own_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
+    } else if (facts->quota_bytes == 0) {
+        world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
         facts->quota_bytes = etcd_flags_quota(&flags);
     }
     (void)read_launcher_report(usher->settings, ETCD_TOOL_FILE, report);
@@ -111,8 +111,8 @@ void observe_volumes(const struct usher *usher, struct asked_volumes *out)
     if (!record->has_others)
         add_urls(out, record->restore.old_endpoints, record->restore.old_endpoint_count);
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
-    if (world->read_agent_volumes != NULL && out->count > 0)
-        world->read_agent_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+    if (out->count > 0)
+        world->agents.read_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
     keep_successors(out, first_old, record->cluster);
     for (size_t i = 0; i < out->count; i++)
         snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
@@ -201,11 +201,11 @@ static bool others_may_run(const struct usher *usher)
     const struct set_record *record = &usher->record;
     struct deadline deadline = deadline_in_ms(PODS_MS);
 
-    for (size_t i = 0; world->read_pod != NULL && i < record->slot_count; i++) {
+    for (size_t i = 0; world->has_kubernetes && i < record->slot_count; i++) {
         struct pod_facts pod;
         if (strcmp(record->slots[i].name, usher->settings->join.slot_name) == 0)
             continue;
-        world->read_pod(world->self, record->slots[i].name, deadline, &pod, NULL);
+        world->kube.read_pod(world->self, record->slots[i].name, deadline, &pod, NULL);
         if (pod.answer != API_NOT_FOUND && (pod.answer != API_FOUND || pod.is_deleted))
             return true;
     }
@@ -227,8 +227,8 @@ static void observe_configured(struct usher *usher)
                          : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW
                                                           : RESTORE_FAILED;
         describe_snapshot(usher);
-    } else if (usher->world->fetch != NULL) {
-        facts->restore = usher->world->fetch(usher->world->self, path, usher->restore_status);
+    } else {
+        facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->restore_status);
     }
     if (join_decide(facts).reason == REASON_RESTORE_BEGINS)
         facts->others_may_run = others_may_run(usher);

@@ -88,10 +88,10 @@ static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
 static void wait_for_verdict(struct usher *usher)
 {
     const struct world *world = usher->world;
-    int64_t until_ms = world->now_ms(world->self) + WAIT_MS;
+    int64_t until_ms = world_now_ms(world) + WAIT_MS;
 
-    while (!read_verdict(usher) && world->now_ms(world->self) < until_ms)
-        if (world->wait(world->self, deadline_in_ms(STEP_MS)))
+    while (!read_verdict(usher) && world_now_ms(world) < until_ms)
+        if (world->clock.wait(world->self, deadline_in_ms(STEP_MS)))
             break;
     usher->facts.etcd_starts = TRI_UNKNOWN;
 }
@@ -99,7 +99,7 @@ static void wait_for_verdict(struct usher *usher)
 void observe_trial(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     bool was_asked = usher->trial_since_ms >= 0, was_tried;
     struct join_decision decision = join_decide(facts);
 

@@ -113,7 +113,7 @@ static bool write_advice_to_join(struct usher *usher, const struct asked_volumes
 
 const char *restore_advice(struct usher *usher)
 {
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     struct survey *survey;
 
     if (usher->record.state != RECORD_CLUSTER)
@@ -136,7 +136,7 @@ const char *restore_advice(struct usher *usher)
 
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms)
 {
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     const char *advice =
         outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
 

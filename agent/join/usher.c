@@ -21,8 +21,7 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
 
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const char *message)
 {
-    if (usher->world->event != NULL)
-        usher->world->event(usher->world->self, is_warning, reason, message);
+    usher->world->kube.record_event(usher->world->self, is_warning, reason, message);
 }
 
 void usher_warn(const struct usher *usher, enum reason reason, const char *event, const char *text)
@@ -43,8 +42,7 @@ void usher_watch_learner(struct usher *usher, struct member_id ours)
         return;
     }
     if (!member_id_equals(learner->id, usher->other_learner.id))
-        usher->other_learner =
-            (struct learner_watch){.id = learner->id, .since_ms = usher->world->now_ms(usher->world->self)};
+        usher->other_learner = (struct learner_watch){.id = learner->id, .since_ms = world_now_ms(usher->world)};
     usher->other_learner.is_started = member_is_started(learner);
 }
 
@@ -52,8 +50,7 @@ int64_t usher_learner_gone_ms(const struct usher *usher)
 {
     const struct learner_watch *watch = &usher->other_learner;
 
-    if (watch->gone_since_ms == 0 ||
-        usher->world->now_ms(usher->world->self) - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
+    if (watch->gone_since_ms == 0 || world_now_ms(usher->world) - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
         return 0;
     return watch->asked_at_ms - watch->gone_since_ms;
 }
@@ -81,7 +78,7 @@ void usher_describe_learner(const struct usher *usher, char *out, size_t out_byt
     snprintf(out, out_bytes, "learner %s (%.100s, %.200s) %s, seen for %lld s", hex, usher_name_of(usher, learner),
              learner->peer_urls.count > 0 ? learner->peer_urls.url[0] : "no URL",
              watch->is_started ? "has not been promoted yet" : "was added but never started",
-             (long long)((usher->world->now_ms(usher->world->self) - watch->since_ms) / 1000));
+             (long long)((world_now_ms(usher->world) - watch->since_ms) / 1000));
 }
 
 const char *usher_address_of(const struct usher *usher, struct member_id id)

@@ -159,7 +159,7 @@ static bool is_connected_to_voter(const struct usher *usher, const char *address
 
     if (cluster_view_leader(&usher->view) != NULL)
         return false;
-    world->read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+    world->etcd.read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
     return reading.was_read && reading.shows_connected;
 }
 
@@ -225,8 +225,8 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
         struct peer_metrics reading = {0};
         if (list->members[i].is_learner || &list->members[i] == asked)
             continue;
-        world->read_peer_metrics(world->self, &address, 1, list->members[i].id, deadline_in_ms(PEER_METRICS_READ_MS),
-                                 &reading);
+        world->etcd.read_peer_metrics(world->self, &address, 1, list->members[i].id,
+                                      deadline_in_ms(PEER_METRICS_READ_MS), &reading);
         if (!reading.was_read || reading.shows_connected)
             continue;
         bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "",
@@ -258,7 +258,7 @@ static bool nothing_listens(const struct world *world, const struct url_list *ur
 
     for (size_t i = 0; i < urls->count; i++)
         asked[i] = urls->url[i];
-    world->reach(world->self, asked, urls->count, deadline_in_ms(REACHABILITY_MS), reached);
+    world->network.probe(world->self, asked, urls->count, deadline_in_ms(REACHABILITY_MS), reached);
     for (size_t i = 0; i < urls->count; i++)
         is_gone &= reached[i] == REACH_REFUSED || reached[i] == REACH_NO_NAME;
     return is_gone;
@@ -269,9 +269,9 @@ struct member_id wait_details_gone_learner(struct usher *usher)
     const struct world *world = usher->world;
     struct learner_watch *watch = &usher->other_learner;
     const struct member *learner = member_list_find(&usher->view.list, watch->id);
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
 
-    if (learner == NULL || world->reach == NULL)
+    if (learner == NULL)
         return (struct member_id){0};
     if (watch->asked_at_ms == 0 || now_ms - watch->asked_at_ms >= GONE_AGAIN_MS) {
         if (now_ms - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)

@@ -173,8 +173,13 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
                struct deadline deadline, struct kube_reply *reply, struct usher_error *err)
 {
     struct deadline by = deadline_earlier(deadline, deadline_in_ms(KUBE_CALL_MS));
-    bool is_answered = call_once(client, method, path, body, by, reply, err);
+    bool is_answered;
 
+    if (client->http == NULL) {
+        *reply = (struct kube_reply){0};
+        return usher_error_set(err, "the Kubernetes API is not available");
+    }
+    is_answered = call_once(client, method, path, body, by, reply, err);
     if (is_answered && reply->status == 401) { /* the token may have been rotated after it was read */
         json_decref(reply->body);
         is_answered = call_once(client, method, path, body, by, reply, err);

@@ -50,7 +50,7 @@ static void poll_endpoints(struct admin_command *admin, const struct poll_reques
     struct cluster_view *view = &admin->usher.view;
     struct usher_error err = {0};
 
-    if (!admin->world->poll_cluster(admin->world->self, request, deadline_in_ms(limit_ms), view, &err)) {
+    if (!admin->world->etcd.poll(admin->world->self, request, deadline_in_ms(limit_ms), view, &err)) {
         view->live = LIVE_UNKNOWN;
         view->endpoint_count = view->list.count = 0;
         log_warn("cannot read the cluster state: %s", err.text);
@@ -190,7 +190,7 @@ bool admin_remove_member(struct admin_command *admin, struct member_id id)
 
     if (address == NULL)
         return false;
-    world->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->etcd.remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
     /* Not found: an earlier call succeeded, but its response was lost. */
     return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || admin_step_succeeded(admin, &answer);
 }
@@ -202,7 +202,7 @@ static bool transfer_leader(struct admin_command *admin, const struct admin_deci
 
     if (address == NULL)
         return false;
-    admin->world->move_leader(admin->world->self, address, decision->target, deadline_in_ms(TRANSFER_MS), &answer);
+    admin->world->etcd.move_leader(admin->world->self, address, decision->target, deadline_in_ms(TRANSFER_MS), &answer);
     return admin_step_succeeded(admin, &answer);
 }
 
@@ -303,7 +303,7 @@ static void wait_to_retry(struct admin_command *admin, const struct admin_decisi
         print_waiting(admin, decision);
     *last_reported = decision->reason;
     admin_note_waiting(admin, decision->reason);
-    (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
+    (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
 }
 
 static void print_done(const struct admin_command *admin, const char *prefix, enum reason reason, bool has_simulated)
@@ -347,7 +347,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
         if (decision.action == ADMIN_REFUSE)
             return fail_with(admin, &decision, USHER_EXIT_REFUSED, err);
         /* A dry run cannot wait after a simulated step, because a new poll would undo that step. */
-        if (deadline_left_ms(by) == 0 || admin->world->is_stopping(admin->world->self) ||
+        if (deadline_left_ms(by) == 0 || admin->world->clock.is_stopping(admin->world->self) ||
             (has_simulated && !is_step(decision.action)))
             return give_up(admin, &decision, err);
         admin->is_retry = decision.action == last.action && decision.target.value == last.target.value;

@@ -29,13 +29,13 @@ struct admin_decision admin_await(struct admin_command *admin,
         struct admin_decision decision;
         admin_poll(admin);
         decision = decide(admin, self);
-        if (decision.action != ADMIN_WAIT || deadline_is_over(by) || world->is_stopping(world->self))
+        if (decision.action != ADMIN_WAIT || deadline_is_over(by) || world->clock.is_stopping(world->self))
             return decision;
         if (decision.reason != last_reported)
             print_waiting(admin, &decision);
         last_reported = decision.reason;
         admin_note_waiting(admin, decision.reason);
-        (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
+        (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
     }
 }
 
@@ -44,7 +44,7 @@ enum usher_exit admin_explain(const struct admin_command *admin, const struct ad
 {
     char detail[ADMIN_TEXT_BYTES] = "";
 
-    if (admin->world->is_stopping(admin->world->self)) { /* an interrupted poll proves nothing */
+    if (admin->world->clock.is_stopping(admin->world->self)) { /* an interrupted poll proves nothing */
         usher_error_set(err, "the command was interrupted before it finished");
         return err->exit = USHER_EXIT_FAILED;
     }

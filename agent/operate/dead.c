@@ -30,7 +30,7 @@ void admin_find_dead(const struct admin_command *admin, const bool is_unresponsi
     if (is_any) {
         read_peer_metrics(admin, is_unresponsive, watches, out_is_dead);
         second_read_at = deadline_in_ms(CONNECTIVITY_APART_MS);
-        (void)admin->world->wait(admin->world->self, second_read_at);
+        (void)admin->world->clock.wait(admin->world->self, second_read_at);
         read_peer_metrics(admin, is_unresponsive, watches, out_is_dead);
     }
     free(watches);

@@ -32,9 +32,8 @@ static void observe(struct admin_command *admin)
 
     for (size_t i = 0; i < MEMBERS_MAX; i++)
         run->free_bytes[i] = -1;
-    if (admin->world->free_space != NULL)
-        admin->world->free_space(admin->world->self, &admin->usher.view.list, deadline_in_ms(FREE_SPACE_MS),
-                                 run->free_bytes);
+    admin->world->agents.read_free_space(admin->world->self, &admin->usher.view.list, deadline_in_ms(FREE_SPACE_MS),
+                                         run->free_bytes);
 }
 
 static struct defrag_facts facts_of(const struct admin_command *admin)
@@ -125,7 +124,8 @@ static bool compact(struct admin_command *admin)
         struct etcd_answer answer = {0};
         if (endpoint->state != ENDPOINT_SERVING || !cluster_id_equals(endpoint->cluster, view->cluster))
             continue;
-        admin->world->compact(admin->world->self, endpoint->address, revision, deadline_for(admin, endpoint), &answer);
+        admin->world->maintenance.compact(admin->world->self, endpoint->address, revision,
+                                          deadline_for(admin, endpoint), &answer);
         if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_NO_REVISION)
             answer.outcome = CALL_OK;
         if (!admin_step_succeeded(admin, &answer))
@@ -145,10 +145,10 @@ static bool refresh_free_pages(struct admin_command *admin)
     if (address == NULL)
         return false;
     for (int i = 0; i < 2 && !admin->settings->is_dry_run; i++) {
-        admin->world->refresh_free_pages(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
+        admin->world->maintenance.refresh_free_pages(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
         if (!admin_step_succeeded(admin, &answer))
             return false;
-        (void)admin->world->wait(admin->world->self, deadline_in_ms(COUNTED_MS));
+        (void)admin->world->clock.wait(admin->world->self, deadline_in_ms(COUNTED_MS));
     }
     admin->defrag.is_counted = true;
     return true;
@@ -195,7 +195,7 @@ static void print_result(const struct admin_command *admin, const char *address,
     bool is_known = false;
     char sizes[SIZES_BYTES];
 
-    admin->world->statuses(admin->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
+    admin->world->etcd.read_statuses(admin->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
     if (is_known)
         admin_print(admin, "  now %s; the member served no requests for %.1f s",
                     sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
@@ -207,7 +207,7 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
     const struct world *world = admin->world;
     const struct endpoint_view *endpoint =
         cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target);
-    int64_t began_ms = world->now_ms(world->self);
+    int64_t began_ms = world_now_ms(world);
     struct etcd_answer answer = {0};
     struct run *run = admin->state;
 
@@ -216,14 +216,14 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
     if (!member_id_equals(admin->defrag.open, decision->target))
         print_step(admin, decision, endpoint);
     if (!admin->settings->is_dry_run) {
-        world->defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
+        world->maintenance.defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
         maintenance_lock_release(&run->lock, admin);
         if (!admin_step_succeeded(admin, &answer)) {
             admin->defrag.open = decision->target;
             admin->defrag.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
             return false;
         }
-        print_result(admin, endpoint->address, world->now_ms(world->self) - began_ms);
+        print_result(admin, endpoint->address, world_now_ms(world) - began_ms);
     }
     (void)json_array_append_new(run->defragmented, result_line_id(decision->target.value));
     mark_done(admin, decision->target);

@@ -11,7 +11,7 @@
 /* FRESH_MS leaves time to log in again: adding the role invalidates JWT tokens, and logins are seconds apart. */
 enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, BACK_OFF_MS = 300, BODY_BYTES = 128 };
 
-static int64_t now_ms(const struct admin_command *admin) { return admin->world->now_ms(admin->world->self); }
+static int64_t now_ms(const struct admin_command *admin) { return world_now_ms(admin->world); }
 
 static void note_leader(struct maintenance_lock *lock, const struct admin_command *admin)
 {
@@ -29,7 +29,8 @@ static json_t *call(const struct maintenance_lock *lock, const struct admin_comm
     json_t *response;
     const char *error;
 
-    admin->world->ask(admin->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
+    admin->world->maintenance.raw_request(admin->world->self, lock->address, path, body, deadline_in_ms(CALL_MS),
+                                          &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
     /* Old versions of etcd answer auth requests without a header. */
     if (answer.status != 200 || !json_is_object(response)) {
@@ -127,14 +128,14 @@ static bool acquire_role(struct maintenance_lock *lock, const struct admin_comma
 
     if (!has_no_other_role(lock, admin, out) || !has_no_lease(lock, admin, out))
         return false;
-    snprintf(lock->role, sizeof lock->role, ROLE_PREFIX "%016" PRIx64, world->random(world->self));
+    snprintf(lock->role, sizeof lock->role, ROLE_PREFIX "%016" PRIx64, world->clock.random(world->self));
     snprintf(body, sizeof body, "{\"name\":\"%s\"}", lock->role);
     if (change(lock, admin, "/v3/auth/role/add", body, out) && has_no_other_role(lock, admin, out) &&
         has_no_lease(lock, admin, out))
         return true;
     maintenance_lock_release(lock, admin);
     /* Both runs may have yielded. */
-    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS)));
+    (void)world->clock.wait(world->self, deadline_in_ms((int64_t)(world->clock.random(world->self) % BACK_OFF_MS)));
     return false;
 }
 

@@ -185,7 +185,7 @@ static void poll_logged_in(struct admin_command *admin)
     admin_poll(admin);
     for (int i = 0; i < LOGIN_POLLS_MAX && admin->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
          i++) {
-        if (admin->world->wait(admin->world->self, deadline_in_ms(LOGIN_POLL_MS)))
+        if (admin->world->clock.wait(admin->world->self, deadline_in_ms(LOGIN_POLL_MS)))
             return;
         admin_poll(admin);
     }

@@ -61,8 +61,8 @@ static size_t print_disconnected_voters(const struct admin_command *admin, const
 
     memset(asked, 0, sizeof *asked);
     peer_connectivity_choose(asked, view, to->id);
-    admin->world->read_peer_metrics(admin->world->self, asked->addresses, asked->count, to->id,
-                                    deadline_in_ms(PEER_METRICS_READ_MS), asked->readings);
+    admin->world->etcd.read_peer_metrics(admin->world->self, asked->addresses, asked->count, to->id,
+                                         deadline_in_ms(PEER_METRICS_READ_MS), asked->readings);
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;
@@ -96,7 +96,7 @@ bool admin_print_connectivity(const struct admin_command *admin)
 
 void admin_note_waiting(struct admin_command *admin, enum reason reason)
 {
-    int64_t now_ms = admin->world->now_ms(admin->world->self);
+    int64_t now_ms = world_now_ms(admin->world);
 
     if (admin->waiting_for != reason) {
         admin->waiting_for = reason;

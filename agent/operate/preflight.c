@@ -22,8 +22,7 @@ static void read_local_flags(struct preflight *preflight)
     const char *given_flags = preflight->order.settings->etcd_flags;
     struct etcd_flags *flags = &preflight->facts.flags;
 
-    if (world->own_flags != NULL)
-        world->own_flags(world->self, deadline_in_ms(REQUEST_MS), flags);
+    world->host.read_etcd_flags(world->self, deadline_in_ms(REQUEST_MS), flags);
     if (given_flags[0] == '\0')
         return;
     flags->is_whole = true;
@@ -111,25 +110,26 @@ static void listen_on_peer_port(struct preflight *preflight)
     const char *asked = plain;
     bool is_taken = false;
 
-    if (world->hold_port == NULL || settings->join.peer_urls.count == 0 || member_id_is_known(preflight->facts.ours) ||
+    if (settings->join.peer_urls.count == 0 || member_id_is_known(preflight->facts.ours) ||
         ways->ours[0] == REACH_NO_NAME || ways->holder.is_held || is_planned(settings))
         return;
     snprintf(preflight->greeting, sizeof preflight->greeting, "%.80s, for %.120s, %llx", settings->join.slot_name, url,
-             (unsigned long long)world->random(world->self));
-    if (!world->hold_port(world->self, url, preflight->greeting, &is_taken, &err)) {
+             (unsigned long long)world->clock.random(world->self));
+    if (!world->network.hold_port(world->self, url, preflight->greeting, &is_taken, &err)) {
         preflight->facts.own_port = is_taken ? OWN_PORT_TAKEN : OWN_PORT_UNKNOWN;
         snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.250s", err.text);
         return;
     }
     to_plain_http(url, plain);
-    world->probe_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
+    world->network.identify_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
     preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
                                 : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
                                     ? OWN_PORT_LEADS_HERE
                                     : OWN_PORT_ELSEWHERE;
     snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.60s: %.180s", url,
              answer.text[0] != '\0' ? answer.text : "another server responds");
-    (void)world->callers(world->self, preflight->callers, CALLERS_MAX); /* discards our own connection */
+    (void)world->network.held_port_clients(world->self, preflight->callers,
+                                           CALLERS_MAX); /* discards our own connection */
 }
 
 static size_t started_members(const struct preflight *preflight)
@@ -175,9 +175,9 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     preflight->facts.waits_for_callers = true;
     announce_port(preflight);
     while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) &&
-           !world->is_stopping(world->self) && !is_planned(settings)) {
+           !world->clock.is_stopping(world->self) && !is_planned(settings)) {
         char found[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
-        size_t more = world->callers(world->self, found, CALLERS_MAX);
+        size_t more = world->network.held_port_clients(world->self, found, CALLERS_MAX);
         for (size_t i = 0; i < more; i++) {
             size_t at = 0;
             while (at < *count && strcmp(preflight->callers[at], found[i]) != 0)
@@ -185,7 +185,7 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
             if (at == *count && at < CALLERS_MAX)
                 memcpy(preflight->callers[(*count)++], found[i], RESOLVED_ADDRESS_BYTES);
         }
-        (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(CALLERS_EVERY_MS)));
+        (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(CALLERS_EVERY_MS)));
     }
 }
 
@@ -238,10 +238,10 @@ static void ask_peers(struct preflight *preflight)
     struct asked asked = peers_of(preflight);
     struct port_answer answers[MEMBERS_MAX];
 
-    if (world->probe_ports == NULL || asked.count == 0)
+    if (asked.count == 0)
         return;
-    world->probe_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
-                       deadline_in_ms(REQUEST_MS), answers);
+    world->network.identify_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
+                                  deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < asked.count; i++)
         preflight->facts.members[asked.member[i]].peer = answers[i].word;
 }
@@ -261,7 +261,7 @@ static void measure_round(struct preflight *preflight, struct asked *asked, int6
     struct port_answer answers[MEMBERS_MAX];
     size_t left = 0;
 
-    world->probe_ports(world->self, asked->url, asked->count, NULL, deadline_in_ms(ROUND_TRIP_MS), answers);
+    world->network.identify_ports(world->self, asked->url, asked->count, NULL, deadline_in_ms(ROUND_TRIP_MS), answers);
     for (size_t i = 0; i < asked->count; i++) {
         size_t member = asked->member[i];
         if (answers[i].word != PORT_ETCD)
@@ -296,9 +296,9 @@ static void ask_agents(struct preflight *preflight)
     const struct usher *usher = &preflight->order.usher;
     bool has[MEMBERS_MAX] = {false};
 
-    if (usher->world->agents == NULL || usher->view.live != LIVE_REACHABLE)
+    if (usher->view.live != LIVE_REACHABLE)
         return;
-    usher->world->agents(usher->world->self, &usher->view.list, deadline_in_ms(REQUEST_MS), has);
+    usher->world->agents.find(usher->world->self, &usher->view.list, deadline_in_ms(REQUEST_MS), has);
     for (size_t i = 0; i < usher->view.list.count; i++)
         preflight->facts.members[i].has_agent = has[i];
 }
@@ -309,9 +309,9 @@ static void ask_clients(struct preflight *preflight)
     struct asked asked = clients_of(preflight);
     struct member_settings *how = calloc(MEMBERS_MAX, sizeof *how);
 
-    if (how != NULL && world->probe_ports != NULL && asked.count > 0) {
+    if (how != NULL && asked.count > 0) {
         measure_round_trips(preflight, asked);
-        world->read_member_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
+        world->etcd.read_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
         for (size_t i = 0; i < asked.count; i++)
             preflight->facts.members[asked.member[i]].how = how[i];
     }
@@ -350,9 +350,9 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_lineariza
             memcpy(known[count], usher->view.list.members[i].client_urls.url[k], URL_BYTES);
             observe_add_address(&request, known[count++], false);
         }
-    if (!usher->world->poll_cluster(usher->world->self, &request,
-                                    deadline_in_ms(first_linearizable_read_is_enough ? LOOK_MS : REQUEST_MS),
-                                    &usher->view, &err))
+    if (!usher->world->etcd.poll(usher->world->self, &request,
+                                 deadline_in_ms(first_linearizable_read_is_enough ? LOOK_MS : REQUEST_MS), &usher->view,
+                                 &err))
         usher->view.live = LIVE_UNKNOWN;
     leave_correct_learner_flags(&usher->view, (struct member_id){0});
 }
@@ -364,8 +364,8 @@ static bool is_on_another_volume(const struct world *world)
     struct pod_facts pod = {0};
     struct usher_error err = {0};
 
-    if (world->read_pod != NULL)
-        world->read_pod(world->self, NULL, deadline_in_ms(REQUEST_MS), &pod, &err);
+    if (world->has_kubernetes)
+        world->kube.read_pod(world->self, NULL, deadline_in_ms(REQUEST_MS), &pod, &err);
     return pod.answer == API_NOT_FOUND;
 }
 
@@ -409,8 +409,8 @@ static void try_urls(struct preflight *preflight)
         asked[i] = plain[i];
     }
     preflight->reach.count = urls->count;
-    world->reach(world->self, asked, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
-    world->probe_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
+    world->network.probe(world->self, asked, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
+    world->network.identify_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < urls->count; i++)
         preflight->reach.word[i] = answers[i].word;
 }
@@ -440,7 +440,7 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
     } else {
         collect_facts(preflight);
-        if (world->is_stopping(world->self) || deadline_is_over(end)) {
+        if (world->clock.is_stopping(world->self) || deadline_is_over(end)) {
             usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;
         }

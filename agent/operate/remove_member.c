@@ -114,8 +114,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
         is_unresponsive[i] = is_selected[i] && is_ours &&
                              cluster_view_find_endpoint(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
-    if (admin->world->agents != NULL)
-        admin->world->agents(admin->world->self, list, deadline_in_ms(AGENTS_MS), facts.has_agent);
+    admin->world->agents.find(admin->world->self, list, deadline_in_ms(AGENTS_MS), facts.has_agent);
     for (size_t i = 0; i < list->count; i++)
         is_unresponsive[i] &= !facts.has_agent[i];
     admin_find_dead(admin, is_unresponsive, facts.is_dead);

@@ -25,8 +25,8 @@ static void observe(struct admin_command *admin)
     const struct stateful_set_facts named = stateful_set_named(admin->settings->pod_name);
 
     run->set = (struct stateful_set_facts){0};
-    if (world->read_set != NULL)
-        world->read_set(world->self, named.name, deadline_in_ms(SET_READ_MS), &run->set, NULL);
+    if (world->has_kubernetes)
+        world->kube.read_set(world->self, named.name, deadline_in_ms(SET_READ_MS), &run->set, NULL);
     observe_record(&admin->usher);
     admin->facts.set = &run->set;
 }

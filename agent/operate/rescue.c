@@ -73,13 +73,13 @@ static struct admin_decision await(struct admin_command *admin, struct rescue *r
     for (;;) {
         struct admin_decision decision = decide(admin, rescue);
         if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
-            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->is_stopping(world->self))
+            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->clock.is_stopping(world->self))
             return decision;
         if (!was_printed)
             admin_print(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
                                "their volumes hold");
         was_printed = true;
-        (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
+        (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
     }
 }
 

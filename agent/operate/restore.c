@@ -43,7 +43,7 @@ static bool is_interrupted(const struct restore_run *run, struct usher_error *er
 {
     const struct world *world = run->admin->world;
 
-    return world->is_stopping(world->self) &&
+    return world->clock.is_stopping(world->self) &&
            !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
 }
 
@@ -139,7 +139,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
                                                                   : "all members to report their volumes");
         has_printed |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
-            (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
+            (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
     }
 }
 
@@ -224,7 +224,7 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
     for (bool has_printed = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_printed = true) {
         if (!has_printed)
             admin_print(run->admin, "waiting for another `etcd-usher restore` on this member to finish its checks");
-        (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
+        (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
         if (is_interrupted(run, err)) {
             close(fd);
             return -1;
@@ -266,8 +266,8 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 
     if (lock < 0)
         return end_with_error(run, REASON_NO_SNAPSHOT, err);
-    snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->random(world->self),
-             (unsigned long long)world->random(world->self));
+    snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->clock.random(world->self),
+             (unsigned long long)world->clock.random(world->self));
     is_requested = check_and_request(run, err);
     discard_unless_requested(run);
     close(lock);

@@ -30,8 +30,8 @@ void restore_observe_set(const struct restore_run *run, struct stateful_set_fact
 
     *out = named;
     out->answer = API_UNKNOWN;
-    if (world->read_set != NULL)
-        world->read_set(world->self, named.name, deadline_in_ms(API_READ_MS), out, NULL);
+    if (world->has_kubernetes)
+        world->kube.read_set(world->self, named.name, deadline_in_ms(API_READ_MS), out, NULL);
     memcpy(out->name, named.name, sizeof out->name);
 }
 
@@ -43,7 +43,7 @@ static void observe_wanted_pods(struct restore_run *run)
 
     restore_observe_set(run, &set);
     wanted->is_unknown =
-        set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->admin->world->read_set != NULL;
+        set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->admin->world->has_kubernetes;
     if (set.answer != API_FOUND)
         return;
     for (wanted->count = 0; (int64_t)wanted->count < set.replicas && wanted->count < MEMBERS_MAX; wanted->count++)
@@ -84,11 +84,11 @@ static void check_unresponsive_pods(struct restore_run *run)
     const struct world *world = run->admin->world;
     struct restore_members *members = &run->facts.members;
 
-    for (size_t i = 0; world->read_pod != NULL && i < members->list.count; i++) {
+    for (size_t i = 0; world->has_kubernetes && i < members->list.count; i++) {
         struct pod_facts pod;
         if (!members->of[i].is_ours || members->of[i].presence != PRESENCE_SILENT)
             continue;
-        world->read_pod(world->self, members->list.members[i].name, deadline_in_ms(API_READ_MS), &pod, NULL);
+        world->kube.read_pod(world->self, members->list.members[i].name, deadline_in_ms(API_READ_MS), &pod, NULL);
         if (pod.answer == API_NOT_FOUND || (pod.answer == API_FOUND && pod.is_unscheduled))
             members->of[i].presence = PRESENCE_DOWN;
         else if (pod.answer == API_FOUND && pod.is_ready)
@@ -107,9 +107,9 @@ static bool is_our_pod(const struct restore_run *run, const char *slot, const ch
     struct pod_facts pod;
 
     snprintf(by_url.peer_urls.url[0], URL_BYTES, "%s", client_url);
-    if (world->read_pod == NULL || !member_owner_may_be_our_set(&owners, &by_url))
+    if (!world->has_kubernetes || !member_owner_may_be_our_set(&owners, &by_url))
         return false;
-    world->read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
+    world->kube.read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
     return pod.answer == API_FOUND;
 }
 

@@ -18,7 +18,7 @@ static struct store_limits limits_of(const struct restore_run *run, int64_t limi
     const struct world *world = run->admin->world;
 
     return (struct store_limits){.deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(),
-                                 .is_over = world->is_stopping,
+                                 .is_over = world->clock.is_stopping,
                                  .self = world->self};
 }
 

@@ -66,7 +66,7 @@ static enum tri probe_write(struct restore_run *run)
     struct etcd_answer answer = {0};
 
     if (address != NULL)
-        world->refresh_free_pages(world->self, address, deadline_in_ms(WRITE_MS), &answer);
+        world->maintenance.refresh_free_pages(world->self, address, deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->admin->usher.record.cluster))
         return TRI_YES;
     snprintf(run->write_problem, sizeof run->write_problem, "%.200s",
@@ -141,7 +141,7 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
             return restore_finish(run, &decision, text, USHER_EXIT_FAILED, err);
         if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
             return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
-        if (deadline_is_over(by) || world->is_stopping(world->self)) {
+        if (deadline_is_over(by) || world->clock.is_stopping(world->self)) {
             snprintf(last_text, sizeof last_text,
                      "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: "
                      "%.3000s",
@@ -153,6 +153,6 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
         if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
             admin_print(run->admin, "%s", text);
         memcpy(last_text, text, sizeof last_text);
-        (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
+        (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
     }
 }

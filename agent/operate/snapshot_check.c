@@ -43,7 +43,7 @@ bool snapshot_open_location(const struct admin_command *admin, struct store **ou
 
     *out_limits = (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms)
                                                                              : deadline_never(),
-                                        .is_over = admin->world->is_stopping,
+                                        .is_over = admin->world->clock.is_stopping,
                                         .self = admin->world->self};
     if (resolve_location(settings->words[0], location, err) && store_open(location, settings, environ, out_store, err))
         return true;

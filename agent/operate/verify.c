@@ -39,8 +39,8 @@ static bool read_list(const struct admin_command *admin, const char *address, st
     struct cluster_id cluster;
     struct member_id from;
 
-    return address != NULL &&
-           admin->world->own_list(admin->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
+    return address != NULL && admin->world->etcd.read_local_members(admin->world->self, address,
+                                                                    deadline_in_ms(LIST_MS), &cluster, &from, out);
 }
 
 /* Compares each member's local list with that of the member that served the linearizable read. The view's list is not
@@ -88,8 +88,9 @@ static void hash_by_role(const struct admin_command *admin, struct check *check,
             !etcd_has(version_parse(endpoint->version), ETCD_HASHES_KEYS))
             check->facts.keys[i].answer = KEYS_NOT_OFFERED;
         else
-            admin->world->hash_keys(admin->world->self, endpoint->address, check->facts.revision,
-                                    deadline_earlier(check->by, deadline_in_ms(HASH_MS)), &check->facts.keys[i]);
+            admin->world->maintenance.hash_keys(admin->world->self, endpoint->address, check->facts.revision,
+                                                deadline_earlier(check->by, deadline_in_ms(HASH_MS)),
+                                                &check->facts.keys[i]);
     }
 }
 

@@ -83,12 +83,11 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
     size_t count = choose_addresses(iteration, list, addresses);
     struct etcd_status statuses[ASKED_MAX];
     struct member_settings *how = calloc(ASKED_MAX, sizeof *how);
-    bool known[ASKED_MAX] = {false},
-         is_below = how != NULL && count > 0 && world->read_member_flags != NULL && iteration_is_listed(iteration);
+    bool known[ASKED_MAX] = {false}, is_below = how != NULL && count > 0 && iteration_is_listed(iteration);
 
     if (is_below) {
-        world->statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
-        world->read_member_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
+        world->etcd.read_statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
+        world->etcd.read_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
     }
     for (size_t i = 0; i < count && is_below; i++)
         is_below = known[i] && statuses[i].db_size_bytes > 0 && how[i].quota_bytes > 0 &&
@@ -99,7 +98,7 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
 
 static void describe_no_space(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
     char names[NAMES_BYTES];
     enum reason reason;
 

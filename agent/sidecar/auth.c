@@ -18,7 +18,8 @@ struct memory {
 
 static enum tri check(const struct usher *usher)
 {
-    return usher->world->auth_is_enabled(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(CALL_MS));
+    return usher->world->maintenance.auth_is_enabled(usher->world->self, usher->settings->local_endpoint,
+                                                     deadline_in_ms(CALL_MS));
 }
 
 /* Returns the state afterwards. If that is TRI_NO, `problem` says why. Another member may do the same concurrently. */
@@ -29,8 +30,8 @@ static enum tri enable(const struct iteration *iteration, struct usher_error *pr
     enum tri is_enabled;
 
     usher_error_set(problem, "authentication was disabled again right after it was enabled");
-    is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS),
-                                        problem);
+    is_done = usher->world->maintenance.enable_auth(usher->world->self, usher->settings->local_endpoint,
+                                                    deadline_in_ms(ENABLE_MS), problem);
     is_enabled = check(usher);
     if (is_done && is_enabled == TRI_YES) {
         log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);
@@ -66,7 +67,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     struct usher_error problem = {0};
     struct auth_facts facts = {
         .has_credentials = usher->settings->tls.user[0] != '\0',
@@ -78,7 +79,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     };
     enum tri is_enabled;
 
-    if (usher->world->auth_is_enabled == NULL || !auth_is_monitored(&facts))
+    if (!auth_is_monitored(&facts))
         return;
     if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, iteration->cluster))
         return;

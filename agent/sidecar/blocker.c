@@ -23,7 +23,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     }
     if (member_id_equals(memory->reported, watch->id) || iteration->membership != MEMBERSHIP_VOTER ||
-        usher->world->now_ms(usher->world->self) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
+        world_now_ms(usher->world) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
         return;
     memory->reported = watch->id;
     usher_describe_learner(usher, text, sizeof text);

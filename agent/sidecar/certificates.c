@@ -58,9 +58,8 @@ static void check_certificates(struct memory *memory, const struct iteration *it
 
     memory->until_s = 0;
     memory->text[0] = '\0';
-    if (world->certificates != NULL)
-        world->certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SERVED : 1, deadline_in_ms(ASK_MS),
-                            served);
+    world->network.read_certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SERVED : 1,
+                                     deadline_in_ms(ASK_MS), served);
     for (size_t i = 0; i < SERVED; i++)
         keep_earliest(memory, &served[i], label[i], urls[i]);
     for (size_t i = 0; i < FILES; i++) {
@@ -76,7 +75,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
 
     if (!iteration->own.answered || now_ms < memory->again_at_ms)
         return;

@@ -29,7 +29,7 @@ enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_S
 
 static bool is_down(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
     bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
                       !iteration->is_stopping && !iteration->standing.was_removed && !iteration->standing.has_left;
 
@@ -107,9 +107,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct join_decision decision;
     char log_tail[EXIT_LOG_BYTES];
 
-    if (usher->world->read_data == NULL || !is_down(memory, iteration))
+    if (!is_down(memory, iteration))
         return;
-    memory->again_at_ms = usher->world->now_ms(usher->world->self) + POLL_AGAIN_MS;
+    memory->again_at_ms = world_now_ms(usher->world) + POLL_AGAIN_MS;
     observe_disk(usher); /* etcd's last start may have changed the data */
     observe_log(usher);
     if (usher->facts.etcd_runs_here != TRI_NO) {
@@ -118,8 +118,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     }
     if (!memory->was_read) {
         memory->damage = (struct usher_error){0};
-        memory->health = usher->world->read_data(usher->settings->data_dir, usher->settings->wal_dir,
-                                                 deadline_in_ms(READ_MS), &memory->damage);
+        memory->health = usher->world->host.check_data(usher->settings->data_dir, usher->settings->wal_dir,
+                                                       deadline_in_ms(READ_MS), &memory->damage);
         memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
     }
     exit_log_read(usher->settings, log_tail);

@@ -77,7 +77,7 @@ static void remove_dead(struct dead_removal *removal, const struct dead_kind *ki
 
     kind->name(kind->memory, iteration, target, name);
     id_to_hex(target.value, hex);
-    world->remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->etcd.remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "removing member %s failed: %s", hex, answer.message);
         if (answer.outcome == CALL_UNKNOWN) {
@@ -134,7 +134,7 @@ static int64_t round_ms(int64_t after_ms)
 void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
     struct dead_decision decision;
     struct member_id target;
 

@@ -19,7 +19,7 @@ static enum peer_connectivity read_connectivity(struct leaving *leaving, const s
 {
     const struct usher *usher = iteration->usher;
     struct connectivity_watch *watch = &leaving->gauge;
-    bool is_second = peer_connectivity_is_second(watch, dead, usher->world->now_ms(usher->world->self));
+    bool is_second = peer_connectivity_is_second(watch, dead, world_now_ms(usher->world));
     enum peer_connectivity verdict =
         connectivity_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(PEER_METRICS_READ_MS));
 
@@ -37,7 +37,7 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
         return;
     iteration_report(iteration, "remove", REASON_LEAVE_DEAD_FIRST, "");
     id_to_hex(dead.value, hex);
-    usher->world->remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
+    usher->world->etcd.remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "removing member %s (%.200s) failed: %s", hex,
                  pod_name, answer.message);
@@ -53,8 +53,7 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
 static bool has_time(const struct leaving *leaving, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    return leaving->last.action == LEAVE_WAIT ||
-           world->now_ms(world->self) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
+    return leaving->last.action == LEAVE_WAIT || world_now_ms(world) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
 /* Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
@@ -68,10 +67,10 @@ static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct
 
     if (!member_id_equals(known->member, dead))
         *known = (struct dead_pod){.member = dead};
-    if (world->now_ms(world->self) < known->again_at_ms)
+    if (world_now_ms(world) < known->again_at_ms)
         return &known->pod;
-    world->read_pod(world->self, pod_name, deadline_in_ms(API_MS), &pod, NULL);
-    known->again_at_ms = world->now_ms(world->self) + POD_AGAIN_MS;
+    world->kube.read_pod(world->self, pod_name, deadline_in_ms(API_MS), &pod, NULL);
+    known->again_at_ms = world_now_ms(world) + POD_AGAIN_MS;
     if (pod.answer != API_UNKNOWN)
         known->pod = pod;
     return &known->pod;
@@ -87,7 +86,7 @@ void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *
     char pod_name[NAME_BYTES + 24];
     struct leave_decision decision;
 
-    if (!member_id_is_known(dead) || world->read_pod == NULL || !has_time(leaving, iteration))
+    if (!member_id_is_known(dead) || !world->has_kubernetes || !has_time(leaving, iteration))
         return;
     snprintf(pod_name, sizeof pod_name, "%s-%lld", leaving->set.name, (long long)ordinal);
     pod = read_pod_of(leaving, iteration, dead, pod_name);

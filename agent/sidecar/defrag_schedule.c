@@ -34,7 +34,7 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
     char text[sizeof err.text + 128];
-    enum tri is_done = world->poll_defrag(world->self, &err);
+    enum tri is_done = world->host.poll_defrag(world->self, &err);
 
     if (is_done == TRI_UNKNOWN)
         return;
@@ -54,7 +54,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
     struct usher_error err = {0};
 
     memory->began_at_ms = now_ms;
-    memory->is_defragmenting = world->begin_defrag(world->self, deadline_in_ms(LIMIT_MS), &err);
+    memory->is_defragmenting = world->host.begin_defrag(world->self, deadline_in_ms(LIMIT_MS), &err);
     if (memory->is_defragmenting)
         log_info("defragmenting all members, one at a time");
     else
@@ -66,8 +66,7 @@ static int64_t read_quota(const struct usher *usher)
     const char *address = usher->settings->local_endpoint;
     struct member_settings how = {0};
 
-    if (usher->world->read_member_flags != NULL)
-        usher->world->read_member_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
     return how.quota_bytes;
 }
 
@@ -116,12 +115,12 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) &&
                  member_id_equals(iteration->own.leader, iteration->id);
     struct defrag_schedule_facts facts = {.span = settings->defrag_at, .minute = minute_of_day()};
 
-    if (settings->defrag_at.from == settings->defrag_at.until || usher->world->begin_defrag == NULL)
+    if (settings->defrag_at.from == settings->defrag_at.until)
         return;
     if (memory->is_defragmenting)
         check_result(memory, iteration);

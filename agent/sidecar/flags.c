@@ -73,7 +73,7 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
         names[count] = list->members[i].name;
         addresses[count++] = list->members[i].client_urls.url[0];
     }
-    usher->world->read_member_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
+    usher->world->etcd.read_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
     if (how[0].quota_bytes == 0 && !how[0].flags.is_whole)
         return false;
     bounded_text_init(&differences, TEXT_BYTES / 2);
@@ -93,10 +93,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
     if (!memory->has_joined || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
-        world->read_member_flags == NULL || !iteration_is_listed(iteration) ||
-        world->now_ms(world->self) < memory->again_at_ms)
+        !iteration_is_listed(iteration) || world_now_ms(world) < memory->again_at_ms)
         return;
-    memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
+    memory->again_at_ms = world_now_ms(world) + AGAIN_MS;
     memory->tries++;
     how = calloc(MEMBERS_MAX + 1, sizeof *how);
     if (how != NULL && ask_and_compare(iteration, how))

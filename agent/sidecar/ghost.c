@@ -22,7 +22,7 @@ static bool is_applicable(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
 
-    return usher->world->read_set != NULL && iteration->membership == MEMBERSHIP_VOTER && iteration->own.answered &&
+    return usher->world->has_kubernetes && iteration->membership == MEMBERSHIP_VOTER && iteration->own.answered &&
            iteration->own.has_quorum && !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
            usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
            cluster_id_equals(usher->view.cluster, iteration->cluster);
@@ -37,9 +37,9 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
     int64_t ordinal;
     struct member_id target;
 
-    world->read_pod(world->self, NULL, deadline_in_ms(API_MS), &facts->own_pod, &err);
+    world->kube.read_pod(world->self, NULL, deadline_in_ms(API_MS), &facts->own_pod, &err);
     if (facts->own_pod.answer == API_FOUND && facts->own_pod.set_name[0] != '\0')
-        world->read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
+        world->kube.read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
     if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
         log_debug("cannot check for scaled-down members in the Kubernetes API: %s", err.text);
         return memory->removal.watch.target; /* unknown: the timer keeps running for a while, without action */
@@ -51,7 +51,7 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
     if (!member_id_is_known(target))
         return target;
     snprintf(memory->slot, sizeof memory->slot, "%.*s-%lld", NAME_BYTES - 24, facts->set.name, (long long)ordinal);
-    world->read_pod(world->self, memory->slot, deadline_in_ms(API_MS), &pod, &err);
+    world->kube.read_pod(world->self, memory->slot, deadline_in_ms(API_MS), &pod, &err);
     facts->pod = pod.answer;
     return target;
 }
@@ -82,12 +82,11 @@ static struct dead_decision check(void *own, const struct iteration *iteration, 
 {
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct ghost_facts facts = {
-        .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
-        .record = &usher->record,
-        .peer_urls = &usher->settings->join.peer_urls,
-        .ours = iteration->id,
-        .our_uid = usher->settings->pod_uid};
+    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = world_now_ms(usher->world)},
+                                .record = &usher->record,
+                                .peer_urls = &usher->settings->join.peer_urls,
+                                .ours = iteration->id,
+                                .our_uid = usher->settings->pod_uid};
     struct dead_decision decision;
 
     *out_target =

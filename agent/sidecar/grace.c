@@ -74,11 +74,11 @@ static void run_iteration(void *own, const struct iteration *iteration)
     const struct world *world = usher->world;
     struct pod_facts pod = {0};
 
-    if (memory->is_known || !usher->settings->uses_grace_period || world->read_pod == NULL ||
-        !iteration_is_listed(iteration) || world->now_ms(world->self) < memory->again_at_ms)
+    if (memory->is_known || !usher->settings->uses_grace_period || !world->has_kubernetes ||
+        !iteration_is_listed(iteration) || world_now_ms(world) < memory->again_at_ms)
         return;
-    memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
-    world->read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
+    memory->again_at_ms = world_now_ms(world) + AGAIN_MS;
+    world->kube.read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
     if (pod.answer != API_FOUND || pod.grace_ms <= 0 || strcmp(pod.uid, usher->settings->pod_uid) != 0)
         return;
     memory->is_known = true;

@@ -86,8 +86,8 @@ static bool select_inherited(const struct iteration *iteration, struct alarm_lis
     struct member_id from = {0};
     size_t count = 0;
     bool is_read = members != NULL &&
-                   world->own_list(world->self, iteration->usher->settings->local_endpoint, deadline_in_ms(CALL_MS),
-                                   &cluster, &from, members) &&
+                   world->etcd.read_local_members(world->self, iteration->usher->settings->local_endpoint,
+                                                  deadline_in_ms(CALL_MS), &cluster, &from, members) &&
                    cluster_id_equals(cluster, iteration->cluster) && member_list_find(members, iteration->id) != NULL;
 
     for (size_t i = 0; is_read && i < list->count; i++)
@@ -105,8 +105,8 @@ static void disarm_all(struct memory *memory, const struct iteration *iteration,
 
     for (size_t i = 0; i < list->count; i++) {
         struct etcd_answer answer = {0};
-        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, list->alarms[i],
-                             deadline_in_ms(CALL_MS), &answer);
+        usher->world->maintenance.disarm_alarm(usher->world->self, usher->settings->local_endpoint, list->alarms[i],
+                                               deadline_in_ms(CALL_MS), &answer);
         if (answer.outcome != CALL_OK) {
             warn_once(memory, answer.message);
             return;
@@ -125,7 +125,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     const struct usher *usher = iteration->usher;
     struct alarm_list list;
 
-    if (usher->world->disarm == NULL || !iteration->own.answered)
+    if (!iteration->own.answered)
         return;
     if (!cluster_id_equals(memory->cluster, iteration->cluster))
         *memory = (struct memory){.cluster = iteration->cluster, .has_marker = marker_names_our_cluster(iteration)};

@@ -36,7 +36,7 @@ static void check_peer_traffic(struct memory *memory, const struct iteration *it
         struct peer_metrics reading = {0};
         if (!is_down[i])
             continue;
-        world->read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+        world->etcd.read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
         is_down[i] = peer_metrics_had_no_traffic(&before, iteration->own.raft_term, id, &reading);
         peer_metrics_store(&memory->ear, id, &reading);
     }
@@ -47,11 +47,10 @@ static struct dead_decision check(void *own, const struct iteration *iteration, 
 {
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct janitor_facts facts = {
-        .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
-        .ours = iteration->id,
-        .leader = iteration->own.leader,
-        .min_voters = usher->settings->min_voters};
+    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = world_now_ms(usher->world)},
+                                  .ours = iteration->id,
+                                  .leader = iteration->own.leader,
+                                  .min_voters = usher->settings->min_voters};
 
     dead_find_down(iteration, false, facts.is_down);
     check_peer_traffic(memory, iteration, facts.is_down);

@@ -65,7 +65,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     if (!has_lost_its_quorum(iteration, now_ms)) {
         memory->read_at_ms = 0;

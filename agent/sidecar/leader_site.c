@@ -19,9 +19,9 @@ struct memory {
 
 static bool can_lead(const struct iteration *iteration)
 {
-    return iteration->usher->settings->wants_to_lead && iteration->usher->world->read_terminations != NULL &&
-           iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum && iteration_is_listed(iteration) &&
-           !iteration->is_stopping && !iteration->standing.pod_is_terminating;
+    return iteration->usher->settings->wants_to_lead && iteration->membership == MEMBERSHIP_VOTER &&
+           iteration->own.has_quorum && iteration_is_listed(iteration) && !iteration->is_stopping &&
+           !iteration->standing.pod_is_terminating;
 }
 
 static void watch(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -44,7 +44,7 @@ static enum leader_site_verdict judge(const struct memory *memory, const struct 
     iteration_poll_all(iteration);
     seen.leader = iteration->own.leader;
     observe_health(usher, &seen.health);
-    usher->world->read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    usher->world->agents.read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
     return leader_site_decide(&facts);
 }
 
@@ -58,7 +58,7 @@ static void transfer_to_us(const struct iteration *iteration, struct member_id l
     if (address == NULL)
         return;
     iteration_report(iteration, "move-leader", REASON_LEAD_COMES_BACK, "");
-    usher->world->move_leader(usher->world->self, address, iteration->id, deadline_in_ms(TRANSFER_MS), &answer);
+    usher->world->etcd.move_leader(usher->world->self, address, iteration->id, deadline_in_ms(TRANSFER_MS), &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
@@ -78,7 +78,7 @@ static void warn(struct memory *memory)
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
     enum leader_site_verdict verdict;
 
     if (!can_lead(iteration)) {

@@ -45,7 +45,7 @@ static void report_progress(struct leaving *leaving, const struct iteration *ite
 static bool is_deadline_over(const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    return world->now_ms(world->self) - iteration->leaving_since_ms >= grace_limit_ms(iteration);
+    return world_now_ms(world) - iteration->leaving_since_ms >= grace_limit_ms(iteration);
 }
 
 static bool has_lost_quorum(const struct iteration *iteration)
@@ -53,7 +53,7 @@ static bool has_lost_quorum(const struct iteration *iteration)
     const struct world *world = iteration->usher->world;
     int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
 
-    return !iteration->own.has_quorum && world->now_ms(world->self) - since_ms >= ELECTION_OVER_MS;
+    return !iteration->own.has_quorum && world_now_ms(world) - since_ms >= ELECTION_OVER_MS;
 }
 
 static void fill_facts(struct leaving *leaving, const struct iteration *iteration, struct leave_facts *facts)
@@ -80,7 +80,7 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     facts->record = &usher->record;
     facts->leader_moves_tried = leaving->leader_moves_tried;
     facts->removals_tried = leaving->removals_tried;
-    facts->list_age_ms = usher->world->now_ms(usher->world->self) - iteration->list_read_at_ms;
+    facts->list_age_ms = world_now_ms(usher->world) - iteration->list_read_at_ms;
     facts->removal_may_have_applied = iteration->standing.removal_was_asked && leaving->removals_tried > 0;
     facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id);
     facts->has_lost_quorum = has_lost_quorum(iteration);
@@ -105,7 +105,7 @@ static bool needs_health(const struct leave_facts *facts)
 static struct deadline call_deadline(const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t left_ms = grace_limit_ms(iteration) - (world->now_ms(world->self) - iteration->leaving_since_ms);
+    int64_t left_ms = grace_limit_ms(iteration) - (world_now_ms(world) - iteration->leaving_since_ms);
 
     return deadline_in_ms(left_ms < LAST_CALL_MS ? LAST_CALL_MS : left_ms > WRITE_CALL_MS ? WRITE_CALL_MS : left_ms);
 }
@@ -117,7 +117,7 @@ static void move_leader(struct leaving *leaving, const struct iteration *iterati
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    world->move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(iteration), &answer);
+    world->etcd.move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(iteration), &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.leader_moves++;
         usher_event(usher, false, "LeaderMoved", "transferred the leadership before this member leaves the cluster");
@@ -152,7 +152,7 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         log_warn("cannot remove this member yet: no other voter responds; retrying");
         return;
     }
-    world->remove(world->self, address, iteration->id, call_deadline(iteration), &answer);
+    world->etcd.remove(world->self, address, iteration->id, call_deadline(iteration), &answer);
     if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
         iteration_change_state(iteration, MEMBER_STATE_REMOVAL_ASKED);
     if (answer.outcome == CALL_OK) {
@@ -176,11 +176,11 @@ static void read_record_sometimes(struct leaving *leaving, const struct iteratio
     const struct world *world = usher->world;
     bool names_ours = cluster_id_equals(usher->record.cluster, iteration->cluster);
 
-    if (usher->record_store.read == NULL || world->now_ms(world->self) < leaving->record_again_at_ms)
+    if (usher->record_store.read == NULL || world_now_ms(world) < leaving->record_again_at_ms)
         return;
     if (iteration_read_record(iteration) && names_ours && !cluster_id_equals(usher->record.cluster, iteration->cluster))
         usher->record = usher->edited;
-    leaving->record_again_at_ms = world->now_ms(world->self) + RECORD_AGAIN_MS;
+    leaving->record_again_at_ms = world_now_ms(world) + RECORD_AGAIN_MS;
 }
 
 /* A member that joined just before the request is missing from our copy of the record. It would pass for a member of
@@ -282,16 +282,16 @@ static void report_wait(struct leaving *leaving, const struct iteration *iterati
 {
     const struct world *world = iteration->usher->world;
     struct leave_wait *wait = &leaving->wait;
-    int64_t waited_ms = world->now_ms(world->self) - iteration->leaving_since_ms;
+    int64_t waited_ms = world_now_ms(world) - iteration->leaving_since_ms;
 
     if (wait->reason == REASON_UNKNOWN)
-        wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AFTER_MS;
+        wait->again_at_ms = world_now_ms(world) + DESCRIBE_AFTER_MS;
     if (wait->reason != leaving->last.reason)
         answer_for(leaving->last.reason, false, wait->text);
     wait->reason = leaving->last.reason;
-    if (world->now_ms(world->self) >= wait->again_at_ms) {
+    if (world_now_ms(world) >= wait->again_at_ms) {
         leave_describe(iteration, leaving, facts, wait->text);
-        wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AGAIN_MS;
+        wait->again_at_ms = world_now_ms(world) + DESCRIBE_AGAIN_MS;
         if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
             wait->has_event = true;
             usher_event(iteration->usher, true, "LeaveHeld", wait->text);

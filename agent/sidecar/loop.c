@@ -69,7 +69,7 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     sidecar->door = *door;
     iteration->usher = &sidecar->usher;
     iteration->sidecar = sidecar;
-    iteration->started_at_ms = world->now_ms(world->self);
+    iteration->started_at_ms = world_now_ms(world);
     iteration->iterated_at_ms = iteration->port_accepted_at_ms = iteration->quorum_read_at_ms =
         iteration->list_read_at_ms = iteration->three_voters_at_ms = -1;
     iteration->etcd_expected_since_ms = iteration->stopping_since_ms = iteration->leaving_since_ms =
@@ -105,7 +105,7 @@ static void read_plan(struct sidecar *sidecar)
         wal_is_being_restored(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
         sidecar->iteration.etcd_expected_since_ms = -1;
     else if (sidecar->iteration.etcd_expected_since_ms < 0)
-        sidecar->iteration.etcd_expected_since_ms = usher->world->now_ms(usher->world->self);
+        sidecar->iteration.etcd_expected_since_ms = world_now_ms(usher->world);
 }
 
 /* Returns true for the first minute in which etcd should be running but does not respond, after a start or an exit. */
@@ -117,13 +117,13 @@ static bool is_coming_up(const struct sidecar *sidecar)
     if (sidecar->iteration.own.port_accepts == TRI_NO && sidecar->iteration.port_accepted_at_ms > since_ms)
         since_ms = sidecar->iteration.port_accepted_at_ms;
     return sidecar->iteration.plan == PLAN_START && !sidecar->iteration.own.answered &&
-           !sidecar->iteration.is_stopping && usher->world->now_ms(usher->world->self) - since_ms < COMING_UP_MS;
+           !sidecar->iteration.is_stopping && world_now_ms(usher->world) - since_ms < COMING_UP_MS;
 }
 
 static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
 {
     const struct world *world = sidecar->usher.world;
-    return world->now_ms(world->self) - began_ms >= ITERATION_LONG_MS;
+    return world_now_ms(world) - began_ms >= ITERATION_LONG_MS;
 }
 
 static void run_task(struct sidecar *sidecar, size_t task_index)
@@ -144,7 +144,7 @@ static void run_tasks(struct sidecar *sidecar, enum when when)
 static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
-    int64_t began_ms = world->now_ms(world->self);
+    int64_t began_ms = world_now_ms(world);
 
     for (size_t i = 0; i < TASKS && !took_long(sidecar, began_ms); i++) {
         if (tasks[sidecar->next_task].when == AS_TIME_ALLOWS)
@@ -167,8 +167,8 @@ static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
     const struct world *world = sidecar->usher.world;
 
     while (sidecar->rerun_at_ms > 0 && sidecar->rerun_at_ms - polled_at_ms < POLL_VALID_MS) {
-        int64_t left_ms = sidecar->rerun_at_ms - world->now_ms(world->self);
-        if (world->wait(world->self, deadline_in_ms(left_ms > 0 ? left_ms : 0)))
+        int64_t left_ms = sidecar->rerun_at_ms - world_now_ms(world);
+        if (world->clock.wait(world->self, deadline_in_ms(left_ms > 0 ? left_ms : 0)))
             break;
         sidecar->rerun_at_ms = 0;
         run_task(sidecar, sidecar->alone);
@@ -191,12 +191,12 @@ static void publish_when_serving(struct sidecar *sidecar)
 static void run_iteration(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
-    int64_t began_ms = world->now_ms(world->self), polled_at_ms;
+    int64_t began_ms = world_now_ms(world), polled_at_ms;
 
     sidecar->again_in_ms = 0;
     read_plan(sidecar);
     sidecar_poll(sidecar);
-    polled_at_ms = world->now_ms(world->self);
+    polled_at_ms = world_now_ms(world);
     if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* the poll was interrupted */
         sidecar->again_in_ms = 1;
         return;
@@ -240,7 +240,7 @@ static bool waits_for_etcd(const struct settings *settings)
 static bool may_exit(const struct sidecar *sidecar, bool is_answered)
 {
     const struct usher *usher = &sidecar->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     if (!sidecar->iteration.is_stopping)
         return false;
@@ -254,9 +254,9 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
     const struct usher *usher = &sidecar->usher;
     enum leave_asked how = LEAVE_NOT_ASKED;
 
-    if (!sidecar->iteration.is_stopping && usher->world->is_stopping(usher->world->self)) {
+    if (!sidecar->iteration.is_stopping && usher->world->clock.is_stopping(usher->world->self)) {
         sidecar->iteration.is_stopping = true;
-        grace_begin_stop(&sidecar->iteration, usher->world->now_ms(usher->world->self));
+        grace_begin_stop(&sidecar->iteration, world_now_ms(usher->world));
         sidecar->look.seeds_again_at_ms = 0;
         if (waits_for_etcd(usher->settings))
             log_info("received a stop signal; running until etcd's client port closes, for at most %lld s",
@@ -268,7 +268,7 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
         waits_for_etcd(usher->settings))
         how = LEAVE_ASKED_SIGNAL;
     if (how != LEAVE_NOT_ASKED && sidecar->iteration.leaving_since_ms < 0) {
-        grace_begin_request(&sidecar->iteration, how, usher->world->now_ms(usher->world->self));
+        grace_begin_request(&sidecar->iteration, how, world_now_ms(usher->world));
         if (how != LEAVE_ASKED_SIGNAL) /* retry an unreadable set record for this request */
             sidecar->look.seeds_again_at_ms = 0;
     }
@@ -283,12 +283,12 @@ static void wait_for_iteration(const struct sidecar *sidecar)
     struct deadline next_iteration = deadline_in_ms(sidecar->again_in_ms);
     bool probes = is_coming_up(sidecar) && sidecar->iteration.own.port_accepts == TRI_NO;
 
-    while (!world->wait(world->self,
-                        probes ? deadline_earlier(next_iteration, deadline_in_ms(PROBE_EVERY_MS)) : next_iteration)) {
+    while (!world->clock.wait(world->self, probes ? deadline_earlier(next_iteration, deadline_in_ms(PROBE_EVERY_MS))
+                                                  : next_iteration)) {
         if (deadline_left_ms(next_iteration) == 0)
             return;
-        if (probes &&
-            world->port_accepts(world->self, sidecar->usher.settings->local_endpoint, next_iteration) == TRI_YES)
+        if (probes && world->network.port_accepts(world->self, sidecar->usher.settings->local_endpoint,
+                                                  next_iteration) == TRI_YES)
             return;
     }
 }
@@ -309,7 +309,7 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
         sidecar->iteration.asked = pending_leave_request(sidecar);
         run_iteration(sidecar);
         is_answered = answer_leave_request(sidecar);
-        sidecar->iteration.iterated_at_ms = world->now_ms(world->self);
+        sidecar->iteration.iterated_at_ms = world_now_ms(world);
         publish(sidecar);
         if (may_exit(sidecar, is_answered))
             return USHER_EXIT_DONE;

@@ -42,18 +42,18 @@ void member_poll_add_voters(struct member_poll *member_poll, const struct iterat
 void member_poll_run(struct member_poll *member_poll, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t began_ms = world->now_ms(world->self);
+    int64_t began_ms = world_now_ms(world);
 
     if (member_poll->addresses[0] == NULL)
         return;
     if (member_poll->reads_metrics)
-        world->read_statuses_and_metrics(world->self, member_poll->addresses, member_poll->count, member_poll->about,
-                                         deadline_in_ms(ASK_MS), member_poll->statuses, member_poll->known,
-                                         member_poll->gauges);
+        world->etcd.read_statuses_and_metrics(world->self, member_poll->addresses, member_poll->count,
+                                              member_poll->about, deadline_in_ms(ASK_MS), member_poll->statuses,
+                                              member_poll->known, member_poll->gauges);
     else
-        world->statuses(world->self, member_poll->addresses, member_poll->count, deadline_in_ms(ASK_MS),
-                        member_poll->statuses, member_poll->known);
-    member_poll->took_ms = world->now_ms(world->self) - began_ms;
+        world->etcd.read_statuses(world->self, member_poll->addresses, member_poll->count, deadline_in_ms(ASK_MS),
+                                  member_poll->statuses, member_poll->known);
+    member_poll->took_ms = world_now_ms(world) - began_ms;
 }
 
 size_t member_poll_find(const struct member_poll *member_poll, const struct iteration *iteration, struct member_id id)

@@ -21,7 +21,7 @@ static bool is_still_silent(const struct iteration *iteration)
     struct etcd_status status;
     bool has_answered = false;
 
-    world->statuses(world->self, &own, 1, deadline, &status, &has_answered);
+    world->etcd.read_statuses(world->self, &own, 1, deadline, &status, &has_answered);
     return !has_answered && deadline_left_ms(deadline) <= 0;
 }
 
@@ -34,12 +34,12 @@ static bool needs_restart(struct memory *memory, const struct iteration *iterati
     enum missed_publish_action action;
 
     if (memory->watch_until_ms == 0)
-        memory->watch_until_ms = world->now_ms(world->self) + WATCH_MS;
+        memory->watch_until_ms = world_now_ms(world) + WATCH_MS;
     facts.database = &database;
     do {
         data_read_facts(data_dir, &database);
         facts.database_bytes = data_dir_snap_bytes(data_dir);
-        facts.watch_is_over = world->now_ms(world->self) >= memory->watch_until_ms;
+        facts.watch_is_over = world_now_ms(world) >= memory->watch_until_ms;
         facts.is_silent = TRI_UNKNOWN;
         if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
             facts.is_silent = is_still_silent(iteration) ? TRI_YES : TRI_NO;

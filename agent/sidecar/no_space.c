@@ -40,11 +40,11 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
         if (addresses[i] == NULL)
             addresses[i] = usher->settings->local_endpoint; /* it is unavailable, so its quota is ignored */
     }
-    if (how == NULL || usher->world->read_member_flags == NULL) {
+    if (how == NULL) {
         free(how);
         return false;
     }
-    usher->world->read_member_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), how);
+    usher->world->etcd.read_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), how);
     for (size_t i = 0; i < list->count; i++) {
         const char *retention = etcd_flags_value(&how[i].flags, FLAG_COMPACTION_RETENTION);
         facts->quota_bytes[i] = how[i].quota_bytes > 0 ? how[i].quota_bytes : etcd_flags_quota(&how[i].flags);
@@ -103,8 +103,9 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
     int64_t largest_bytes = 0;
 
     for (size_t i = 0; i < alarms->count && (i == 0 || answer.outcome == CALL_OK); i++)
-        usher->world->disarm(usher->world->self, usher->settings->local_endpoint,
-                             (struct alarm){ALARM_NO_SPACE, alarms->members[i]}, deadline_in_ms(WRITE_MS), &answer);
+        usher->world->maintenance.disarm_alarm(usher->world->self, usher->settings->local_endpoint,
+                                               (struct alarm){ALARM_NO_SPACE, alarms->members[i]},
+                                               deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
         memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
         log_warn("cannot disarm the NOSPACE alarm: %s", answer.message);
@@ -127,9 +128,9 @@ bool snapshot_is_in_progress(const struct usher *usher)
     struct reported_snapshot told[MEMBERS_MAX];
     bool is_read = false;
 
-    if (usher->settings->snapshot_every_ms == 0 || world->read_agent_snapshots == NULL)
+    if (usher->settings->snapshot_every_ms == 0)
         return false;
-    world->read_agent_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
     for (size_t i = 0; i < usher->view.list.count; i++)
         is_read |= told[i].is_taking;
     return is_read;
@@ -138,7 +139,7 @@ bool snapshot_is_in_progress(const struct usher *usher)
 bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
                      const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
 {
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
     struct no_space_facts facts = {
         .cluster = cluster,
         .snapshot_in_progress = snapshot_is_in_progress(iteration->usher),

@@ -41,7 +41,7 @@ static void reread_record(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     const struct learner_watch *learner = &usher->other_learner;
-    int64_t now_ms = usher->world->now_ms(usher->world->self), age_ms = now_ms - learner->since_ms;
+    int64_t now_ms = world_now_ms(usher->world), age_ms = now_ms - learner->since_ms;
 
     if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
         set_record_has_id(&usher->record, learner->id) || age_ms < UNRECORDED_MS ||

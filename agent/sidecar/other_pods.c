@@ -8,10 +8,7 @@
 
 enum { POD_MS = 2000, POD_LEAST_MS = 200, ITERATION_BUDGET_MS = 1000, AGENTS_MS = 1000 };
 
-static int64_t now_ms(const struct iteration *iteration)
-{
-    return iteration->usher->world->now_ms(iteration->usher->world->self);
-}
+static int64_t now_ms(const struct iteration *iteration) { return world_now_ms(iteration->usher->world); }
 
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
 {
@@ -63,7 +60,7 @@ static void read_pod(struct known_pod *known, const struct pod_facts *ours, cons
     struct pod_facts pod = {0};
     int64_t ordinal = stateful_set_ordinal(ours->set_name, name);
 
-    world->read_pod(world->self, name, pod_deadline(iteration), &pod, NULL);
+    world->kube.read_pod(world->self, name, pod_deadline(iteration), &pod, NULL);
     if (pod.answer == API_UNKNOWN) {
         known->pod.is_unread = !pod.is_forbidden;
         known->pod.ordinal = ordinal;
@@ -87,9 +84,9 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
     const struct world *world = iteration->usher->world;
     struct termination_report reports[MEMBERS_MAX];
 
-    if (world->read_terminations == NULL || !other_pods_include_other_sites(iteration, list))
+    if (!other_pods_include_other_sites(iteration, list))
         return;
-    world->read_terminations(world->self, list, deadline_in_ms(AGENTS_MS), reports);
+    world->agents.read_terminations(world->self, list, deadline_in_ms(AGENTS_MS), reports);
     for (size_t i = 0; i < list->count; i++) {
         struct known_pod *known = reports[i].was_heard && is_unrecorded(iteration, &list->members[i])
                                       ? entry_of(others, list->members[i].id)
@@ -108,7 +105,7 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
     const struct member_list *list = &facts->view->list;
     int64_t began_ms = now_ms(iteration);
 
-    if (iteration->usher->world->read_pod == NULL || facts->pod_is_deleted != TRI_YES)
+    if (!iteration->usher->world->has_kubernetes || facts->pod_is_deleted != TRI_YES)
         return true;
     if (began_ms < others->again_at_ms)
         return false;

@@ -26,7 +26,7 @@ static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
 
-    return usher->world->read_set != NULL && usher->state_file_status == STATE_FILE_READ &&
+    return usher->world->has_kubernetes && usher->state_file_status == STATE_FILE_READ &&
            (usher->state_file.was_voter || usher->view.live != LIVE_REACHABLE) &&
            iteration->own.port_accepts == TRI_YES && !iteration->own.has_quorum && !iteration->is_stopping &&
            !iteration->standing.was_removed && !iteration->standing.has_left &&
@@ -48,7 +48,7 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
             if (!member_id_equals(usher->record.slots[k].id, voters->ids[i]) ||
                 member_id_equals(voters->ids[i], iteration->id) || deadline_left_ms(deadline) == 0)
                 continue;
-            usher->world->read_pod(usher->world->self, usher->record.slots[k].name, deadline, &pod, NULL);
+            usher->world->kube.read_pod(usher->world->self, usher->record.slots[k].name, deadline, &pod, NULL);
             missing += pod.answer == API_NOT_FOUND ? 1 : 0;
         }
     return missing;
@@ -142,7 +142,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
     struct stateful_set_facts set = {.replicas = -1, .created = -1};
     struct pod_facts pod;
     bool were_missing = memory->are_not_created;
@@ -154,10 +154,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
     }
     if (memory->asked_at_ms != 0 && now_ms - memory->asked_at_ms < ASK_EVERY_MS)
         return;
-    world->read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
+    world->kube.read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
     if (pod.answer == API_FOUND && pod.set_name[0] != '\0')
-        world->read_set(world->self, pod.set_name, deadline_in_ms(ASK_MS), &set, NULL);
-    memory->asked_at_ms = world->now_ms(world->self);
+        world->kube.read_set(world->self, pod.set_name, deadline_in_ms(ASK_MS), &set, NULL);
+    memory->asked_at_ms = world_now_ms(world);
     voters_read(iteration, &memory->voters);
     memory->are_not_created = usher->state_file.was_voter &&
                               health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,

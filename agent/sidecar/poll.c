@@ -17,7 +17,7 @@ enum { POLL_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_
 static void read_record_once(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
 
     if ((usher->record.state != RECORD_UNKNOWN && usher->record.state != RECORD_UNREADABLE) ||
         now_ms < sidecar->look.seeds_again_at_ms)
@@ -179,7 +179,7 @@ static void report_wrong_address(struct sidecar *sidecar)
     int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
 
     if (usher->facts.etcd_runs_here != TRI_YES || sidecar->iteration.own.port_accepts != TRI_NO || since_ms < 0 ||
-        sidecar->look.address_was_logged || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
+        sidecar->look.address_was_logged || world_now_ms(usher->world) - since_ms < WRONG_ADDRESS_MS)
         return;
     sidecar->look.address_was_logged = true;
     log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN
@@ -193,7 +193,7 @@ static void report_wrong_address(struct sidecar *sidecar)
 static void note_times(struct sidecar *sidecar, int64_t began_ms)
 {
     if (sidecar->iteration.own.port_accepts == TRI_YES)
-        sidecar->iteration.port_accepted_at_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
+        sidecar->iteration.port_accepted_at_ms = world_now_ms(sidecar->usher.world);
     if (sidecar->iteration.own.has_quorum)
         sidecar->iteration.quorum_read_at_ms = began_ms;
 }
@@ -279,7 +279,7 @@ void sidecar_poll(struct sidecar *sidecar)
     bool local_is_enough = sidecar->look.local_is_enough ||
                            (sidecar->iteration.membership == MEMBERSHIP_VOTER && sidecar->iteration.own.has_quorum &&
                             sidecar->iteration.standing.start_is_settled);
-    int64_t began_ms = world->now_ms(world->self);
+    int64_t began_ms = world_now_ms(world);
 
     sidecar->look.local_is_enough = false;
     read_state_file(usher);

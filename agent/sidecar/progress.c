@@ -7,7 +7,7 @@ enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
 static void take_learner(const struct iteration *iteration, struct member_id learner, const struct etcd_status *status,
                          bool is_known, struct promote_facts *facts)
 {
-    facts->own_read_at_ms = facts->now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    facts->own_read_at_ms = facts->now_ms = world_now_ms(iteration->usher->world);
     facts->own_answers = is_known && member_id_equals(status->member, learner) &&
                          !cluster_id_differs(status->cluster, iteration->cluster);
     if (!facts->own_answers)
@@ -35,10 +35,10 @@ static void await_committed_entries(const struct iteration *iteration, struct me
     struct deadline until = deadline_in_ms(took_ms < SYNC_WINDOW_MS / 2 ? took_ms : SYNC_WINDOW_MS / 2);
 
     while (is_just_behind(facts) && deadline_left_ms(until) > 0 &&
-           !world->wait(world->self, deadline_earlier(until, deadline_in_ms(POLL_AGAIN_MS)))) {
+           !world->clock.wait(world->self, deadline_earlier(until, deadline_in_ms(POLL_AGAIN_MS)))) {
         struct etcd_status status = {0};
         bool is_known = false;
-        world->statuses(world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
+        world->etcd.read_statuses(world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
         take_learner(iteration, learner, &status, is_known, facts);
     }
 }
@@ -103,7 +103,7 @@ void progress_read(const struct iteration *iteration, struct leader_watch *watch
     const char *source;
     size_t at, leader;
 
-    facts->leader_read_at_ms = world->now_ms(world->self);
+    facts->leader_read_at_ms = world_now_ms(world);
     source = is_voter ? NULL : commit_index_source(iteration, watch, member_poll->about, facts->leader_read_at_ms);
     at = source != NULL ? member_poll_add(member_poll, source) : 0;
     member_poll_run(member_poll, iteration);
@@ -121,13 +121,13 @@ static void append_noop_entry(const struct iteration *iteration, struct leader_w
 {
     const struct world *world = iteration->usher->world;
     const char *address = usher_some_voter(iteration->usher, learner);
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
     struct etcd_answer answer = {0};
 
     if (address == NULL || now_ms - watch->nudged_at_ms < STATUS_MS)
         return;
     watch->nudged_at_ms = now_ms;
-    world->propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
+    world->etcd.propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
 }
 
 enum tri progress_leader_has_traffic(const struct iteration *iteration, struct leader_watch *watch,
@@ -142,8 +142,7 @@ enum tri progress_leader_has_traffic(const struct iteration *iteration, struct l
 
     if (!uses_substitute(watch, leader))
         reading = at > 0 ? member_poll->gauges[at] : (struct peer_metrics){0};
-    has_traffic =
-        peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, world->now_ms(world->self));
+    has_traffic = peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, world_now_ms(world));
     if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
         append_noop_entry(iteration, watch, member_poll->about);
     return has_traffic;
@@ -159,8 +158,8 @@ void progress_promote(const struct iteration *iteration, const struct leader_wat
 
     *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
     if (address != NULL)
-        world->promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
+        world->etcd.promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
     address = usher_some_voter(usher, learner);
     if (out->outcome == CALL_NOT_SENT && address != NULL)
-        world->promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
+        world->etcd.promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
 }

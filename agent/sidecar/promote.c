@@ -71,7 +71,7 @@ static void propose_noop(struct memory *memory, const struct iteration *iteratio
         return;
     /* Back off: the cause may be different. */
     memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS);
-    world->propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
+    world->etcd.propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
 }
@@ -126,9 +126,9 @@ static bool wait_until_it_votes(const struct iteration *iteration)
     bool is_known = false;
 
     do
-        world->statuses(world->self, &own, 1, until, &status, &is_known);
+        world->etcd.read_statuses(world->self, &own, 1, until, &status, &is_known);
     while ((!is_known || status.is_learner) && deadline_left_ms(until) > 0 &&
-           !world->wait(world->self, deadline_in_ms(APPLIED_SOON_MS)));
+           !world->clock.wait(world->self, deadline_in_ms(APPLIED_SOON_MS)));
     return is_known && !status.is_learner;
 }
 
@@ -196,7 +196,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
         return;
     if (list_is_read)
         facts.list_shows_learner = iteration->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
-    facts.now_ms = usher->world->now_ms(usher->world->self);
+    facts.now_ms = world_now_ms(usher->world);
     if (facts.list_shows_learner == TRI_YES)
         note_that_it_never_ran(memory, iteration, facts.now_ms);
     member_poll_begin(&member_poll, iteration->id, usher->settings->local_endpoint);
@@ -250,7 +250,7 @@ static void check_reachability(struct memory *memory, const struct iteration *it
             iteration_report(iteration, "serve", REASON_IS_VOTER, "");
         return;
     }
-    asked_for_ms = world->now_ms(world->self) - reached->since_ms;
+    asked_for_ms = world_now_ms(world) - reached->since_ms;
     if (asked_for_ms >= REPORT_AFTER_MS) {
         reached->was_reported = true;
         reached_describe(reached, iteration, REASON_UNREADY_UNREACHED, text, sizeof text);

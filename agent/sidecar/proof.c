@@ -18,7 +18,7 @@ enum { FORBIDDEN_PERMANENT_MS = 10 * 1000 };
 static int64_t now_ms(const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    return world->now_ms(world->self);
+    return world_now_ms(world);
 }
 
 static enum tri is_terminating(const struct leaving *leaving, const struct iteration *iteration)
@@ -43,7 +43,7 @@ static bool read_pod(struct leaving *leaving, const struct iteration *iteration,
 
     if (is_terminating(leaving, iteration) == TRI_YES)
         return true;
-    world->read_pod(world->self, NULL, deadline, &leaving->pod, err);
+    world->kube.read_pod(world->self, NULL, deadline, &leaving->pod, err);
     leaving->refusal = (struct api_refusal){leaving->pod.is_forbidden, leaving->pod.again_in_ms};
     if (leaving->pod.answer == API_UNKNOWN)
         return false;
@@ -64,7 +64,7 @@ static bool read_set(struct leaving *leaving, const struct iteration *iteration,
 
     if (leaving->pod.answer != API_FOUND || !leaving->pod.is_deleted || leaving->pod.set_name[0] == '\0')
         return true;
-    world->read_set(world->self, leaving->pod.set_name, deadline, &set, err);
+    world->kube.read_set(world->self, leaving->pod.set_name, deadline, &set, err);
     leaving->refusal = (struct api_refusal){set.is_forbidden, set.again_in_ms};
     if (set.answer == API_UNKNOWN)
         return false;
@@ -136,7 +136,7 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
                                                                      : left_ms);
     struct usher_error err = {0};
 
-    if (iteration->usher->world->read_pod == NULL || is_cached(leaving, iteration) ||
+    if (!iteration->usher->world->has_kubernetes || is_cached(leaving, iteration) ||
         now_ms(iteration) < leaving->api_again_at_ms || is_given_up(leaving, iteration))
         return;
     if (read_pod(leaving, iteration, deadline, &err) && read_set(leaving, iteration, deadline, &err)) {

@@ -23,7 +23,7 @@ static void ask(struct memory *memory, const struct iteration *iteration, int64_
     const char *address = iteration->usher->settings->local_endpoint;
     struct member_settings how = {0};
 
-    world->read_member_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    world->etcd.read_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
     memory->quota_bytes = how.quota_bytes;
     memory->ask_at_ms = now_ms + ASK_EVERY_MS;
 }
@@ -33,12 +33,12 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct endpoint_view *endpoint = &usher->view.endpoints[0];
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     bool was_near = memory->text[0] != '\0';
 
     if (!iteration->own.answered)
         memory->ask_at_ms = 0; /* etcd may restart with another quota */
-    if (!iteration->own.answered || usher->world->read_member_flags == NULL)
+    if (!iteration->own.answered)
         return;
     /* Also read the quota right before warning: etcd may have restarted with a larger one. */
     if (now_ms >= memory->ask_at_ms ||

@@ -25,10 +25,10 @@ static void note_callers(struct reached *reached, const struct iteration *iterat
     const struct world *world = iteration->usher->world;
     struct tcp_callers now = {0};
 
-    if (world->peer_callers != NULL && member_id_equals(reached->watch.target, iteration->id) &&
+    if (member_id_equals(reached->watch.target, iteration->id) &&
         !member_id_is_known(iteration->usher->other_learner.id))
-        world->peer_callers(world->self, &now);
-    tcp_callers_update(&reached->callers, &now, world->now_ms(world->self));
+        world->network.read_peer_connections(world->self, &now);
+    tcp_callers_update(&reached->callers, &now, world_now_ms(world));
 }
 
 static void take_voter(const struct reached *reached, const struct iteration *iteration,
@@ -42,7 +42,7 @@ static void take_voter(const struct reached *reached, const struct iteration *it
     out->response_ms = gauges->response_ms;
     out->is_here = is_ours && gauges->is_here;
     if (is_ours && !gauges->is_here && !has_address_of_another(member_poll, at))
-        out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
+        out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world_now_ms(world));
 }
 
 /* Members of another set may be in another network that drops packets which ours delivers, so their connection attempts
@@ -64,11 +64,11 @@ static void set_target(struct reached *reached, const struct iteration *iteratio
 
     if (member_id_equals(reached->watch.target, member->id) && strcmp(reached->url, member->peer_urls.url[0]) == 0)
         return;
-    *reached = (struct reached){.watch.target = member->id, .since_ms = world->now_ms(world->self)};
+    *reached = (struct reached){.watch.target = member->id, .since_ms = world_now_ms(world)};
     memcpy(reached->url, member->peer_urls.url[0], sizeof reached->url);
     for (size_t i = 0; i < member->peer_urls.count; i++)
         urls[i] = member->peer_urls.url[i];
-    world->reach(world->self, urls, member->peer_urls.count, deadline_in_ms(REACH_MS), reach);
+    world->network.probe(world->self, urls, member->peer_urls.count, deadline_in_ms(REACH_MS), reach);
     reached->from_here = reach[0];
     for (size_t i = 1; i < member->peer_urls.count; i++) /* etcd tries each URL: one that hangs is reason to wait */
         if (reach[i] != REACH_ACCEPTS)
@@ -122,7 +122,7 @@ enum tri reached_evaluate(struct reached *reached, const struct iteration *itera
         if (at > 0)
             take_voter(reached, iteration, member_poll, at, &facts.voters[i]);
     }
-    facts.now_ms = world->now_ms(world->self);
+    facts.now_ms = world_now_ms(world);
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
                      member_poll->took_ms > FAR_MS || /* connecting takes several round trips */
                      asks_another_set(iteration->usher, &facts);

@@ -86,7 +86,7 @@ static void handle_removal(const struct iteration *iteration)
 static void settle_removal(struct memory *memory, const struct iteration *iteration, bool list_is_fresh)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
 
     if (!iteration->standing.removal_was_asked || iteration->asked != LEAVE_NOT_ASKED ||
         iteration->membership == MEMBERSHIP_NONE)
@@ -255,7 +255,7 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
      * second bootstrap by a new pod, or after the next outage. */
     iteration_update_record_at(iteration,
                                now_ms + RECORD_RECHECK_MS +
-                                   (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
+                                   (int64_t)(usher->world->clock.random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
 /* A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
@@ -263,18 +263,16 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
 static void update_record(struct memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
 
     if (iteration->usher->record_store.read == NULL || now_ms < iteration->record_again_at_ms ||
         (iteration->leaving_since_ms >= 0 &&
          !(is_unconfirmed_bootstrap(iteration) && !iteration->standing.is_recorded &&
            set_record_is_restoring(&iteration->usher->record))))
         return;
-    if (world->set_api_interruptible != NULL)
-        world->set_api_interruptible(world->self, true);
+    world->kube.set_interruptible(world->self, true);
     read_and_write_record(memory, iteration, now_ms);
-    if (world->set_api_interruptible != NULL)
-        world->set_api_interruptible(world->self, false);
+    world->kube.set_interruptible(world->self, false);
 }
 
 static void keep_archives(struct memory *memory, const struct iteration *iteration)

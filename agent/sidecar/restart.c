@@ -26,11 +26,11 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
     struct restart_hold *hold = &leaving->restart;
     char text[sizeof hold->reported];
 
-    if (hold->reported_reason == decision->reason && world->now_ms(world->self) < hold->report_again_at_ms)
+    if (hold->reported_reason == decision->reason && world_now_ms(world) < hold->report_again_at_ms)
         return;
     restart_describe(iteration, hold, facts, decision, text);
     hold->reported_reason = decision->reason;
-    hold->report_again_at_ms = world->now_ms(world->self) + OTHER_PODS_AGAIN_MS;
+    hold->report_again_at_ms = world_now_ms(world) + OTHER_PODS_AGAIN_MS;
     if (strcmp(hold->reported, text) == 0)
         return;
     memcpy(hold->reported, text, sizeof text);
@@ -52,8 +52,8 @@ static void move_leader(struct leaving *leaving, const struct iteration *iterati
 
     leaving->leader_moves_tried++;
     iteration_report(iteration, "move-leader", decision->reason, "");
-    world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(TRANSFER_MS),
-                       &answer);
+    world->etcd.move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(TRANSFER_MS),
+                            &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
@@ -82,7 +82,7 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
         memcpy(member->peer_urls.url[0], usher->state_file.voter_urls[i], URL_BYTES);
         if (!member_id_equals(member->id, iteration->id)) {
             reading = (struct peer_metrics){0};
-            usher->world->read_peer_metrics(usher->world->self, &address, 1, member->id, deadline, &reading);
+            usher->world->etcd.read_peer_metrics(usher->world->self, &address, 1, member->id, deadline, &reading);
         }
         out_health->is_healthy[i] = reading.was_read && reading.shows_connected;
     }
@@ -128,10 +128,10 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
                                      struct restart_facts *restart, struct leave_facts *leave)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world->now_ms(world->self);
+    int64_t now_ms = world_now_ms(world);
 
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
-    restart->has_api = world->read_pod != NULL && !leaving_is_forbidden(leaving);
+    restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
     restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
     restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 &&
                                     iteration->three_voters_at_ms >= 0 &&
@@ -155,7 +155,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
 static bool publish_termination(struct leaving *leaving, const struct iteration *iteration,
                                 const struct member_list *list)
 {
-    if (leaving->termination_is_published || iteration->usher->world->read_terminations == NULL ||
+    if (leaving->termination_is_published || iteration->usher->world->hides_terminations ||
         !other_pods_include_other_sites(iteration, list))
         return false;
     leaving_read_proof(leaving, iteration);
@@ -191,7 +191,7 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
     case RESTART_HOLD:
         if (decision.reason != REASON_UNKNOWN)
             report_hold(leaving, iteration, restart, &decision);
-        world->wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
+        world->clock.wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
         move_leader(leaving, iteration, &decision);

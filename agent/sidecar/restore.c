@@ -53,7 +53,7 @@ static void refresh_record(struct memory *memory, const struct iteration *iterat
         return;
     memory->is_prompted = false;
     (void)iteration_read_record(iteration);
-    memory->read_at_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    memory->read_at_ms = world_now_ms(iteration->usher->world);
 }
 
 static void hold_etcd(const struct iteration *iteration)
@@ -117,7 +117,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct set_record *record = &iteration->usher->record;
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
     bool is_stopping, is_superseded;
 
     if (iteration->usher->record_store.read == NULL)

@@ -63,7 +63,7 @@ static void ask_others(struct memory *memory, const struct iteration *iteration)
     if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
         learn(memory, iteration, &usher->record.snapshot);
     memory->another_in_progress = false;
-    world->read_agent_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
+    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;
@@ -87,12 +87,10 @@ static void write_record(struct memory *memory, const struct iteration *iteratio
     struct usher_error err = {0};
 
     memory->write_again_at_ms = now_ms + WRITE_AGAIN_MS;
-    if (world->set_api_interruptible != NULL)
-        world->set_api_interruptible(world->self, true);
+    world->kube.set_interruptible(world->self, true);
     memory->is_unwritten = !iteration_read_record(iteration) || iteration->usher->record.state != RECORD_CLUSTER ||
                            !apply_record_snapshot(iteration->usher, &memory->last, &err);
-    if (world->set_api_interruptible != NULL)
-        world->set_api_interruptible(world->self, false);
+    world->kube.set_interruptible(world->self, false);
     if (memory->is_unwritten)
         log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
 }
@@ -144,7 +142,7 @@ static void cancel_if_blocking(struct memory *memory, const struct iteration *it
     memory->etcd_stops |= iteration->asked != LEAVE_NOT_ASKED;
     memory->etcd_is_unresponsive |= schedule_must_abort(now_ms - iteration->quorum_read_at_ms);
     if (memory->etcd_stops || memory->etcd_is_unresponsive)
-        world->end_snapshot(world->self);
+        world->host.end_snapshot(world->self);
 }
 
 static void check_result(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -152,7 +150,7 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
     const struct world *world = iteration->usher->world;
     struct taken_snapshot taken = {0};
     struct usher_error err = {0};
-    enum snapshot_progress progress = world->poll_snapshot(world->self, &taken, &err);
+    enum snapshot_progress progress = world->host.poll_snapshot(world->self, &taken, &err);
 
     if (progress == SNAPSHOT_RUNNING) {
         cancel_if_blocking(memory, iteration, now_ms);
@@ -177,7 +175,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
     log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
              settings->snapshot_to);
     memory->etcd_stops = memory->etcd_is_unresponsive = false;
-    memory->is_taking = world->begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
+    memory->is_taking = world->host.begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)
         note_failure(memory, iteration, now_ms, err.text);
 }
@@ -232,10 +230,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    int64_t now_ms = world_now_ms(usher->world);
     struct schedule_decision decision;
 
-    if (usher->settings->snapshot_every_ms == 0 || usher->world->begin_snapshot == NULL)
+    if (usher->settings->snapshot_every_ms == 0)
         return;
     if (memory->is_taking)
         check_result(memory, iteration, now_ms);

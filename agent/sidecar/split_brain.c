@@ -93,7 +93,7 @@ static void poll_members(struct memory *memory, const struct iteration *iteratio
     size_t count = choose_polled(iteration, addresses);
 
     if (count > 0)
-        world->statuses(world->self, addresses, count, deadline_in_ms(STEP_MS), statuses, known);
+        world->etcd.read_statuses(world->self, addresses, count, deadline_in_ms(STEP_MS), statuses, known);
     memory->members_are_suspect = false;
     for (size_t i = 0; i < count; i++)
         memory->members_are_suspect |= !known[i] || !cluster_id_equals(statuses[i].cluster, iteration->cluster);
@@ -153,7 +153,7 @@ static void scan(struct memory *memory, const struct iteration *iteration)
     struct cluster_view *view = calloc(1, sizeof *view);
 
     choose_scanned(memory, iteration, &request);
-    if (view != NULL && world->poll_cluster(world->self, &request, deadline_in_ms(STEP_MS), view, NULL)) {
+    if (view != NULL && world->etcd.poll(world->self, &request, deadline_in_ms(STEP_MS), view, NULL)) {
         memory->step = STEP_INSPECT;
         memory->best = (struct other_cluster){0};
         memory->candidate_count = memory->inspected = 0;
@@ -173,7 +173,8 @@ static bool is_related_by_member_list(const struct iteration *iteration, const c
     struct member_id from = {0};
     bool is_related;
 
-    if (list != NULL && world->own_list(world->self, address, deadline_in_ms(STEP_MS / 2), &cluster, &from, list) &&
+    if (list != NULL &&
+        world->etcd.read_local_members(world->self, address, deadline_in_ms(STEP_MS / 2), &cluster, &from, list) &&
         cluster_id_equals(cluster, facts.theirs))
         facts.their_entry = member_list_find(list, from);
     is_related = other_cluster_is_related(&facts);
@@ -195,14 +196,13 @@ static void inspect(struct memory *memory, const struct iteration *iteration, st
         .our_entry = member_at(&usher->view.list, candidate.address),
     };
 
-    if (usher->world->identify_agent != NULL)
-        usher->world->identify_agent(usher->world->self, candidate.address, iteration->cluster,
-                                     deadline_in_ms(STEP_MS / 2), &agent);
+    usher->world->agents.identify(usher->world->self, candidate.address, iteration->cluster,
+                                  deadline_in_ms(STEP_MS / 2), &agent);
     if (!cluster_id_is_known(candidate.id))
         candidate.id = agent.cluster;
     if (!cluster_id_is_known(candidate.id)) {
-        if (usher->world->renew_token != NULL) /* for the next check */
-            usher->world->renew_token(usher->world->self, candidate.address, deadline_in_ms(STEP_MS / 2));
+        usher->world->maintenance.renew_token(usher->world->self, candidate.address,
+                                              deadline_in_ms(STEP_MS / 2)); /* for the next check */
         return;
     }
     if (cluster_id_equals(agent.cluster, candidate.id)) {
@@ -267,7 +267,7 @@ static void inspect_next(struct memory *memory, const struct iteration *iteratio
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
 
     if (cluster_id_differs(memory->ours, iteration->cluster))
         *memory = (struct memory){0};

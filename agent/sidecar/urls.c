@@ -55,7 +55,7 @@ static void read_reach(const struct iteration *iteration, const struct url_list 
         urls[count++] = facts->peer_urls->url[i];
     for (size_t i = 0; i < former->count; i++)
         urls[count++] = former->url[i];
-    world->reach(world->self, urls, count, deadline_in_ms(REACH_MS), reach);
+    world->network.probe(world->self, urls, count, deadline_in_ms(REACH_MS), reach);
     memcpy(facts->reach, reach, facts->peer_urls->count * sizeof *reach);
     memcpy(facts->former_reach, reach + facts->peer_urls->count, former->count * sizeof *reach);
 }
@@ -73,7 +73,7 @@ static void update(const struct iteration *iteration, const char *through, const
         if (!url_respell(usher->settings->join.peer_urls.url[i], urls.url[i]))
             log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`",
                      urls.url[i]);
-    world->update_peer_urls(world->self, through, iteration->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->etcd.update_peer_urls(world->self, through, iteration->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_warn("cannot update the peer URLs of this member: %s; retrying", answer.message);
         return;
@@ -191,7 +191,7 @@ static void report_address_change(struct memory *memory, const struct iteration 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = iteration->usher->world->now_ms(iteration->usher->world->self);
+    int64_t now_ms = world_now_ms(iteration->usher->world);
 
     report_address_change(memory, iteration, now_ms);
     if (!iteration->own.answered || !iteration->own.has_quorum) {

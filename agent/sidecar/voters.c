@@ -35,8 +35,9 @@ void voters_read(const struct iteration *iteration, struct voters *out)
     out->count = usher->state_file.voter_count;
     memcpy(out->ids, usher->state_file.voters, sizeof out->ids);
     memcpy(out->peer_urls, usher->state_file.voter_urls, sizeof out->peer_urls);
-    if (list != NULL && world->own_list != NULL &&
-        world->own_list(world->self, usher->settings->local_endpoint, deadline_in_ms(ASK_MS), &cluster, &from, list) &&
+    if (list != NULL &&
+        world->etcd.read_local_members(world->self, usher->settings->local_endpoint, deadline_in_ms(ASK_MS), &cluster,
+                                       &from, list) &&
         cluster_id_equals(cluster, iteration->cluster) && member_id_equals(from, iteration->id))
         take_list(list, iteration, out);
     free(list);

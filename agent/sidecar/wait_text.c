@@ -27,8 +27,8 @@ static void probe_peer_urls(const struct iteration *iteration, const struct memb
             indexes[count] = i;
             urls[count++] = peer_url_of(&list->members[i]);
         }
-    if (count > 0 && world->reach != NULL)
-        world->reach(world->self, urls, count, deadline_in_ms(PROBE_MS), results);
+    if (count > 0)
+        world->network.probe(world->self, urls, count, deadline_in_ms(PROBE_MS), results);
     for (size_t i = 0; i < count; i++)
         out[indexes[i]] = results[i];
 }
@@ -167,8 +167,8 @@ static struct pod_facts read_pod(const struct iteration *iteration, const char *
     const struct world *world = iteration->usher->world;
     struct pod_facts pod = {0};
 
-    if (world->read_pod != NULL && deadline_left_ms(deadline) > 0)
-        world->read_pod(world->self, name, deadline, &pod, NULL);
+    if (world->has_kubernetes && deadline_left_ms(deadline) > 0)
+        world->kube.read_pod(world->self, name, deadline, &pod, NULL);
     return pod;
 }
 

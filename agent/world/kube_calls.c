@@ -11,8 +11,8 @@
 
 enum { RECORD_KEPT_MS = 5000 };
 
-static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
-                     struct usher_error *err)
+void world_read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                    struct usher_error *err)
 {
     struct real_world *real = self;
     kube_read_pod(&real->kube, real->settings, name, deadline, out, err);
@@ -23,7 +23,7 @@ void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *ou
 {
     struct real_world *real = self;
 
-    if (real->world.read_pod != NULL && !real->settings->render_config)
+    if (real->world.has_kubernetes && !real->settings->render_config)
         kube_read_etcd_flags(&real->kube, real->settings->pod_name, deadline, out);
     else
         for (char **variable = environ; *variable != NULL; variable++)
@@ -31,8 +31,8 @@ void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *ou
     out->is_whole |= real->settings->render_config;
 }
 
-static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
-                     struct usher_error *err)
+void world_read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                    struct usher_error *err)
 {
     struct real_world *real = self;
 
@@ -41,8 +41,8 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
     out->is_deleted |= out->answer == API_FOUND && real->events.namespace_is_terminating;
 }
 
-static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                          struct older_volumes *out)
+bool world_find_older_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                              struct older_volumes *out)
 {
     struct real_world *real = self;
     struct pod_facts pod;
@@ -52,13 +52,15 @@ static bool elder_volumes(void *self, const struct stateful_set_facts *set, stru
            kube_older_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
 }
 
-static void event(void *self, bool is_warning, const char *reason, const char *message)
+void world_record_event(void *self, bool is_warning, const char *reason, const char *message)
 {
     struct real_world *real = self;
-    kube_event(&real->events, is_warning ? "Warning" : "Normal", reason, message);
+
+    if (real->world.has_kubernetes)
+        kube_event(&real->events, is_warning ? "Warning" : "Normal", reason, message);
 }
 
-static void set_api_interruptible(void *self, bool is_interruptible)
+void world_set_api_interruptible(void *self, bool is_interruptible)
 {
     struct real_world *real = self;
     real->kube.is_interruptible = is_interruptible;
@@ -108,13 +110,9 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
         log_warn("cannot use the Kubernetes API: %s", problem.text);
         return true;
     }
-    real->world.read_pod = read_pod;
-    real->world.read_set = read_set;
-    real->world.elder_volumes = elder_volumes;
-    real->world.event = event;
-    real->world.set_api_interruptible = set_api_interruptible;
+    real->world.has_kubernetes = true;
     real->events =
-        (struct kube_events){.client = &real->kube, .settings = settings, .instance = real->world.random(real)};
+        (struct kube_events){.client = &real->kube, .settings = settings, .instance = real->world.clock.random(real)};
     if (needs_it) {
         kube_record_init(&real->config_map, &real->kube, settings->set_record + 10);
         real->store = (struct record_store){

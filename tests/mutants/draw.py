@@ -65,12 +65,13 @@ class Tests:
 
     def __init__(self):
         self.programs = {}
+        stubs = sorted((BUILD / "tests" / "stubs").glob("*.o"))
         for family in ("unit", "wire"):
             objects = sorted((BUILD / "tests" / family).glob("*.o"))
-            helpers = [path for path in objects if not path.name.startswith("test_")]
+            helpers = [path for path in objects if not path.name.startswith("test_")] + (stubs if family == "unit" else [])
             self.programs.update({f"{family}/{path.stem}": [path, *helpers] for path in objects if path not in helpers})
         for family in ("model", "sim"):
-            self.programs[family] = sorted((BUILD / "tests" / family).glob("*.o"))
+            self.programs[family] = sorted((BUILD / "tests" / family).glob("*.o")) + (stubs if family == "sim" else [])
         self.defines, self.needed_by = collections.defaultdict(set), collections.defaultdict(set)
         objects = [*BUILD.glob("agent/**/*.o"), *BUILD.glob("tests/**/*.o")]
         for line in run(["nm", "-A", "-g", "-P", *objects]).stdout.splitlines():

@@ -33,10 +33,9 @@ static void neighbours(void *self, const char *const *client_urls, size_t count,
 
 void machines_settle(struct world *world, struct record_store *store, struct settings *settings)
 {
-    world->read_pod = NULL;
-    world->read_set = NULL;
-    world->event = NULL;
-    world->neighbours = neighbours;
+    world->has_kubernetes = false;
+    world->kube = stub_world(NULL).kube;
+    world->agents.read_states = neighbours;
     settings->leave = LEAVE_ASKED;
     settings->join.bootstrap = BOOTSTRAP_ONCE;
     snprintf(settings->join.bootstrap_once_name, NAME_BYTES, "%s", sim_pods.have_one_name ? "default" : "etcd-0");

@@ -176,12 +176,12 @@ static void grant_lease(void *self, const char *address, struct deadline deadlin
 
 void sim_agents_init(struct world *world)
 {
-    world->read_agent_volumes = read_agent_volumes;
-    world->read_agent_snapshots = read_agent_snapshots;
-    world->identify_agent = identify_agent;
-    world->snapshot = stream_snapshot;
-    world->begin_snapshot = begin_snapshot;
-    world->poll_snapshot = poll_snapshot;
-    world->end_snapshot = end_snapshot;
-    world->refresh_free_pages = grant_lease;
+    world->agents.read_volumes = read_agent_volumes;
+    world->agents.read_snapshots = read_agent_snapshots;
+    world->agents.identify = identify_agent;
+    world->maintenance.snapshot = stream_snapshot;
+    world->host.begin_snapshot = begin_snapshot;
+    world->host.poll_snapshot = poll_snapshot;
+    world->host.end_snapshot = end_snapshot;
+    world->maintenance.refresh_free_pages = grant_lease;
 }

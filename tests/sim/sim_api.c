@@ -167,9 +167,10 @@ static bool record_swap(void *self, const struct set_record *record, struct dead
 
 void sim_api_init(struct side *side, struct world *out_world, struct record_store *out_store)
 {
-    out_world->read_pod = read_pod;
-    out_world->read_set = read_set;
-    out_world->event = event;
-    out_world->set_api_interruptible = set_api_interruptible;
+    out_world->has_kubernetes = true;
+    out_world->kube.read_pod = read_pod;
+    out_world->kube.read_set = read_set;
+    out_world->kube.record_event = event;
+    out_world->kube.set_interruptible = set_api_interruptible;
     *out_store = (struct record_store){.self = side, .keep_ms = 5000, .read = record_read, .swap = record_swap};
 }

@@ -122,9 +122,9 @@ static void hear(void *self, const char *const *addresses, size_t count, struct 
 {
     const struct fake_world *fake = self;
 
-    fake->world.statuses(self, addresses, count, deadline, out_statuses, out_known);
+    fake->world.etcd.read_statuses(self, addresses, count, deadline, out_statuses, out_known);
     if (count > 1)
-        fake->world.read_peer_metrics(self, addresses + 1, count - 1, target, deadline, out_readings + 1);
+        fake->world.etcd.read_peer_metrics(self, addresses + 1, count - 1, target, deadline, out_readings + 1);
 }
 
 static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
@@ -325,30 +325,29 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
     struct cluster_view *view = &fake->view;
 
     memset(fake, 0, sizeof *fake);
-    fake->world = (struct world){
-        .self = fake,
-        .poll_cluster = look,
-        .statuses = statuses,
-        .own_list = own_list,
-        .read_peer_metrics = gauges,
-        .read_statuses_and_metrics = hear,
-        .add_learner = add_learner,
-        .update_peer_urls = update_peer_urls,
-        .promote = promote,
-        .remove = remove_member,
-        .move_leader = move_leader,
-        .reach = reach,
-        .propose_noop = propose_noop,
-        .port_accepts = port_accepts,
-        .read_pod = read_pod,
-        .read_set = read_set,
-        .event = event,
-        .set_api_interruptible = set_api_interruptible,
-        .now_ms = now_ms,
-        .random = some,
-        .wait = wait_for,
-        .is_stopping = is_stopping,
-    };
+    fake->world = stub_world(fake);
+    fake->world.etcd.poll = look;
+    fake->world.etcd.read_statuses = statuses;
+    fake->world.etcd.read_local_members = own_list;
+    fake->world.etcd.read_peer_metrics = gauges;
+    fake->world.etcd.read_statuses_and_metrics = hear;
+    fake->world.etcd.add_learner = add_learner;
+    fake->world.etcd.promote = promote;
+    fake->world.etcd.remove = remove_member;
+    fake->world.etcd.update_peer_urls = update_peer_urls;
+    fake->world.etcd.move_leader = move_leader;
+    fake->world.etcd.propose_noop = propose_noop;
+    fake->world.network.probe = reach;
+    fake->world.network.port_accepts = port_accepts;
+    fake->world.has_kubernetes = true;
+    fake->world.kube.read_pod = read_pod;
+    fake->world.kube.read_set = read_set;
+    fake->world.kube.record_event = event;
+    fake->world.kube.set_interruptible = set_api_interruptible;
+    fake->world.clock.now_ms = now_ms;
+    fake->world.clock.random = some;
+    fake->world.clock.wait = wait_for;
+    fake->world.clock.is_stopping = is_stopping;
     fake->store = (struct record_store){.self = fake, .keep_ms = 5000, .read = record_read, .swap = record_swap};
     snprintf(settings->data_dir, PATH_BYTES, "%s/data", folder);
     snprintf(settings->plan_dir, PATH_BYTES, "%s/plan", folder);
@@ -461,7 +460,7 @@ void fake_world_take(struct sidecar *sidecar, const struct sidecar_task *task)
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how)
 {
     if (sidecar->iteration.leaving_since_ms < 0)
-        sidecar->iteration.leaving_since_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
+        sidecar->iteration.leaving_since_ms = world_now_ms(sidecar->usher.world);
     sidecar->iteration.asked = how;
     fake_world_take(sidecar, &task_leave);
     return sidecar->iteration.leaving_since_ms < 0;
@@ -478,7 +477,7 @@ void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar)
                       &(struct leave_channel){fake, nobody_asks, say, done}, &err))
         abort();
     sidecar->iteration.id.value = 1;
-    sidecar->iteration.list_read_at_ms = fake->world.now_ms(fake->world.self);
+    sidecar->iteration.list_read_at_ms = fake->world.clock.now_ms(fake->world.self);
     sidecar->iteration.cluster.value = FAKE_CLUSTER;
     sidecar->iteration.membership = MEMBERSHIP_VOTER;
     sidecar->iteration.standing.start_is_settled = sidecar->iteration.standing.is_recorded = true;

@@ -3,6 +3,7 @@
 #ifndef TESTS_UNIT_FAKE_WORLD_H
 #define TESTS_UNIT_FAKE_WORLD_H
 
+#include "../stubs/stub_world.h"
 #include "usher/sidecar/sidecar.h"
 
 struct fake_world {

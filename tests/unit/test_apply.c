@@ -97,7 +97,7 @@ static void the_list_that_a_voters_add_left_is_taken(void **state)
     const struct join_decision decision = {.action = JOIN_ADD, .reason = REASON_ADD_VOTER, .cluster = {FAKE_CLUSTER}};
 
     (void)state;
-    fake.world.add_voter = fake.world.add_learner; /* here they are alike */
+    fake.world.etcd.add_voter = fake.world.etcd.add_learner; /* here they are alike */
     fake.tells_list = true;
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply_join(&usher, &decision, &again_in_ms, &err), APPLY_DONE);

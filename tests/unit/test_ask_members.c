@@ -44,8 +44,8 @@ static int make(void **state)
     int result = scratch_make(state);
 
     fake_world_init(&fake, *state, 4);
-    fake.world.statuses = statuses;
-    fake.world.read_peer_metrics = gauges;
+    fake.world.etcd.read_statuses = statuses;
+    fake.world.etcd.read_peer_metrics = gauges;
     fake.view.endpoint_count = 0; /* nobody was waited for */
     for (unsigned i = 0; i < 4; i++) {
         struct url_list *urls = &fake.view.list.members[i].client_urls;

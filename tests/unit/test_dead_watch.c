@@ -41,7 +41,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, LAST + 1);
     fake.settings.janitor_after_ms = AFTER_S * SECOND_MS;
     fake.settings.min_voters = 2;
-    fake.world.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = gauges;
     fake_world_sidecar(&fake, &sidecar);
     gauge_leaks = false;
     for (size_t i = 0; i <= LAST; i++)

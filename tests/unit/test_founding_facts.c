@@ -104,8 +104,8 @@ static void three_machines(enum reach reach)
 
     memset(words, 0, sizeof words);
     words[0].word = words[1].word = PEER_AGENT_ABSENT;
-    fake.world.neighbours = tell;
-    fake.world.read_set = NULL;
+    fake.world.agents.read_states = tell;
+    fake.world.has_kubernetes = false;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.endpoint_count = 3;
@@ -169,7 +169,7 @@ static void our_place_is_found_by_another_spelling(void **state)
     three_machines(REACH_REFUSED);
     snprintf(fake.settings.endpoints[2], URL_BYTES, "http://10.0.0.3:2379");
     assert_int_equal(decided(), REASON_FOUND);
-    fake.world.resolve_urls = look_up;
+    fake.world.network.resolve_urls = look_up;
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     swap_endpoints(1, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
@@ -321,15 +321,13 @@ static bool elder_volumes(void *self, const struct stateful_set_facts *set, stru
  */
 static void an_older_volume_may_hold_a_cluster(void **state)
 {
-    const struct world whole = fake.world;
-
     (void)state;
     three_machines(REACH_REFUSED);
     fake.settings.endpoint_count = 0;
     fake.settings.with_init = api_tells_claims = true;
     fake.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 3};
-    fake.world.read_set = whole.read_set;
-    fake.world.elder_volumes = elder_volumes;
+    fake.world.has_kubernetes = true;
+    fake.world.kube.find_older_volumes = elder_volumes;
     elders = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
     words[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
     assert_int_equal(decided(), REASON_ELDER_VOLUME);
@@ -360,7 +358,7 @@ static void whom_nobody_asked_may_remember_one(void **state)
     three_machines(REACH_REFUSED);
     swap_endpoints(0, 2);
     fake.view.endpoint_count = 1;
-    fake.world.neighbours = hear_nothing;
+    fake.world.agents.read_states = hear_nothing;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
 }
 

@@ -87,7 +87,7 @@ static const struct row rows[] = {
 static enum peer_connectivity watch_twice(struct cluster_view *view, const struct row *row, uint64_t received_between)
 {
     struct fake fake = {row->first, 1000, 5};
-    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
     struct connectivity_watch watch;
     enum peer_connectivity first;
 
@@ -162,7 +162,7 @@ static void an_etcd_that_runs_is_heard_twice(void **state)
         {0, "111", true},  {0, "111", false},
     };
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.5.16", true);
     struct connectivity_watch watch;
 
@@ -192,7 +192,7 @@ static void let_lead(struct cluster_view *view, uint64_t leader, uint64_t raft_t
 static void silence_counts_within_one_term(void **state)
 {
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.6.4", true);
     struct connectivity_watch watch;
     static const struct {
@@ -274,7 +274,10 @@ static void a_voter_is_found_by_its_other_url(void **state)
     for (size_t at = 0; at < 2; at++) {
         struct cluster_view *view = view_of("3.5.16", true);
         struct fake fake = {"000u", 1000, 5};
-        struct world world = {.self = &fake, .read_peer_metrics = fake_gauges, .now_ms = fake_now_ms, .statuses = tell};
+        struct world world = {.self = &fake,
+                              .etcd.read_peer_metrics = fake_gauges,
+                              .clock.now_ms = fake_now_ms,
+                              .etcd.read_statuses = tell};
         struct member *voter = &view->list.members[at];
         struct connectivity_watch watch;
         answers_at_1 = at + 1;

@@ -38,7 +38,7 @@ static int set_up(void **state)
     fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster.value = OLD, .slot_count = 1};
     fake.record.slots[0] = (struct record_slot){.name = "etcd-0", .id.value = OLD_MEMBER};
     permit("restore=beb09e27c6e55810");
-    fake.world.read_set = NULL;
+    fake.world.kube.read_set = stub_world(NULL).kube.read_set;
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.join.restores = true;
     scratch_lay_member(fake.settings.data_dir);

@@ -303,9 +303,9 @@ static int begin(void **state)
     if (scratch_make(state) != 0)
         return 1;
     fake_world_init(&fake, *state, VOTERS);
-    fake.world.wait = wait_for;
-    fake.world.is_stopping = is_stopping;
-    fake.world.ask = ask;
+    fake.world.clock.wait = wait_for;
+    fake.world.clock.is_stopping = is_stopping;
+    fake.world.maintenance.raw_request = ask;
     for (size_t i = 0; i < VOTERS; i++)
         fake.view.endpoints[i].raft_index = 70;
     fails_at = 0;

@@ -81,9 +81,9 @@ static int begin(void **state)
         return 1;
     fake_world_init(&fake, *state, VOTERS);
     fake.silence_ms = 3000; /* a person waits */
-    fake.world.wait = wait_for;
-    fake.world.snapshot = snapshot;
-    fake.world.hash_keys = hash_keys;
+    fake.world.clock.wait = wait_for;
+    fake.world.maintenance.snapshot = snapshot;
+    fake.world.maintenance.hash_keys = hash_keys;
     fake.has_own_list = true;
     fake.view.list_from.value = 1;
     for (size_t i = 0; i < VOTERS; i++) {

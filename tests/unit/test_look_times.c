@@ -21,7 +21,7 @@ static void a_slow_look_brings_old_news(void **state)
     fake_world_sidecar(&fake, &sidecar);
     fake.etcd_hangs = true; /* it answers after 2 s */
     sidecar_poll(&sidecar);
-    ended_ms = fake.world.now_ms(&fake);
+    ended_ms = fake.world.clock.now_ms(&fake);
     assert_true(ended_ms - turn->list_read_at_ms >= 1900);
     assert_true(ended_ms - turn->quorum_read_at_ms >= 1900);
     assert_true(ended_ms - turn->port_accepted_at_ms < 1900); /* the connection was held until now */

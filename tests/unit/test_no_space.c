@@ -79,11 +79,11 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, MEMBERS);
-    fake.world.begin_defrag = begin;
-    fake.world.poll_defrag = ask;
-    fake.world.read_member_flags = read_member_flags;
-    fake.world.disarm = disarm;
-    fake.world.read_agent_snapshots = told;
+    fake.world.host.begin_defrag = begin;
+    fake.world.host.poll_defrag = ask;
+    fake.world.etcd.read_flags = read_member_flags;
+    fake.world.maintenance.disarm_alarm = disarm;
+    fake.world.agents.read_snapshots = told;
     fake.settings.defrag_at = (struct day_span){0, 1};
     fake_world_sidecar(&fake, &sidecar);
     sidecar.iteration.own.leader = (struct member_id){1};
@@ -188,7 +188,7 @@ static void take_turn_after(const struct sidecar_task *task, int64_t ms)
 {
     fake.jumped_ms += ms;
     sidecar.usher.view = fake.view;
-    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, task);
 }
 

@@ -39,7 +39,7 @@ static enum tri nobody_knows(void *self, const char *address, struct deadline de
 static void data_starts_whatever_our_name_resolves_to(void **state)
 {
     (void)state;
-    fake.world.port_accepts = nobody_knows;
+    fake.world.network.port_accepts = nobody_knows;
     observe_disk(&usher);
     assert_int_equal(usher.facts.etcd_runs_here, TRI_UNKNOWN);
     scratch_lay_member(fake.settings.data_dir);
@@ -82,7 +82,7 @@ static enum tri somebody_listens(void *self, const char *address, struct deadlin
 static void an_etcd_that_runs_writes_on(void **state)
 {
     (void)state;
-    fake.world.port_accepts = somebody_listens;
+    fake.world.network.port_accepts = somebody_listens;
     usher.facts.log = WAL_COMPAT_ALL;
     observe_join(&usher);
     assert_int_equal(usher.facts.etcd_runs_here, TRI_YES);

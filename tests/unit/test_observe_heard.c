@@ -94,7 +94,7 @@ static void hear(void *self, const char *const *addresses, size_t count, struct 
 static void last_words_are_no_life(void **state)
 {
     (void)state;
-    fake.world.read_peer_metrics = hear;
+    fake.world.etcd.read_peer_metrics = hear;
     for (words = 1; words <= 3; words++) { /* the first read is the measure for the next ones */
         reads = 0;
         assert_int_equal(is_healthy(), words == 3);
@@ -106,7 +106,7 @@ static void last_words_are_no_life(void **state)
 static void the_newest_leader_is_asked(void **state)
 {
     (void)state;
-    fake.world.read_peer_metrics = hear;
+    fake.world.etcd.read_peer_metrics = hear;
     words = 3;
     fake.view.endpoints[0].raft_term = 8;
     fake.view.endpoints[1].raft_term = 7;

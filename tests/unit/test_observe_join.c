@@ -48,9 +48,9 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.poll_cluster = look;
-    fake.world.own_flags = own_flags;
-    fake.world.has_v2_keys = has_v2_keys;
+    fake.world.etcd.poll = look;
+    fake.world.host.read_etcd_flags = own_flags;
+    fake.world.maintenance.has_v2_keys = has_v2_keys;
     fake.settings.with_init = true;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://0");
@@ -127,7 +127,7 @@ static void each_look_asks_everything_anew(void **state)
 static void the_learner_before_us(void **state)
 {
     const struct join_facts *facts = &usher.facts;
-    int64_t now_ms = fake.world.now_ms(&fake);
+    int64_t now_ms = fake.world.clock.now_ms(&fake);
 
     (void)state;
     fake.view.list.members[2].is_learner = true;
@@ -148,7 +148,7 @@ static void the_learner_before_us(void **state)
     assert_int_equal(facts->learner_connectivity, CONNECTIVITY_DISCONNECTED);
     assert_int_equal(join_decide(facts).reason, REASON_LEARNER_LEFT_BEHIND);
     usher.other_learner.gone_since_ms = 0; /* somebody listens there again: what the gauges said is over */
-    usher.other_learner.asked_at_ms = fake.world.now_ms(&fake);
+    usher.other_learner.asked_at_ms = fake.world.clock.now_ms(&fake);
     observe_join(&usher);
     assert_int_equal(facts->learner_connectivity, CONNECTIVITY_UNKNOWN);
 }

@@ -155,7 +155,7 @@ static void what_was_seen_before_is_no_answer(void **state)
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_REACHABLE && usher.view.endpoint_count > 0 && usher.view.list.count > 0);
     assert_int_equal(log_bench_count("cannot poll"), 0);
-    fake.world.poll_cluster = cannot_look;
+    fake.world.etcd.poll = cannot_look;
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
     assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
@@ -179,7 +179,7 @@ static void who_is_behind_for_a_moment_is_asked_again(void **state)
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
-    fake.world.poll_cluster = catches_up;
+    fake.world.etcd.poll = catches_up;
     bolt_lay_applied(fake.settings.data_dir, 5);
     observe_join(&usher);
     assert_int_equal(fake.looks, 2);

@@ -46,7 +46,7 @@ static void one_members_own_list_serves_an_empty_volume(void **state)
     observe_join(&usher);
     assert_false(usher.facts.has_own_list);
     fake.view.endpoints[0].member.value = 1;
-    fake.world.own_list = NULL;
+    fake.world.etcd.read_local_members = stub_world(NULL).etcd.read_local_members;
     observe_join(&usher);
     assert_false(usher.facts.has_own_list);
 }
@@ -81,7 +81,7 @@ static void each_time_counts_from_its_own_beginning(void **state)
     assert_true(facts->record_unread_ms == 0 && facts->polled_for_ms == 0 && facts->since_our_removal_ms == -1);
     assert_int_equal(facts->learners_refused, 0);
     assert_string_equal(usher.restore_status, "");
-    usher.observing_since_ms = usher.our_removal_at_ms = usher.learners_refused_at_ms = fake.world.now_ms(&fake);
+    usher.observing_since_ms = usher.our_removal_at_ms = usher.learners_refused_at_ms = fake.world.clock.now_ms(&fake);
     usher.learners_refused = 1;
     fake.record_is_unreadable = true;
     observe_join(&usher);

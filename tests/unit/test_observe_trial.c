@@ -36,7 +36,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.wait = wait_a_moment;
+    fake.world.clock.wait = wait_a_moment;
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, NULL);
     bench = bench_new();
@@ -126,8 +126,8 @@ static void its_word_ends_the_wait(void **state)
 {
     (void)state;
     fake.settings.with_init = true;
-    fake.world.wait = speaks_at_the_third_step;
-    fake.world.now_ms = steps_alone;
+    fake.world.clock.wait = speaks_at_the_third_step;
+    fake.world.clock.now_ms = steps_alone;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     assert_int_equal(fake.jumped_ms, 0);
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* the next turn looks at everything else anew */

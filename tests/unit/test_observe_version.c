@@ -38,7 +38,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.statuses = statuses;
+    fake.world.etcd.read_statuses = statuses;
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
     usher.facts.wal.state = WAL_NONE;
@@ -94,7 +94,7 @@ static void cluster_version(void *self, const char *const *addresses, size_t cou
 static void the_cluster_is_asked_where_one_never_told(void **state)
 {
     (void)state;
-    fake.world.cluster_version = cluster_version;
+    fake.world.etcd.read_cluster_version = cluster_version;
     look(3, "3.5.36");
     assert_int_equal(asked_for_the_cluster, 0);
     assert_string_equal(usher.view.version, "");

@@ -29,7 +29,7 @@ static void answer(void *self, const char *const *client_urls, size_t count, str
 
 static int set_up(void **state)
 {
-    static const struct world world = {.read_agent_volumes = answer};
+    static const struct world world = {.agents.read_volumes = answer};
     static const char *const old[] = {"http://west:2379", "http://east:2379", "http://north:2379"};
     struct set_record *record = &usher.record;
 

@@ -53,9 +53,9 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.resolve_urls = look_up;
-    fake.world.reach = reach;
-    fake.world.knows_members = knows_members;
+    fake.world.network.resolve_urls = look_up;
+    fake.world.network.probe = reach;
+    fake.world.network.knows_members = knows_members;
     accepts = NULL;
     others = REACH_REFUSED;
     knows = false;
@@ -82,7 +82,7 @@ static void another_name_leads_here_too(void **state)
     (void)state;
     assert_true(leads_here("http://short:2380") && leads_here("http://long.name:2380"));
     assert_false(leads_here("http://etcd-2.peers:2380") || leads_here(NULL));
-    fake.world.resolve_urls = NULL;
+    fake.world.network.resolve_urls = stub_world(NULL).network.resolve_urls;
     assert_true(leads_here("http://short:2380"));
     assert_false(leads_here("http://long.name:2380"));
 }
@@ -155,7 +155,7 @@ static void who_lives_at_our_url(void **state)
     assert_true(holder.is_held && holder.member.value == 2);
     assert_string_equal(holder.address, "10.0.0.1:2380");
     assert_false(observe_url_holder(&usher, (struct member_id){2}, deadline_in_ms(REACHABILITY_MS)).is_held);
-    fake.world.resolve_urls = NULL;
+    fake.world.network.resolve_urls = stub_world(NULL).network.resolve_urls;
     assert_false(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS)).is_held);
 }
 

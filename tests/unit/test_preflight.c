@@ -179,10 +179,10 @@ static void no_look_is_no_verdict(void **state)
     struct usher_error err = {0};
 
     (void)state;
-    fake.world.poll_cluster = cannot_look;
+    fake.world.etcd.poll = cannot_look;
     assert_int_equal(preflight_run(preflight, &err), USHER_EXIT_FAILED);
     assert_true(preflight->finding_count == 0 && err.text[0] != '\0');
-    fake.world.is_stopping = stops;
+    fake.world.clock.is_stopping = stops;
     assert_int_equal(preflight_run(preflight, &err), USHER_EXIT_TIMEOUT);
 }
 
@@ -222,7 +222,7 @@ static void the_flags_of_our_etcd(void **state)
     struct usher_error err = {0};
 
     (void)state;
-    fake.world.own_flags = tell_flags;
+    fake.world.host.read_etcd_flags = tell_flags;
     (void)preflight_run(preflight, &err);
     assert_string_equal(etcd_flags_value(flags, FLAG_HEARTBEAT), "150");
     assert_string_equal(etcd_flags_value(flags, FLAG_MAX_REQUEST), "");

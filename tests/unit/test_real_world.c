@@ -60,7 +60,7 @@ static void look_at(const char *url)
 {
     struct poll_request request = {.address_count = 1, .addresses = {{.text = url}}};
 
-    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(LONG_MS), &view, NULL));
+    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(LONG_MS), &view, NULL));
     assert_int_equal(view.endpoint_count, 1);
 }
 
@@ -76,10 +76,10 @@ static void without_a_socket_nobody_is_unreachable(void **state)
     look_at(url);
     assert_int_equal(view.endpoints[0].state, ENDPOINT_UNREACHABLE);
     assert_int_equal(view.live, LIVE_UNREACHABLE);
-    assert_int_equal(real.world.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS)), TRI_NO);
+    assert_int_equal(real.world.network.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS)), TRI_NO);
     before = take_sockets_away();
     look_at(url);
-    port = real.world.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS));
+    port = real.world.network.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS));
     give_sockets_back(before);
     assert_int_equal(view.endpoints[0].state, ENDPOINT_UNKNOWN);
     assert_int_equal(view.live, LIVE_NO_QUORUM);
@@ -96,13 +96,13 @@ static void who_refuses_and_who_keeps_silent(void **state)
 
     (void)state;
     snprintf(refusing, sizeof refusing, "http://127.0.0.1:%d", fake_refusing_port());
-    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));
     assert_int_equal(view.live, LIVE_UNREACHABLE);
     assert_int_equal(view.endpoints[0].reach, REACH_REFUSED);
     assert_int_equal(view.endpoints[1].reach, REACH_SILENT);
     fake_server_start(&silent, say_and_stay, "");
     request.addresses[0].text = silent.url;
-    assert_true(real.world.poll_cluster(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));
     assert_int_equal(view.endpoints[0].state, ENDPOINT_NO_QUORUM);
     assert_int_equal(view.endpoints[0].reach, REACH_ACCEPTS);
     fake_server_stop(&silent);
@@ -122,7 +122,7 @@ static void no_token_is_no_api(void **state)
     for (unsigned is_mounted = 0; is_mounted < 2; is_mounted++) {
         snprintf(settings.service_account_dir, PATH_BYTES, is_mounted ? "/dev/null/unreadable" : "/nobody/mounted/it");
         assert_int_equal(set_up(state), 0);
-        assert_int_equal(real.world.read_set != NULL, is_mounted);
+        assert_int_equal(real.world.has_kubernetes, is_mounted);
         tear_down(state);
     }
     settings = (struct settings){0};

@@ -47,8 +47,8 @@ static int set_up(void **state)
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = fake.view.list.count = 0;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
-    fake.world.read_set = NULL;
-    fake.world.fetch = fetch;
+    fake.world.kube.read_set = stub_world(NULL).kube.read_set;
+    fake.world.host.fetch_snapshot = fetch;
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.join.restores = true;
     fake.settings.restore_bump = 7;
@@ -91,7 +91,7 @@ static void nothing_is_founded_without_it(void **state)
         assert_non_null(strstr(usher.message, "the bucket is closed"));
         assert_int_equal(fake.record.state, RECORD_EMPTY);
     }
-    fake.world.fetch = NULL;
+    fake.world.host.fetch_snapshot = stub_world(NULL).host.fetch_snapshot;
     assert_int_equal(turn(), REASON_SNAPSHOT_COMES);
 }
 
@@ -107,7 +107,7 @@ static void tell(void *self, const char *const *client_urls, size_t count, struc
 
 static void lay_machine_beside_us(void)
 {
-    fake.world.neighbours = tell;
+    fake.world.agents.read_states = tell;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://b:2379");
     fake.view.endpoint_count = 1;

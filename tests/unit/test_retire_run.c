@@ -114,10 +114,10 @@ static int begin(void **state)
     if (scratch_make(state) != 0)
         return 1;
     fake_world_init(&fake, *state, 6);
-    fake.world.remove = remove_for_real;
-    fake.world.move_leader = move_for_real;
-    fake.world.wait = wait_for;
-    fake.world.agents = agents;
+    fake.world.etcd.remove = remove_for_real;
+    fake.world.etcd.move_leader = move_for_real;
+    fake.world.clock.wait = wait_for;
+    fake.world.agents.find = agents;
     for (size_t i = 0; i < 3; i++) {
         snprintf(fake.view.list.members[i].name, NAME_BYTES, "vm-%zu", i);
         snprintf(fake.view.list.members[i].peer_urls.url[0], URL_BYTES, "http://vm-%zu:2380", i);
@@ -198,7 +198,7 @@ static void the_given_endpoints_are_asked_each_time(void **state)
     (void)state;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://vm-0:2379");
-    fake.world.poll_cluster = look_where;
+    fake.world.etcd.poll = look_where;
     admin_poll(order);
     assert_true(was_asked);
     admin_poll(order);
@@ -231,7 +231,7 @@ static bool look_for_skipped(void *self, const struct poll_request *request, str
 static void the_silent_are_waited_for_once(void **state)
 {
     (void)state;
-    fake.world.poll_cluster = look_for_skipped;
+    fake.world.etcd.poll = look_for_skipped;
     skipped[0] = '\0';
     silence(1);
     refusals = 1;

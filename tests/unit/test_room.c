@@ -57,9 +57,9 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.begin_defrag = begin;
-    fake.world.poll_defrag = ask;
-    fake.world.read_agent_snapshots = read_agent_snapshots;
+    fake.world.host.begin_defrag = begin;
+    fake.world.host.poll_defrag = ask;
+    fake.world.agents.read_snapshots = read_agent_snapshots;
     fake.settings.defrag_at = (struct day_span){0, DAY_MINUTES};
     fake_world_sidecar(&fake, &sidecar);
     for (size_t i = 0; i < 3; i++)
@@ -137,7 +137,7 @@ static void nor_beside_anything_else(void **state)
 static void take_turn_after(int64_t ms)
 {
     fake.jumped_ms += ms;
-    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, &task_defrag_schedule);
 }
 

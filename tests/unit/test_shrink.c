@@ -378,15 +378,15 @@ static void say(void *self, const char *line)
 
 static enum usher_exit run(struct usher_error *err)
 {
-    fake->world.poll_cluster = look;
-    fake->world.statuses = statuses;
-    fake->world.compact = compact;
-    fake->world.refresh_free_pages = refresh_free_pages;
-    fake->world.defragment = defragment;
-    fake->world.move_leader = move_leader;
-    fake->world.ask = ask;
-    fake->world.free_space = free_space;
-    fake->world.wait = let_pass;
+    fake->world.etcd.poll = look;
+    fake->world.etcd.read_statuses = statuses;
+    fake->world.maintenance.compact = compact;
+    fake->world.maintenance.refresh_free_pages = refresh_free_pages;
+    fake->world.maintenance.defragment = defragment;
+    fake->world.etcd.move_leader = move_leader;
+    fake->world.maintenance.raw_request = ask;
+    fake->world.agents.read_free_space = free_space;
+    fake->world.clock.wait = let_pass;
     memset(order, 0, sizeof *order);
     admin_init(order, &fake->settings, &fake->world, NULL);
     order->say = say;

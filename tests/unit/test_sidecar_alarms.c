@@ -63,9 +63,9 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 1);
-    fake.world.disarm = disarm;
-    fake.world.statuses = statuses;
-    fake.world.read_member_flags = read_member_flags;
+    fake.world.maintenance.disarm_alarm = disarm;
+    fake.world.etcd.read_statuses = statuses;
+    fake.world.etcd.read_flags = read_member_flags;
     fake.has_own_list = true;
     fake.answer.outcome = CALL_OK;
     disarmed.count = 0;

@@ -56,7 +56,7 @@ static void an_api_that_hangs_gives_no_verdict(void **state)
 
     (void)state;
     fake.api_hangs = true;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(sidecar.report.leave, REASON_LEAVE_UNPROVEN);
     assert_in_range(monotonic_ms() - began_ms, 2900, 4900);
@@ -69,14 +69,14 @@ static void an_api_that_hangs_gives_no_verdict(void **state)
 /* Turns of a tenth of a second, until there is a verdict. */
 static int64_t turns_until_verdict(int64_t most_ms)
 {
-    int64_t began_ms = sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    int64_t began_ms = sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
 
-    while (fake.verdicts == 0 && fake.world.now_ms(&fake) - began_ms < most_ms) {
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    while (fake.verdicts == 0 && fake.world.clock.now_ms(&fake) - began_ms < most_ms) {
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 100;
     }
-    return fake.world.now_ms(&fake) - began_ms;
+    return fake.world.clock.now_ms(&fake) - began_ms;
 }
 
 static void an_api_that_stays_away_ends_at_the_deadline(void **state)
@@ -161,7 +161,7 @@ static void a_write_that_hangs_gives_way(void **state)
     (void)state;
     fake.api_hangs = fake.only_writes_hang = fake.is_poked = true;
     fake.record.slots[0].id.value = 0xdead; /* so there is something to write */
-    fake.world.is_stopping = stops_when_answered;
+    fake.world.clock.is_stopping = stops_when_answered;
     sidecar.door.is_asked = asked_from_the_second_turn_on;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
@@ -194,7 +194,7 @@ static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
     (void)state;
     sidecar.usher.record.state = RECORD_UNREADABLE;
     sidecar.iteration.record_again_at_ms = sidecar.look.seeds_again_at_ms = INT64_MAX;
-    fake.world.is_stopping = stops_when_answered;
+    fake.world.clock.is_stopping = stops_when_answered;
     sidecar.door.is_asked = always_asked;
     sidecar.door.done = done_after_a_read;
     reads_before_verdict = 0;
@@ -212,7 +212,7 @@ static void a_look_that_was_cut_short_gives_no_verdict(void **state)
     (void)state;
     our_pod_ends(60000);
     sidecar.usher.view.live = LIVE_UNKNOWN;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdicts + fake.own_pod_reads, 0);
     sidecar.iteration.leaving_since_ms -= sidecar.iteration.leave_limit_ms; /* but not for ever */
@@ -246,7 +246,7 @@ static void a_stop_signal_does_not_flood_the_api(void **state)
 {
     (void)state;
     sidecar.iteration.is_stopping = true;
-    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.stopping_since_ms = fake.world.clock.now_ms(&fake);
     for (int i = 0; i < 100; i++)
         assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.own_pod_reads, 1);
@@ -264,7 +264,7 @@ static void nor_while_the_api_is_away(void **state)
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
     sidecar.iteration.is_stopping = true;
-    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.stopping_since_ms = fake.world.clock.now_ms(&fake);
     for (int i = 0; i < 100; i++)
         assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_in_range(fake.own_pod_reads, 1, 2);
@@ -278,7 +278,7 @@ static void a_signal_asks_anew(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     fake.jumped_ms += 100;
     sidecar.iteration.is_stopping = true;
-    sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.stopping_since_ms = fake.world.clock.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.own_pod_reads, 2);
 }
@@ -332,7 +332,7 @@ static void the_grace_period_bounds_the_leaving(void **state)
 {
     (void)state;
     our_pod_ends(40000);
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - 20000;
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - 20000;
     fake.set.start = 1;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));

@@ -35,7 +35,7 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.world.certificates = certificates;
+    fake.world.network.read_certificates = certificates;
     fake.settings.join.peer_urls.count = 1;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380");
     fake_world_sidecar(&fake, &sidecar);

@@ -39,7 +39,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
     scratch_lay_member(fake.settings.data_dir);
-    fake.world.read_data = read_data;
+    fake.world.host.check_data = read_data;
     sidecar.usher.facts.wal.state = WAL_IDS;
     sidecar.iteration.plan = PLAN_START;
     sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};

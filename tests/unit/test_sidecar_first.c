@@ -44,7 +44,7 @@ static void scaled_beside_a_dead_node(void)
 static void turns(int seconds)
 {
     for (int i = 0; i < seconds && fake.verdicts == 0; i++) {
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 1000;
     }
@@ -73,7 +73,7 @@ static void the_api_tells_of_the_dead_one_s_pod_once_a_second(void **state)
     (void)state;
     scaled_beside_a_dead_node();
     for (int i = 0; i < 30; i++) {
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         fake.jumped_ms += 50;
     }
@@ -205,7 +205,7 @@ static void the_last_one_writes_that_the_set_moved(void **state)
     for (size_t i = 0; i < 2; i++)
         snprintf(view->list.members[i].peer_urls.url[0], URL_BYTES, "http://etcd-%zu.east.example.com:2380", i);
     fake.swap_fails = true;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* once more */
     fake.swap_fails = false;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));

@@ -37,7 +37,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.read_member_flags = read_member_flags;
+    fake.world.etcd.read_flags = read_member_flags;
     ours = theirs = "--heartbeat-interval=100";
     calls = 0;
     return 0;

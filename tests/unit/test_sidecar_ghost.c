@@ -256,7 +256,7 @@ static void who_may_not_care_asks_nobody(void **state)
         sidecar.iteration.is_stopping = ways[i] == STOPPING;
         sidecar.iteration.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
         if (ways[i] == NO_API)
-            fake.world.read_set = NULL;
+            fake.world.has_kubernetes = false;
         sidecar.iteration.own.answered = ways[i] != NO_ANSWER;
         if (ways[i] == NO_RECORD)
             sidecar.usher.record.state = RECORD_CLAIMED;

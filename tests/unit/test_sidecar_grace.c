@@ -28,7 +28,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int64_t now(void) { return fake.world.now_ms(&fake); }
+static int64_t now(void) { return fake.world.clock.now_ms(&fake); }
 
 /* Turns, as the loop has them, until somebody who asks in this way is answered. */
 static int64_t answered_after_ms(enum leave_asked how)

@@ -233,7 +233,7 @@ static void a_record_that_cannot_be_written_is_tried_again(void **state)
 static void nobody_who_leaves_waits_for_it(void **state)
 {
     (void)state;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(fake.record_reads, 0);
 }

@@ -52,8 +52,8 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.read_terminations = read_terminations;
-    fake.world.move_leader = move_leader;
+    fake.world.agents.read_terminations = read_terminations;
+    fake.world.etcd.move_leader = move_leader;
     fake.settings.wants_to_lead = true;
     asked = 0;
     they_want_it = they_are_silent = false;

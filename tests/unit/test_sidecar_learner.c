@@ -267,7 +267,8 @@ static void its_age_survives_a_gap(void **state)
     fake.view.live = LIVE_REACHABLE;
     watch_for(1);
     assert_true(sidecar.usher.other_learner.is_started);
-    assert_in_range(fake.world.now_ms(&fake) - sidecar.usher.other_learner.since_ms, 16 * SECOND_MS, 17 * SECOND_MS);
+    assert_in_range(fake.world.clock.now_ms(&fake) - sidecar.usher.other_learner.since_ms, 16 * SECOND_MS,
+                    17 * SECOND_MS);
     fake.view.list.members[OURS].is_learner = false;
     watch_for(1);
     assert_int_equal(sidecar.usher.other_learner.id.value, 0);
@@ -307,12 +308,12 @@ static void a_learner_that_the_record_lacks_has_it_read_again(void **state)
 {
     (void)state;
     sidecar.usher.record.slots[OURS].id.value = 77;
-    sidecar.usher.record_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.usher.record_read_at_ms = fake.world.clock.now_ms(&fake);
     sidecar.iteration.record_again_at_ms = INT64_MAX;
     watch_for(4);
     assert_true(sidecar.iteration.record_again_at_ms == INT64_MAX);
     watch_for(4);
-    assert_true(sidecar.iteration.record_again_at_ms <= fake.world.now_ms(&fake));
+    assert_true(sidecar.iteration.record_again_at_ms <= fake.world.clock.now_ms(&fake));
 }
 
 int main(void)

@@ -40,9 +40,9 @@ static void an_order_ends_at_its_deadline(void **state)
     (void)state;
     fake.answer.outcome = CALL_REFUSED;
     fake.answer.refusal = REFUSAL_UNHEALTHY_CLUSTER;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     for (int i = 0; i < 100 && fake.verdicts == 0; i++) {
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
         is_told |= strstr(leaving->last_progress, "connected for 5 s") != NULL;
         fake.jumped_ms += 1000;
@@ -101,7 +101,7 @@ static void who_never_joined_leaves_at_once(void **state)
     sidecar.iteration.membership = MEMBERSHIP_UNKNOWN;
     sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     sidecar.iteration.is_stopping = true;
-    sidecar.iteration.stopping_since_ms = sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.stopping_since_ms = sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.verdict, REASON_STAY_NEVER_JOINED);
 }
@@ -201,7 +201,7 @@ static int leave_for(int seconds)
     int passed = 0;
 
     for (; passed < seconds; passed++, fake.jumped_ms += 1000) {
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         if (fake_world_leave(&sidecar, LEAVE_ASKED_HOOK) || fake.removals > 0)
             break;
     }
@@ -280,7 +280,7 @@ static void the_quorum_is_lost(void)
 {
     sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM};
     sidecar.iteration.own.has_quorum = false;
-    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
 }
 
 static void an_acknowledged_removal_needs_no_confirmation(void **state)

@@ -89,7 +89,7 @@ static void so_does_the_data_of_an_etcd_that_is_down(void **state)
 /* An API that hangs costs its deadline at each read: one in five seconds, whoever wants to know. */
 static void a_record_that_cannot_be_read_is_let_be_for_a_while(void **state)
 {
-    int64_t now_ms = fake.world.now_ms(&fake);
+    int64_t now_ms = fake.world.clock.now_ms(&fake);
 
     (void)state;
     sidecar.look.is_patient = fake.record_is_unreadable = true;
@@ -191,7 +191,7 @@ static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **stat
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     sidecar.iteration.etcd_expected_since_ms = -1;
     assert_int_equal(said_after(40, "nothing listens at --local-endpoint"), 0);
-    sidecar.iteration.etcd_expected_since_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.etcd_expected_since_ms = fake.world.clock.now_ms(&fake);
     assert_int_equal(said_after(29, "nothing listens at --local-endpoint"), 0); /* it may replay a long log */
     assert_int_equal(said_after(3, "nothing listens at --local-endpoint"), 1);
     assert_int_equal(close(lock), 0);

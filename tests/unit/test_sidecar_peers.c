@@ -75,7 +75,7 @@ static void the_api_is_asked_every_five_seconds(void **state)
 static void and_only_while_a_quorum_is_missing(void **state)
 {
     (void)state;
-    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     turns(5);
     assert_int_equal(fake.set_reads, 0);
     assert_int_equal(sidecar.report.peers_asked_at_ms, -1);
@@ -188,7 +188,7 @@ static void a_pod_that_is_no_voter_is_no_peer(void **state)
     (void)state;
     fake.set.replicas = 3;
     fake.set.created = 2;
-    fake.world.read_pod = read_pod;
+    fake.world.kube.read_pod = read_pod;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         sidecar.iteration.id.value = fake.view.list_from.value = rows[i].ours;
         memcpy(answers, rows[i].pods, sizeof answers);

@@ -46,10 +46,10 @@ static void a_question_takes_three_seconds_at_most_and_less_near_the_end(void **
     } rows[] = {{0, 2000, 3000}, {23000, 1001, 2000}, {24900, 500, 1000}};
 
     (void)state;
-    fake.world.read_pod = silent_pod;
+    fake.world.kube.read_pod = silent_pod;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         let_pass(60000);
-        sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - rows[i].asked_for_ms;
+        sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - rows[i].asked_for_ms;
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         assert_in_range(given_ms, rows[i].least_ms, rows[i].most_ms);
     }
@@ -172,7 +172,7 @@ static void that_our_pod_stays_holds_for_one_stop_signal(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake_world_init(&fake, *state, 3);
         fake_world_sidecar(&fake, &sidecar);
-        sidecar.iteration.stopping_since_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.stopping_since_ms = fake.world.clock.now_ms(&fake);
         for (int k = 0; k < 4; k++, let_pass(400))
             fake_world_leave(&sidecar, rows[i].how);
         assert_int_equal(fake.own_pod_reads, rows[i].reads);
@@ -196,7 +196,8 @@ static void a_limit_comes_from_the_grace_period(void **state)
     fake_world_sidecar(&fake, &sidecar);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     fake.settings.uses_grace_period = true;
-    sidecar.iteration.leaving_since_ms = fake.world.now_ms(&fake) - 5000; /* which is where the limit is counted from */
+    sidecar.iteration.leaving_since_ms =
+        fake.world.clock.now_ms(&fake) - 5000; /* which is where the limit is counted from */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 62000);
 }

@@ -142,7 +142,7 @@ static void a_new_url_is_a_new_question(void **state)
 static void whose_gauges_count(void **state)
 {
     (void)state;
-    fake.world.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = gauges;
     fake.answers_status[2] = false;
     who_is_up = "12";
     assert_int_not_equal(after(1000), TRI_YES);
@@ -169,8 +169,8 @@ static void peer_callers(void *self, struct tcp_callers *out)
 static void who_is_on_the_line_is_not_waited_for(void **state)
 {
     (void)state;
-    fake.world.read_peer_metrics = gauges;
-    fake.world.peer_callers = peer_callers;
+    fake.world.etcd.read_peer_metrics = gauges;
+    fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
     sidecar.usher.record = fake.record;
     for (size_t i = 1; i < 5; i++)
@@ -203,8 +203,8 @@ static void all_at_one_address(void *self, const char *const *addresses, size_t 
 static void one_address_is_one_voter(void **state)
 {
     (void)state;
-    fake.world.read_peer_metrics = all_at_one_address;
-    fake.world.peer_callers = peer_callers;
+    fake.world.etcd.read_peer_metrics = all_at_one_address;
+    fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
     fake.reach = REACH_SILENT;
     callers = "1111";
@@ -217,7 +217,7 @@ static void one_address_is_one_voter(void **state)
 static void voters_have_a_second_to_answer(void **state)
 {
     (void)state;
-    fake.world.statuses = no_status;
+    fake.world.etcd.read_statuses = no_status;
     (void)after(0);
     assert_in_range(given_ms, 1, 1000);
 }
@@ -227,7 +227,7 @@ static void a_learner_beside_one_voter(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = gauges;
     sidecar.usher.view.list.count = 2;
     sidecar.usher.view.list.members[1].is_learner = true;
     sidecar.usher.view.list.members[0].client_urls.count = sidecar.usher.view.endpoint_count = 0;
@@ -244,7 +244,7 @@ static void a_list_without_voters_is_wrong(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = gauges;
     for (size_t i = 0; i < sidecar.usher.view.list.count; i++)
         sidecar.usher.view.list.members[i].is_learner = true;
     for (size_t i = 0; i < sidecar.usher.view.endpoint_count; i++)
@@ -283,7 +283,7 @@ static void of_several_urls_one_may_hang(void **state)
     struct url_list *urls = &sidecar.usher.view.list.members[0].peer_urls;
 
     (void)state;
-    fake.world.reach = reach;
+    fake.world.network.probe = reach;
     urls->count = 3;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         for (size_t k = 0; k < 3; k++)

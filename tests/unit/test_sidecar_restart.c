@@ -51,13 +51,13 @@ static void of_a_healthy_set_it_is_quick(void **state)
 
 static int seconds_until_it_goes(void)
 {
-    int64_t began_ms = fake.world.now_ms(&fake);
+    int64_t began_ms = fake.world.clock.now_ms(&fake);
 
     for (int turns = 0; turns < 200 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); turns++) {
         fake.jumped_ms += 1000;
-        sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+        sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     }
-    return (int)((fake.world.now_ms(&fake) - began_ms) / 1000);
+    return (int)((fake.world.clock.now_ms(&fake) - began_ms) / 1000);
 }
 
 static void it_waits_for_who_is_down_and_names_him(void **state)
@@ -177,7 +177,7 @@ static void assert_held_because(const char *cause)
 static void the_cause_is_named_and_kept_current(void **state)
 {
     (void)state;
-    fake.world.reach = reach;
+    fake.world.network.probe = reach;
     goes_down(2);
     fake.other_pod.is_unscheduled = true;
     assert_held_because("has a Pending pod without a node");
@@ -236,7 +236,7 @@ static void read_terminations(void *self, const struct member_list *list, struct
 static void beside_another_set(const char *set_uid, bool is_ending)
 {
     fake.record.slot_count = sidecar.usher.record.slot_count = 2;
-    fake.world.read_terminations = read_terminations;
+    fake.world.agents.read_terminations = read_terminations;
     far_pod = (struct termination_report){.was_heard = true, .end = {.is_ending = is_ending}};
     snprintf(far_pod.end.set_uid, sizeof far_pod.end.set_uid, "%s", set_uid);
 }
@@ -328,7 +328,7 @@ static void an_old_health_check_releases_nothing(void **state)
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     fake.jumped_ms += 3000;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    sidecar.iteration.list_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
@@ -354,7 +354,7 @@ static void the_wait_for_a_replacement_is_limited(void **state)
     (void)state;
     fake.own_pod.grace_left_ms = 300000;
     sidecar.usher.view.list.count = 2;
-    sidecar.iteration.three_voters_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.three_voters_at_ms = fake.world.clock.now_ms(&fake);
     assert_held_because("the third voter was removed");
     assert_in_range(seconds_until_it_goes(), 115, 120);
 }
@@ -363,7 +363,7 @@ static void without_credentials_the_peer_metrics_decide(void **state)
 {
     (void)state;
     sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM, .access = REASON_ACCESS_LOGIN};
-    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
         sidecar.usher.state_file.voters[i].value = i + 1;
@@ -395,8 +395,7 @@ static void the_leadership_goes_first(void **state)
 
 static void also_where_there_is_no_api(void **state)
 {
-    fake.world.read_pod = NULL;
-    fake.world.read_set = NULL;
+    fake.world.has_kubernetes = false;
     fake.settings.in_kubernetes = false;
     the_leadership_goes_first(state);
 }

@@ -171,7 +171,7 @@ static void a_long_outage_names_the_command(void **state)
     fake.record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = 7, .place = "file:/it's here/one.db"};
     sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(fake.world.self);
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(fake.world.self);
     fake.jumped_ms += 20 * 1000;
     fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");

@@ -78,10 +78,10 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 1);
-    fake.world.begin_snapshot = begin;
-    fake.world.poll_snapshot = ask;
-    fake.world.end_snapshot = end;
-    fake.world.read_agent_snapshots = read_agent_snapshots;
+    fake.world.host.begin_snapshot = begin;
+    fake.world.host.poll_snapshot = ask;
+    fake.world.host.end_snapshot = end;
+    fake.world.agents.read_snapshots = read_agent_snapshots;
     fake.settings.snapshot_every_ms = EVERY_MS;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
@@ -97,7 +97,7 @@ static int set_up(void **state)
 static void take_turn_after(int64_t ms)
 {
     fake.jumped_ms += ms;
-    sidecar.iteration.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, &task_snapshot);
 }
 

@@ -68,10 +68,10 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.world.statuses = statuses;
-    fake.world.poll_cluster = look;
-    fake.world.own_list = own_list;
-    fake.world.identify_agent = identify_agent;
+    fake.world.etcd.read_statuses = statuses;
+    fake.world.etcd.poll = look;
+    fake.world.etcd.read_local_members = own_list;
+    fake.world.agents.identify = identify_agent;
     fake.settings.in_kubernetes = true;
     fake_world_sidecar(&fake, &sidecar);
     remote = (struct endpoint_view){

@@ -57,8 +57,8 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.wait = wait_whole;
-    fake.world.is_stopping = stops_after_some_turns;
+    fake.world.clock.wait = wait_whole;
+    fake.world.clock.is_stopping = stops_after_some_turns;
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
     sidecar.iteration.leave_limit_ms = 0;
@@ -210,10 +210,10 @@ static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
                 {LEAVE_UNKNOWN, false, false}, {LEAVE_ASKED, true, false}, {LEAVE_PROVEN, true, false}};
 
     (void)state;
-    fake.world.is_stopping = stops;
+    fake.world.clock.is_stopping = stops;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct usher_error err = {0};
-        int64_t began_ms = fake.world.now_ms(&fake);
+        int64_t began_ms = fake.world.clock.now_ms(&fake);
         fake.settings.leave = rows[i].leave;
         fake.settings.in_kubernetes = rows[i].in_kubernetes;
         sidecar.iteration.is_stopping = false;
@@ -221,9 +221,9 @@ static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
         sidecar.iteration.leave_limit_ms = 25000;
         assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
         if (rows[i].is_quick)
-            assert_true(fake.world.now_ms(&fake) - began_ms < 1000);
+            assert_true(fake.world.clock.now_ms(&fake) - began_ms < 1000);
         else
-            assert_true(fake.world.now_ms(&fake) - began_ms >= 25000);
+            assert_true(fake.world.clock.now_ms(&fake) - began_ms >= 25000);
         assert_int_equal(fake.removals, 0);
     }
 }

@@ -59,7 +59,7 @@ static void whose_word_counts(void **state)
     fake.view.cluster.value = FAKE_CLUSTER;
     fake.has_own_list = false;
     assert_string_equal(voters(), "5 6 at http://noted:2380");
-    fake.world.own_list = NULL;
+    fake.world.etcd.read_local_members = stub_world(NULL).etcd.read_local_members;
     assert_string_equal(voters(), "5 6 at http://noted:2380");
 }
 

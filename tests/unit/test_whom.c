@@ -106,10 +106,10 @@ static void without_a_url_nobody_was_asked(void **state)
     learner->peer_urls.count = 0;
     assert_false(is_gone_after(600, REACH_REFUSED));
     learner->peer_urls.count = 1;
-    fake.world.reach = NULL;
+    fake.world.network.probe = stub_world(NULL).network.probe;
     assert_int_equal(wait_details_gone_learner(&usher).value, 0);
     usher.view.list.count = 3; /* there is no learner */
-    fake.world.reach = reach_each;
+    fake.world.network.probe = reach_each;
     assert_int_equal(wait_details_gone_learner(&usher).value, 0);
 }
 
@@ -125,7 +125,7 @@ static void each_of_its_urls_has_to_say_so(void **state)
 
     (void)state;
     usher.view.list.members[3].peer_urls.count = 2;
-    fake.world.reach = reach_each;
+    fake.world.network.probe = reach_each;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         usher.other_learner.asked_at_ms = usher.other_learner.gone_since_ms = 0;
         memcpy(ways, rows[i].ways, sizeof ways);

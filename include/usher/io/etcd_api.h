@@ -1,0 +1,104 @@
+/* Reads of the cluster state, and membership changes. */
+#ifndef USHER_IO_ETCD_API_H
+#define USHER_IO_ETCD_API_H
+
+#include "usher/core/cluster/alarms.h"
+#include "usher/core/cluster/cluster_view.h"
+#include "usher/core/cluster/etcd_answer.h"
+#include "usher/core/cluster/member_settings.h"
+#include "usher/core/sidecar/peer_metrics.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
+
+/* The endpoints to poll: client URLs, dns:NAME:PORT or srv:DOMAIN. The world resolves them within the deadline. It
+ * skips our own addresses, including loopback, and unresolvable ones (which stay in the view as UNREACHABLE, with the
+ * error). */
+struct poll_request {
+    size_t address_count;
+    struct {
+        const char *text;
+        bool is_remembered;
+        /* It did not respond in the last poll. Once all others have responded, it gets only as long again as they
+         * took. */
+        bool was_unresponsive;
+    } addresses[ENDPOINTS_MAX];
+    /* Return once one endpoint has served a linearizable read and the others have had a grace period (as long again as
+     * the first took, at least 20 ms), so that a black-holed endpoint does not use up the deadline. If false, wait for
+     * all endpoints, for callers that need every voter. */
+    bool first_linearizable_read_is_enough;
+    /* Minimum grace period for the other endpoints, which may be distant; 0 = the default above. */
+    int64_t others_grace_ms;
+    /* Take the member list only from an endpoint of this cluster (0 = any cluster). Endpoints of other clusters still
+     * appear in the view. */
+    struct cluster_id wanted;
+    /* The first of `addresses` is the local etcd, and is polled too. It gets at least 500 ms, however fast the others
+     * are. Only the sidecar sets this: for init, an etcd at that address is not another member. */
+    bool includes_own;
+    /* `wanted` is the cluster of our own data, or 0 if there is none. When it changes, the tokens of the previous
+     * cluster are discarded. */
+    bool wanted_is_ours;
+};
+
+struct etcd_status { /* as reported by one member */
+    struct cluster_id cluster;
+    struct member_id member, leader;
+    bool is_learner;
+    uint64_t raft_term, raft_index, raft_applied_index;
+    uint64_t revision; /* of the key-value store; 0 = unknown */
+    int64_t db_size_bytes;
+    int64_t db_in_use_bytes; /* 0 = unknown */
+    struct alarm_members no_space, corrupt;
+    bool is_corrupt;                 /* a CORRUPT alarm is active */
+    struct member_id corrupt_member; /* the member that the alarm names; 0 = none */
+    char version[VERSION_BYTES];
+    /* Target of `etcdctl downgrade enable`; "" = no downgrade is enabled, or etcd is older than 3.6. */
+    char downgrade_to[VERSION_BYTES];
+};
+
+struct etcd_api {
+    /* Polls the endpoints with parallel linearizable reads. Returns false only on a local failure (no memory, no
+     * socket); the cluster state is then LIVE_UNKNOWN. */
+    USHER_MUST_CHECK bool (*poll)(void *self, const struct poll_request *request, struct deadline deadline,
+                                  struct cluster_view *out_view, struct usher_error *err);
+    /* Status of several addresses in parallel. out_known[i] says whether out_statuses[i] was filled. */
+    void (*read_statuses)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                          struct etcd_status *out_statuses, bool *out_known);
+    /* Reads one member's local member list, which needs no quorum. It may be stale, so it never justifies adding or
+     * removing a member. Returns false if there is no valid response. */
+    USHER_MUST_CHECK bool (*read_local_members)(void *self, const char *address, struct deadline deadline,
+                                                struct cluster_id *out_cluster, struct member_id *out_from,
+                                                struct member_list *out_list);
+    /* Reads the peer metrics about `target` from /metrics of each address, in parallel. */
+    void (*read_peer_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings);
+    /* Reads statuses and peer metrics in one round trip. The first address is that of `target`, which has no peer
+     * metrics about itself. */
+    void (*read_statuses_and_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
+                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                                      struct peer_metrics *out_readings);
+    /* Reads the cluster version, such as "3.5": the lowest that any address reports, or "" if none does. It does not
+     * rise while an older member is in the list, responsive or not. */
+    void (*read_cluster_version)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                                 char out[VERSION_BYTES]);
+    /* Reads each member's startup flags, in parallel. What a member does not report stays zeroed. */
+    void (*read_flags)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                       struct member_settings *out);
+    /* Each write goes to one address, without checking which etcd is there; `out` identifies its cluster. */
+    /* `out_list` receives the resulting member list, including the new member; count 0 = etcd returned none. */
+    void (*add_learner)(void *self, const char *address, const struct url_list *peer_urls, struct deadline,
+                        struct etcd_answer *out, struct member_list *out_list);
+    /* For etcd versions without learners. */
+    void (*add_voter)(void *self, const char *address, const struct url_list *peer_urls, struct deadline,
+                      struct etcd_answer *out, struct member_list *out_list);
+    void (*promote)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
+    void (*remove)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
+    void (*update_peer_urls)(void *self, const char *address, struct member_id id, const struct url_list *,
+                             struct deadline,
+                             /* Never call this with an empty list (asserted), or for a learner. */
+                             struct etcd_answer *out);
+    void (*move_leader)(void *self, const char *address, struct member_id to, struct deadline, struct etcd_answer *out);
+    /* Proposes a no-op raft entry (an alarm list request to a voter), to unblock whatever waits for the next entry. */
+    void (*propose_noop)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
+};
+
+#endif

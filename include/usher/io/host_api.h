@@ -1,0 +1,48 @@
+/* Child processes and data on this machine. */
+#ifndef USHER_IO_HOST_API_H
+#define USHER_IO_HOST_API_H
+
+#include "usher/core/cluster/data_health.h"
+#include "usher/core/cluster/member_settings.h"
+#include "usher/core/cluster/taken_snapshot.h"
+#include "usher/core/join/join_facts.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
+
+enum snapshot_progress {
+    SNAPSHOT_PROGRESS_UNKNOWN = 0, /* none was started, or its result was already returned */
+    SNAPSHOT_RUNNING,
+    SNAPSHOT_DONE,
+    SNAPSHOT_FAILED,
+};
+
+enum { RESTORE_STATUS_BYTES = 768 };
+
+struct host_api {
+    /* Starts a child process that saves a snapshot of member `from` to --snapshot-to. The child exits with this
+     * process, or at the deadline. Only one runs at a time. */
+    USHER_MUST_CHECK bool (*begin_snapshot)(void *self, struct member_id from, struct deadline deadline,
+                                            struct usher_error *err);
+    /* Returns the progress without blocking. DONE fills `out`, and FAILED fills err with the child's last error; each
+     * is returned once. */
+    enum snapshot_progress (*poll_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
+    /* Tells the child to exit; its progress becomes FAILED shortly afterwards. */
+    void (*end_snapshot)(void *self);
+    /* Starts `etcd-usher shrink` as a child process, which exits with this process, or at the deadline. Only one runs
+     * at a time. */
+    USHER_MUST_CHECK bool (*begin_defrag)(void *self, struct deadline deadline, struct usher_error *err);
+    /* Returns the result without blocking. TRI_UNKNOWN: running, or not started. TRI_NO: err has its last error. */
+    enum tri (*poll_defrag)(void *self, struct usher_error *err);
+    /* Downloads the snapshot in --restore-from to `path`, where it appears only once it is complete and verified. The
+     * first call starts the download, which runs in the background and may take minutes; each call reports its
+     * progress. A failed download is retried after a delay. Never returns READY: check for the file instead. */
+    enum restore_state (*fetch_snapshot)(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES]);
+    /* Checks the integrity of the data by reading it as etcd would, while no etcd has it open (disk/data_health.h). */
+    enum data_health (*check_data)(const char *data_dir, const char *wal_dir, struct deadline deadline,
+                                   struct usher_error *err);
+    /* Reads the flags of the local etcd from our pod's spec, or from the ETCD_* variables that we share with it. Pass
+     * `out` zeroed; what is unknown stays zeroed. */
+    void (*read_etcd_flags)(void *self, struct deadline deadline, struct etcd_flags *out);
+};
+
+#endif

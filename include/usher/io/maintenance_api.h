@@ -1,0 +1,68 @@
+/* etcd's maintenance and authentication requests, and raw requests. */
+#ifndef USHER_IO_MAINTENANCE_API_H
+#define USHER_IO_MAINTENANCE_API_H
+
+#include "usher/core/cluster/alarms.h"
+#include "usher/core/cluster/etcd_answer.h"
+#include "usher/core/cluster/key_hash.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
+
+/* Receives a snapshot as it is streamed. */
+struct snapshot_sink {
+    void *self;
+    /* Receives the next chunk; `left_bytes` of the database remain. Returns false and sets err to abort. */
+    bool (*take)(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
+};
+
+/* A member's raw HTTP response. */
+struct plain_response {
+    long status;              /* HTTP status; 0 = no complete response, and `text` has the error */
+    struct bounded_text text; /* the caller releases it with bounded_text_done() */
+    /* Optional, set by the caller of a GET: receives the body of a 200 response piece by piece, in place of `text`.
+     * False ends the call. */
+    bool (*take_piece)(void *self, const char *piece, size_t bytes);
+    void *self;
+};
+
+struct maintenance_api {
+    /* Streams a snapshot, byte for byte what `etcdctl snapshot save` writes. For admin commands only. Aborts after 30 s
+     * without data, or on a stop request. Returns true only if the checksum is correct; otherwise sets err, and the
+     * received data is not a snapshot. */
+    USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *taker,
+                                      struct deadline deadline, struct usher_error *err);
+    /* Hashes the keys at `revision`. The member reads all keys and applies no writes meanwhile, so never ask a quorum
+     * at once. */
+    void (*hash_keys)(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                      struct key_hash *out);
+    /* Compacts the key history before `revision`. Returns once this member has freed the pages inside its database
+     * file, even if it refuses with NO_REVISION (already compacted).
+     *
+     * compact and defragment are for admin commands only. Both take minutes on a large database, and return early on a
+     * signal. etcd then continues the operation, as it does after any outcome other than OK or REFUSED. */
+    void (*compact)(void *self, const char *address, uint64_t revision, struct deadline, struct etcd_answer *out);
+    /* Makes all members update their count of free pages shortly afterwards. They do that on a write, so this grants a
+     * lease without keys that expires by itself. */
+    void (*refresh_free_pages)(void *self, const char *address, struct deadline, struct etcd_answer *out);
+    /* Defragments the member's database. The member serves no requests meanwhile. */
+    void (*defragment)(void *self, const char *address, struct deadline, struct etcd_answer *out);
+    /* Clears one alarm; etcd refuses writes until all are cleared. */
+    void (*disarm_alarm)(void *self, const char *address, struct alarm alarm, struct deadline, struct etcd_answer *out);
+    /* Checks whether any member has keys in the v2 API. TRI_NO if one responds and has none. TRI_UNKNOWN if that API is
+     * disabled (the default), even if v2 data remains. */
+    enum tri (*has_v2_keys)(void *self, const char *const *addresses, size_t count, struct deadline deadline);
+    /* Sends one request to one member in etcd's own JSON, for `import-v2` and the maintenance lock. A NULL `body` means
+     * a GET on the v2 API, which may return the whole store. The request may be sent twice, so writes must be
+     * idempotent. */
+    void (*raw_request)(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                        struct plain_response *out);
+    /* Is etcd's authentication enabled? Sends no credentials. */
+    enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
+    /* Creates our user and enables authentication (etcd/auth_state.h). */
+    bool (*enable_auth)(void *self, const char *address, struct deadline deadline, struct usher_error *err);
+    /* Later calls to this address use a token from the etcd there, if that requires one. */
+    void (*renew_token)(void *self, const char *address, struct deadline deadline);
+};
+
+#endif

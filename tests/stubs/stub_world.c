@@ -1,0 +1,326 @@
+#include "stub_world.h"
+
+#include <string.h>
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+/* NOLINTBEGIN(misc-unused-parameters,readability-non-const-parameter): the interfaces fix the signatures */
+
+static bool poll(void *self, const struct poll_request *request, struct deadline deadline,
+                 struct cluster_view *out_view, struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static void read_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                          struct etcd_status *out_statuses, bool *out_known)
+{
+    memset(out_known, 0, count * sizeof *out_known);
+}
+
+static bool read_local_members(void *self, const char *address, struct deadline deadline,
+                               struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
+{
+    return false;
+}
+
+static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings)
+{
+    memset(out_readings, 0, count * sizeof *out_readings);
+}
+
+static void read_statuses_and_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                                      struct peer_metrics *out_readings)
+{
+    memset(out_known, 0, count * sizeof *out_known);
+    memset(out_readings, 0, count * sizeof *out_readings);
+}
+
+static void read_cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                                 char out[VERSION_BYTES])
+{
+}
+
+static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                       struct member_settings *out)
+{
+}
+
+static void add_member(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
+                       struct etcd_answer *out, struct member_list *out_list)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static void change_member(void *self, const char *address, struct member_id id, struct deadline deadline,
+                          struct etcd_answer *out)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static void update_peer_urls(void *self, const char *address, struct member_id id, const struct url_list *peer_urls,
+                             struct deadline deadline, struct etcd_answer *out)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static void send_request(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static bool snapshot(void *self, const char *address, const struct snapshot_sink *taker, struct deadline deadline,
+                     struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                      struct key_hash *out)
+{
+    *out = (struct key_hash){0};
+}
+
+static void compact(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                    struct etcd_answer *out)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static void disarm_alarm(void *self, const char *address, struct alarm alarm, struct deadline deadline,
+                         struct etcd_answer *out)
+{
+    *out = (struct etcd_answer){0};
+}
+
+static enum tri has_v2_keys(void *self, const char *const *addresses, size_t count, struct deadline deadline)
+{
+    return TRI_UNKNOWN;
+}
+
+static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                        struct plain_response *out)
+{
+    out->status = 0;
+    bounded_text_init(&out->text, 1);
+}
+
+static enum tri unknown_of_address(void *self, const char *address, struct deadline deadline) { return TRI_UNKNOWN; }
+
+static bool enable_auth(void *self, const char *address, struct deadline deadline, struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static void renew_token(void *self, const char *address, struct deadline deadline) {}
+
+static void probe(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach)
+{
+    memset(out_reach, 0, count * sizeof *out_reach);
+}
+
+static void resolve_urls(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                         struct resolved_url *out_places)
+{
+    memset(out_places, 0, count * sizeof *out_places);
+}
+
+static bool knows_members(void *self, const char *peer_url, const struct member_list *list, struct deadline deadline)
+{
+    return false;
+}
+
+static void read_certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                              struct certificate_times *out)
+{
+}
+
+static void read_peer_connections(void *self, struct tcp_callers *out) {}
+
+static void identify_ports(void *self, const char *const *urls, size_t count, const struct tls_files *files_or_null,
+                           struct deadline deadline, struct port_answer *out_answers)
+{
+    memset(out_answers, 0, count * sizeof *out_answers);
+}
+
+static bool hold_port(void *self, const char *url, const char *greeting, bool *out_is_taken, struct usher_error *err)
+{
+    *out_is_taken = false;
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static size_t held_port_clients(void *self, char (*out_addresses)[RESOLVED_ADDRESS_BYTES], size_t max) { return 0; }
+
+static void find(void *self, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]) {}
+
+static void read_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                        struct peer_agent *out_neighbours)
+{
+    for (size_t i = 0; i < count; i++)
+        out_neighbours[i] = (struct peer_agent){.word = PEER_AGENT_ABSENT};
+}
+
+static void identify(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                     struct agent_identity *out)
+{
+}
+
+static void read_free_space(void *self, const struct member_list *list, struct deadline deadline,
+                            int64_t out_bytes[MEMBERS_MAX])
+{
+}
+
+static void read_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                           struct reported_snapshot out[MEMBERS_MAX])
+{
+    memset(out, 0, MEMBERS_MAX * sizeof *out);
+}
+
+static void read_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                         struct volume_report *out)
+{
+}
+
+static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
+                              struct termination_report out[MEMBERS_MAX])
+{
+    memset(out, 0, MEMBERS_MAX * sizeof *out);
+}
+
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
+{
+    *out = (struct pod_facts){0};
+}
+
+static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                     struct usher_error *err)
+{
+    *out = (struct stateful_set_facts){0};
+}
+
+static bool find_older_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                               struct older_volumes *out)
+{
+    out->count = 0;
+    return true;
+}
+
+static void record_event(void *self, bool is_warning, const char *reason, const char *message) {}
+
+static void set_interruptible(void *self, bool is_interruptible) {}
+
+static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
+{
+    return SNAPSHOT_PROGRESS_UNKNOWN;
+}
+
+static void end_snapshot(void *self) {}
+
+static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static enum tri poll_defrag(void *self, struct usher_error *err) { return TRI_UNKNOWN; }
+
+static enum restore_state fetch_snapshot(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES])
+{
+    return RESTORE_UNKNOWN;
+}
+
+static enum data_health check_data(const char *data_dir, const char *wal_dir, struct deadline deadline,
+                                   struct usher_error *err)
+{
+    return DATA_HEALTH_UNKNOWN;
+}
+
+static void read_etcd_flags(void *self, struct deadline deadline, struct etcd_flags *out) {}
+
+/* NOLINTEND(misc-unused-parameters,readability-non-const-parameter) */
+
+struct world stub_world(void *self)
+{
+    return (struct world){
+        .self = self,
+        .etcd =
+            {
+                .poll = poll,
+                .read_statuses = read_statuses,
+                .read_local_members = read_local_members,
+                .read_peer_metrics = read_peer_metrics,
+                .read_statuses_and_metrics = read_statuses_and_metrics,
+                .read_cluster_version = read_cluster_version,
+                .read_flags = read_flags,
+                .add_learner = add_member,
+                .add_voter = add_member,
+                .promote = change_member,
+                .remove = change_member,
+                .update_peer_urls = update_peer_urls,
+                .move_leader = change_member,
+                .propose_noop = send_request,
+            },
+        .maintenance =
+            {
+                .snapshot = snapshot,
+                .hash_keys = hash_keys,
+                .compact = compact,
+                .refresh_free_pages = send_request,
+                .defragment = send_request,
+                .disarm_alarm = disarm_alarm,
+                .has_v2_keys = has_v2_keys,
+                .raw_request = raw_request,
+                .auth_is_enabled = unknown_of_address,
+                .enable_auth = enable_auth,
+                .renew_token = renew_token,
+            },
+        .network =
+            {
+                .probe = probe,
+                .resolve_urls = resolve_urls,
+                .port_accepts = unknown_of_address,
+                .knows_members = knows_members,
+                .read_certificates = read_certificates,
+                .read_peer_connections = read_peer_connections,
+                .peer_port_is_dialed = unknown_of_address,
+                .identify_ports = identify_ports,
+                .hold_port = hold_port,
+                .held_port_clients = held_port_clients,
+            },
+        .agents =
+            {
+                .find = find,
+                .read_states = read_states,
+                .identify = identify,
+                .read_free_space = read_free_space,
+                .read_snapshots = read_snapshots,
+                .read_volumes = read_volumes,
+                .read_terminations = read_terminations,
+            },
+        .kube =
+            {
+                .read_pod = read_pod,
+                .read_set = read_set,
+                .find_older_volumes = find_older_volumes,
+                .record_event = record_event,
+                .set_interruptible = set_interruptible,
+            },
+        .host =
+            {
+                .begin_snapshot = begin_snapshot,
+                .poll_snapshot = poll_snapshot,
+                .end_snapshot = end_snapshot,
+                .begin_defrag = begin_defrag,
+                .poll_defrag = poll_defrag,
+                .fetch_snapshot = fetch_snapshot,
+                .check_data = check_data,
+                .read_etcd_flags = read_etcd_flags,
+            },
+    };
+}
