@@ -12,20 +12,13 @@ enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
 
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES])
 {
-    const char *host = strstr(member_url, "://"), *colon = strrchr(member_url, ':');
-    int length;
+    struct url_parts url = url_split(member_url);
+    int host_bytes = (int)url.host.length + (url.is_bracketed ? 2 : 0), length;
 
-    if (port == 0 || host == NULL || colon <= host || strcspn(host + 3, "/?#@") < (size_t)(colon - host - 3))
+    if (port == 0 || url.scheme.length == 0 || !url.has_port || strcspn(url.host.start, "?#@") < url.host.length)
         return false;
-    length = snprintf(out_url, HTTP_URL_BYTES, "http://%.*s:%lu/status?own", (int)(colon - host - 3), host + 3, port);
+    length = snprintf(out_url, HTTP_URL_BYTES, "http://%.*s:%lu/status?own", host_bytes, url.authority.start, port);
     return length > 0 && length < HTTP_URL_BYTES;
-}
-
-/* Returns the port on which this agent listens. Other agents normally use the same one. */
-static unsigned long listen_port(const struct settings *settings)
-{
-    const char *colon = strrchr(settings->listen, ':');
-    return colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
 }
 
 /* Returns NULL unless the reply is a 200 with valid JSON. */
@@ -44,17 +37,11 @@ static uint64_t status_id(const json_t *status, const char *key)
     return text != NULL && id_from_hex(text, &id) ? id : 0;
 }
 
-static unsigned long trailing_port(const char *url)
-{
-    const char *colon = strrchr(url, ':');
-    return colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
-}
-
 /* A container's ports are mapped together: 12379 and 12383 for 2379 and 2383. */
 static unsigned long mapped_agent_port(const char *member_url, const struct settings *settings)
 {
-    unsigned long ours = trailing_port(settings->local_endpoint), listen = listen_port(settings),
-                  theirs = trailing_port(member_url);
+    unsigned long ours = url_port(settings->local_endpoint), listen = url_port(settings->listen),
+                  theirs = url_port(member_url);
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
@@ -63,7 +50,7 @@ static unsigned long mapped_agent_port(const char *member_url, const struct sett
 static void request_status_with(struct http_batch *batch, const char *member_url, const char *argument,
                                 const struct settings *settings, void *tag)
 {
-    const unsigned long ports[] = {listen_port(settings), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
+    const unsigned long ports[] = {url_port(settings->listen), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
     char url[HTTP_URL_BYTES];
     const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = tag};
 

@@ -22,11 +22,11 @@ static void recheck_missing_names(struct cluster_view *view, struct deadline dea
     bool is_rechecked[ENDPOINTS_MAX] = {false};
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
-        const char *host = strstr(view->endpoints[i].address, "://");
+        struct url_parts url = url_split(view->endpoints[i].address);
         char text[URL_BYTES];
-        if (view->endpoints[i].reach != REACH_NO_NAME || host == NULL)
+        if (view->endpoints[i].reach != REACH_NO_NAME || url.scheme.length == 0)
             continue;
-        snprintf(text, sizeof text, "dns:%.*s", (int)strcspn(host + 3, "/"), host + 3);
+        snprintf(text, sizeof text, "dns:%.*s", (int)url.authority.length, url.authority.start);
         jobs[i] = resolve_start(text, false);
         is_rechecked[i] = true;
     }

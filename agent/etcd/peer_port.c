@@ -10,7 +10,7 @@
 #include "usher/etcd/resolve.h"
 
 /* Normalizes IPv4-mapped addresses: "::ffff:10.0.0.1" becomes 10.0.0.1. */
-static void add_address(struct resolved_url *place, const char *host, const char *port)
+static void add_address(struct resolved_url *place, const char *host, int port)
 {
     char *out;
     bool is_mapped = strncmp(host, "::ffff:", 7) == 0 && strchr(host, '.') != NULL;
@@ -19,7 +19,7 @@ static void add_address(struct resolved_url *place, const char *host, const char
     if (place->count == RESOLVED_ADDRESSES_MAX)
         return;
     out = place->address[place->count];
-    length = snprintf(out, RESOLVED_ADDRESS_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%s" : "%s:%s",
+    length = snprintf(out, RESOLVED_ADDRESS_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%d" : "%s:%d",
                       is_mapped ? host + 7 : host, port);
     if (length > 0 && length < RESOLVED_ADDRESS_BYTES)
         place->count++;
@@ -28,34 +28,23 @@ static void add_address(struct resolved_url *place, const char *host, const char
 /* The resolver also accepts IP addresses, and returns them in a canonical form that can be compared. */
 static struct resolve_job *start_lookup(const char *url)
 {
-    const char *host = strstr(url, "://"), *colon;
+    struct url_parts parts = url_split(url);
     char text[URL_BYTES];
-    size_t host_bytes;
-    int port, length;
+    int length;
 
-    if (host == NULL)
+    if (parts.scheme.length == 0 || parts.port <= 0)
         return NULL;
-    host += 3;
-    colon = strrchr(host, ':');
-    port = colon != NULL ? (int)strtol(colon + 1, NULL, 10) : 0;
-    if (port <= 0 || port > UINT16_MAX)
-        return NULL;
-    host_bytes = (size_t)(colon - host);
-    if (host_bytes > 2 && host[0] == '[' && host[host_bytes - 1] == ']')
-        host++, host_bytes -= 2;
-    length = snprintf(text, sizeof text, "dns:%.*s:%d", (int)host_bytes, host, port);
+    length = snprintf(text, sizeof text, "dns:%.*s:%d", (int)parts.host.length, parts.host.start, parts.port);
     return length > 0 && (size_t)length < sizeof text ? resolve_start(text, false) : NULL;
 }
 
 static void add_addresses(const struct resolved *resolved, struct resolved_url *place)
 {
     for (size_t i = 0; i < resolved->count; i++) {
+        struct url_parts url = url_split(resolved->urls[i]);
         char host[NI_MAXHOST];
-        const char *from = strstr(resolved->urls[i], "://") + 3, *colon = strrchr(from, ':');
-        bool has_brackets = from[0] == '[';
-        snprintf(host, sizeof host, "%.*s", (int)(colon - from) - (has_brackets ? 2 : 0),
-                 from + (has_brackets ? 1 : 0));
-        add_address(place, host, colon + 1);
+        url_span_copy(url.host, host, sizeof host);
+        add_address(place, host, url.port);
     }
 }
 

@@ -100,14 +100,15 @@ static void try_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct poll_state *poll = probe->poll;
     struct tag *tag = &poll->tags[probe - poll->probes][ASK_OTHER_SCHEME];
-    const char *address = probe->endpoint->address, *rest = strstr(address, "://");
-    bool has_tls = strncmp(address, "https", 5) == 0;
+    const char *address = probe->endpoint->address;
+    struct url_parts parts = url_split(address);
     char other[URL_BYTES], url[HTTP_URL_BYTES];
     struct http_request request;
 
-    if (rest == NULL)
+    if (parts.scheme.length == 0)
         return;
-    snprintf(other, sizeof other, "%s%.*s", has_tls ? "http" : "https", URL_BYTES - 6, rest);
+    snprintf(other, sizeof other, "%s%.*s", url_is_https(address) ? "http" : "https", URL_BYTES - 6,
+             address + parts.scheme.length);
     request = etcd_client_request(poll->client, other, "/version", NULL, url);
     *tag = (struct tag){probe, ASK_OTHER_SCHEME};
     request.authorization = NULL;
@@ -123,7 +124,7 @@ static void on_other_scheme_reply(struct probe *probe, const struct http_reply *
 
     if (probe->access != REASON_UNKNOWN)
         return;
-    if (strncmp(probe->endpoint->address, "https", 5) == 0)
+    if (url_is_https(probe->endpoint->address))
         probe->access = has_answered && reply->status == 200 ? REASON_ACCESS_WITHOUT_TLS : REASON_UNKNOWN;
     else if (has_answered || reply->distrust != HTTP_DISTRUST_UNKNOWN)
         probe->access = REASON_ACCESS_WANTS_TLS;

@@ -58,23 +58,12 @@ static enum reach reach_of(int error)
 /* Extracts HOST and PORT from scheme://HOST:PORT[/]. Strips the brackets of an IPv6 address. */
 static bool split_url(const char *url, char host[URL_BYTES], char port[8])
 {
-    const char *from = strstr(url, "://"), *end, *colon;
+    struct url_parts parts = url_split(url);
 
-    if (from == NULL || strlen(url) >= URL_BYTES)
+    if (parts.scheme.length == 0 || parts.port < 0 || strlen(url) >= URL_BYTES)
         return false;
-    from += 3;
-    end = from + strcspn(from, "/");
-    colon = memrchr(from, ':', (size_t)(end - from));
-    if (colon == NULL || end - colon < 2 || end - colon > 6)
-        return false;
-    snprintf(port, 8, "%.*s", (int)(end - colon - 1), colon + 1);
-    if (strtoul(port, NULL, 10) > UINT16_MAX) /* getaddrinfo would take it modulo 65536 */
-        return false;
-    if (*from == '[' && colon[-1] == ']')
-        snprintf(host, URL_BYTES, "%.*s", (int)(colon - from - 2), from + 1);
-    else
-        snprintf(host, URL_BYTES, "%.*s", (int)(colon - from), from);
-    return true;
+    snprintf(port, 8, "%hu", (uint16_t)parts.port);
+    return url_span_copy(parts.host, host, URL_BYTES);
 }
 
 static void start_connect(struct probes *probes, size_t url, const struct addrinfo *address)

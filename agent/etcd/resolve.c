@@ -39,11 +39,11 @@ static void release_job(struct resolve_job *job)
     free(job);
 }
 
-static void add_url(struct resolved *result, const char *scheme, const char *host, const char *port, const char *name)
+static void add_url(struct resolved *result, const char *scheme, const char *host, int port, const char *name)
 {
     if (result->count >= RESOLVED_MAX)
         return;
-    snprintf(result->urls[result->count], URL_BYTES, strchr(host, ':') != NULL ? "%s://[%s]:%s" : "%s://%s:%s", scheme,
+    snprintf(result->urls[result->count], URL_BYTES, strchr(host, ':') != NULL ? "%s://[%s]:%d" : "%s://%s:%d", scheme,
              host, port);
     snprintf(result->names[result->count], NAME_BYTES, "%s", name);
     result->count++;
@@ -58,24 +58,22 @@ static enum resolve_outcome failed_name(struct resolve_job *job, const char *nam
 
 static enum resolve_outcome resolve_name(struct resolve_job *job, const char *spec)
 {
-    const char *colon = strrchr(spec, ':');
+    struct url_parts parts = url_split(spec);
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
     char name[NAME_BYTES];
     int status;
 
-    if (colon == NULL || (size_t)(colon - spec) >= sizeof name) {
+    if (parts.port < 0 || !url_span_copy(parts.host, name, sizeof name)) {
         usher_error_set(&job->err, "not of the form dns:NAME:PORT");
         return RESOLVE_UNANSWERED;
     }
-    memcpy(name, spec, (size_t)(colon - spec));
-    name[colon - spec] = '\0';
     status = getaddrinfo(name, NULL, &hints, &found);
     if (status != 0)
         return failed_name(job, name, status);
     for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
         char host[NI_MAXHOST];
         if (getnameinfo(at->ai_addr, at->ai_addrlen, host, sizeof host, NULL, 0, NI_NUMERICHOST) == 0)
-            add_url(&job->result, job->uses_tls ? "https" : "http", host, colon + 1, name);
+            add_url(&job->result, job->uses_tls ? "https" : "http", host, parts.port, name);
     }
     freeaddrinfo(found);
     return job->result.count > 0 ? RESOLVE_FOUND : failed_name(job, name, EAI_NODATA);
@@ -101,13 +99,12 @@ static enum resolve_outcome resolve_service(struct resolve_job *job, const char 
         return failed_query(job, query, length < 0 ? h_errno : NO_RECOVERY);
     for (int i = 0; i < ns_msg_count(message, ns_s_an); i++) {
         ns_rr record;
-        char target[NS_MAXDNAME], port[8];
+        char target[NS_MAXDNAME];
         if (ns_parserr(&message, ns_s_an, i, &record) != 0 || ns_rr_type(record) != ns_t_srv || ns_rr_rdlen(record) < 7)
             continue;
         if (dn_expand(ns_msg_base(message), ns_msg_end(message), ns_rr_rdata(record) + 6, target, sizeof target) < 0)
             continue;
-        snprintf(port, sizeof port, "%u", (unsigned)ns_get16(ns_rr_rdata(record) + 4));
-        add_url(&job->result, scheme, target, port, target);
+        add_url(&job->result, scheme, target, (int)ns_get16(ns_rr_rdata(record) + 4), target);
     }
     return job->result.count > 0 ? RESOLVE_FOUND : failed_query(job, query, NO_DATA);
 }

@@ -3,10 +3,11 @@
 #include <string.h>
 
 #include "usher/core/fnv1a.h"
+#include "usher/core/net/url.h"
 
 uint64_t host_fingerprint(const char *url)
 {
-    const char *host = strstr(url, "://"), *end = host == NULL ? url : host + 3 + strcspn(host + 3, "/");
+    const char *end = url_split(url).path;
 
     return fnv1a(FNV1A_INITIAL, url, (size_t)(end - url));
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "usher/core/net/url.h"
 #include "usher/util/deadline.h"
 #include "usher/util/text_file.h"
 
@@ -55,7 +56,7 @@ struct tls_set *tls_memory_set(struct tls_memory *memory, const struct http_requ
 {
     struct tls_set *set;
 
-    if (request->tls == NULL || strncmp(request->url, "https://", 8) != 0)
+    if (request->tls == NULL || !url_is_https(request->url))
         return NULL;
     for (size_t i = 0; i < memory->set_count; i++)
         if (memory->sets[i].files.ca_file == request->tls->ca_file)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/core/net/url.h"
+
 enum { GRPC_MARGIN_MS = 50, GRPC_REFUSED = 500 };
 /* libcurl 7.88 reads 32 KB at a time, and delays data that does not fit its receive buffer until the next event. */
 enum { GRPC_BUFFER_BYTES = 64 * 1024 };
@@ -90,19 +92,13 @@ static bool add_header(struct transfer *transfer, const char *line)
 /* Puts the name to verify in the URL, and directs the connection to the real host. */
 static bool use_server_name(struct transfer *transfer, const char *url, const char *server_name)
 {
-    const char *host = strstr(url, "://"), *path, *port;
+    struct url_parts parts = url_split(url);
     char rewritten[HTTP_URL_BYTES], target[HTTP_URL_BYTES];
 
-    if (host == NULL)
+    if (parts.port < 0)
         return false;
-    host += 3;
-    path = host + strcspn(host, "/");
-    for (port = path; port > host && *port != ':' && *port != ']';)
-        port--;
-    if (*port != ':')
-        return false;
-    snprintf(rewritten, sizeof rewritten, "https://%s%s", server_name, port);
-    snprintf(target, sizeof target, "::%.*s", (int)(path - host), host);
+    snprintf(rewritten, sizeof rewritten, "https://%s:%d%s", server_name, parts.port, parts.path);
+    snprintf(target, sizeof target, "::%.*s", (int)parts.authority.length, parts.authority.start);
     transfer->connect_to = curl_slist_append(NULL, target);
     return transfer->connect_to != NULL &&
            curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_TO, transfer->connect_to) == CURLE_OK &&
@@ -124,7 +120,7 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
 {
     CURL *easy = transfer->easy;
 
-    if (strncmp(url, "https://", 8) != 0)
+    if (!url_is_https(url))
         return true;
     if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_ssl_context) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, transfer) != CURLE_OK)
@@ -212,8 +208,7 @@ static bool set_grpc(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;
     CURL *easy = transfer->easy;
-    long version =
-        strncmp(request->url, "https://", 8) == 0 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
+    long version = url_is_https(request->url) ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
 
     bounded_text_reset(&transfer->question);
     return grpc_write(request->grpc, request->body, &transfer->question) &&
@@ -244,13 +239,13 @@ static bool set_authorization(struct transfer *transfer)
 static bool set_url(struct transfer *transfer)
 {
     const struct http_request *request = &transfer->request;
-    const char *host = strstr(request->url, "://");
+    struct url_parts parts = url_split(request->url);
     char url[HTTP_URL_BYTES];
     int length = snprintf(url, sizeof url, "%s", request->url);
 
-    if (transfer->speaks_grpc && host != NULL)
-        length = snprintf(url, sizeof url, "%.*s%s", (int)(host + 3 + strcspn(host + 3, "/") - request->url),
-                          request->url, request->grpc->path);
+    if (transfer->speaks_grpc && parts.scheme.length > 0)
+        length =
+            snprintf(url, sizeof url, "%.*s%s", (int)(parts.path - request->url), request->url, request->grpc->path);
     return length > 0 && (size_t)length < sizeof url &&
            curl_easy_setopt(transfer->easy, CURLOPT_URL, url) == CURLE_OK && set_tls(transfer, url, request->tls);
 }

@@ -6,12 +6,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "launcher.h"
 #include "usher/core/join/trial_protocol.h"
+#include "usher/core/net/url.h"
 
 enum { HOST_BYTES = 128, ADDRESSES_MAX = 64 };
 
@@ -24,24 +24,19 @@ struct listeners {
 /* Parses "HOST:PORT". False if the host is neither an IP address nor localhost, which etcd rejects too. */
 static bool read_address(const char *host, struct sockaddr_storage *out, socklen_t *out_length)
 {
-    const char *colon = strrchr(host, ':');
+    struct url_parts parts = url_split(host);
     struct sockaddr_in *four = (struct sockaddr_in *)out;
     struct sockaddr_in6 *six = (struct sockaddr_in6 *)out;
-    size_t host_length = colon != NULL ? (size_t)(colon - host) : 0;
+    in_port_t port = htons(url_port(host));
     char text[HOST_BYTES];
-    in_port_t port;
 
-    if (host_length == 0 || host_length >= sizeof text)
+    if (!parts.has_port || !url_span_copy(parts.host, text, sizeof text))
         return false;
-    memcpy(text, host, host_length);
-    text[host_length] = '\0';
-    port = htons((in_port_t)read_digits(colon + 1, NULL));
     *out = (struct sockaddr_storage){0};
-    if (text[0] == '[') {
-        text[host_length - 1] = '\0';
+    if (parts.is_bracketed) {
         *six = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = port};
         *out_length = sizeof *six;
-        return inet_pton(AF_INET6, text + 1, &six->sin6_addr) == 1;
+        return inet_pton(AF_INET6, text, &six->sin6_addr) == 1;
     }
     *four = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port};
     *out_length = sizeof *four;
@@ -96,17 +91,19 @@ static const char *loopback_for(struct listeners *listeners, const char *host)
 /* The replacement for one listen URL. A malformed URL is returned unchanged, so that etcd reports the error. */
 static enum trial_setup move_url(struct listeners *listeners, char *url, const char *flag, const char **out_url)
 {
-    bool is_unix = strncasecmp(url, "unix://", 7) == 0 || strncasecmp(url, "unixs://", 8) == 0;
-    bool is_http = strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0;
-    const char *host = is_unix || is_http ? strstr(url, "://") + 3 : "", *loopback;
+    struct url_parts parts = url_split(url);
+    bool is_plain = url_span_is(parts.scheme, "http") || url_span_is(parts.scheme, "unix");
+    bool is_unix = url_span_is(parts.scheme, "unix") || url_span_is(parts.scheme, "unixs");
+    bool is_http = url_span_is(parts.scheme, "http") || url_span_is(parts.scheme, "https");
+    const char *host = parts.authority.start, *loopback; /* includes the path of a Unix socket */
 
     *out_url = url;
-    if (!is_unix && (!is_http || strchr(host, '/') != NULL))
+    if (!is_unix && (!is_http || parts.path[0] != '\0'))
         return TRIAL_READY;
     if (is_http && !can_bind(listeners, url, host, flag))
         return TRIAL_CANNOT_START;
     loopback = loopback_for(listeners, host);
-    *out_url = loopback != NULL ? join3(url[4] == ':' ? "http://" : "https://", loopback, "") : NULL;
+    *out_url = loopback != NULL ? join3(is_plain ? "http://" : "https://", loopback, "") : NULL;
     return *out_url != NULL ? TRIAL_READY : TRIAL_NOT_POSSIBLE;
 }
 

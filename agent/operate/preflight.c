@@ -43,12 +43,7 @@ void preflight_init(struct preflight *preflight, const struct settings *settings
 
 static void host_of(const struct url_list *urls, char out[URL_BYTES])
 {
-    const char *host = urls->count > 0 ? strstr(urls->url[0], "://") + 3 : "";
-
-    if (host[0] == '[')
-        snprintf(out, URL_BYTES, "%.*s", (int)strcspn(host + 1, "]"), host + 1);
-    else
-        snprintf(out, URL_BYTES, "%.*s", (int)strcspn(host, ":/"), host);
+    url_span_copy(url_split(urls->count > 0 ? urls->url[0] : "").host, out, URL_BYTES);
 }
 
 /* The handshake with the members also needs the key and the CA. */
@@ -84,8 +79,7 @@ static void read_certificates(struct preflight *preflight)
 /* Uses plain HTTP even if etcd will use TLS, because the expected response is from preflight's own listener. */
 static void to_plain_http(const char *url, char out[URL_BYTES])
 {
-    const char *rest = strstr(url, "://");
-    snprintf(out, URL_BYTES, "http%.*s", URL_BYTES - 5, rest != NULL ? rest : "");
+    snprintf(out, URL_BYTES, "http://%.*s", URL_BYTES - 8, url_split(url).authority.start);
 }
 
 /* Returns true if `init` has allowed the local etcd to start, which then needs the port. */

@@ -3,10 +3,11 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "usher/core/net/url.h"
 
 enum { BACKLOG = 1024 }; /* if it is full, a client retries after a second: too late for a probe */
 
@@ -21,37 +22,15 @@ static bool bad_address(const char *text, struct usher_error *err)
     return false;
 }
 
-static bool port_parse(const char *text, uint16_t *out_port)
-{
-    size_t length = strlen(text);
-    if (length < 1 || length > 5 || strspn(text, "0123456789") != length)
-        return false;
-    unsigned long value = strtoul(text, NULL, 10);
-    if (value > UINT16_MAX)
-        return false;
-    *out_port = (uint16_t)value;
-    return true;
-}
-
 bool listen_address_parse(const char *text, struct listen_address *out_address, struct usher_error *err)
 {
-    struct listen_address address = {.host = ""};
-    const char *colon = strrchr(text, ':');
-    if (!colon || !port_parse(colon + 1, &address.port))
+    struct url_parts parts = url_split(text);
+    struct listen_address address = {.port = url_port(text), .is_ipv6 = parts.is_bracketed};
+
+    if (parts.scheme.length > 0 || parts.path[0] != '\0' || parts.port < 0 ||
+        !url_span_copy(parts.host, address.host, sizeof address.host))
         return bad_address(text, err);
-    const char *host = text;
-    size_t host_length = (size_t)(colon - text);
-    if (host_length > 0 && host[0] == '[') {
-        if (host_length < 3 || host[host_length - 1] != ']')
-            return bad_address(text, err);
-        host++;
-        host_length -= 2;
-        address.is_ipv6 = true;
-    }
-    if (host_length >= sizeof address.host)
-        return bad_address(text, err);
-    memcpy(address.host, host, host_length);
-    if (host_length > 0) {
+    if (parts.host.length > 0 || parts.is_bracketed) {
         unsigned char bytes[sizeof(struct in6_addr)];
         if (inet_pton(address.is_ipv6 ? AF_INET6 : AF_INET, address.host, bytes) != 1)
             return bad_address(text, err);

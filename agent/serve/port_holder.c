@@ -66,16 +66,14 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 static int bind_at(const char *url, const struct resolved_url *place)
 {
     struct listen_address address;
-    const char *colon = strrchr(url, ':');
-    char port[8] = "";
+    char port[16];
 
     if (place->count == 1 && listen_address_parse(place->address[0], &address, NULL)) {
         int fd = listen_address_bind(&address);
         if (fd >= 0 || errno != EADDRNOTAVAIL)
             return fd;
     }
-    if (colon != NULL)
-        snprintf(port, sizeof port, "%.*s", (int)strcspn(colon, "/"), colon);
+    snprintf(port, sizeof port, ":%d", url_split(url).port);
     errno = EINVAL;
     return listen_address_parse(port, &address, NULL) ? listen_address_bind(&address) : -1;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/core/net/url.h"
 #include "usher/core/sidecar/quorum.h"
 
 struct location {            /* for "http://etcd-0.db.west.example:2380": */
@@ -29,13 +30,12 @@ static void cut_number(char *label)
 
 static void read_location(const struct site_member *member, struct location *out)
 {
-    const char *host = strstr(member->peer_url, "://");
-    size_t length = host != NULL ? strcspn(host + 3, ":/") : 0;
+    struct url_parts url = url_split(member->peer_url);
     char *dot;
 
     *out = (struct location){.is_ours = member->slot[0] != '\0'};
-    snprintf(out->stem, NAME_BYTES, "%.*s", (int)length, host != NULL ? host + 3 : "");
-    if (out->stem[strspn(out->stem, "0123456789.")] == '\0' || out->stem[0] == '[')
+    url_span_copy(url.host, out->stem, NAME_BYTES);
+    if (url.scheme.length == 0 || !url_host_is_name(&url))
         snprintf(out->stem, NAME_BYTES, "%s", member->name[0] != '\0' ? member->name : member->slot);
     else if ((dot = strchr(out->stem, '.')) != NULL) {
         snprintf(out->domain, NAME_BYTES, "%s", dot + 1);

@@ -64,20 +64,6 @@ bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err)
     return usher_error_set(err, "%s", allowed);
 }
 
-static bool is_port(const char *text, size_t length)
-{
-    unsigned value = 0;
-
-    if (length == 0 || length > 5)
-        return false;
-    for (size_t i = 0; i < length; i++) {
-        if (text[i] < '0' || text[i] > '9')
-            return false;
-        value = value * 10 + (unsigned)(text[i] - '0');
-    }
-    return value >= 1 && value <= 65535;
-}
-
 /* Checks the characters of a host or DNS name. */
 static bool is_host_text(const char *text, size_t length)
 {
@@ -90,28 +76,17 @@ static bool is_host_text(const char *text, size_t length)
 /* Accepts http(s)://HOST:PORT with an optional trailing slash. HOST is a name, an IPv4 address or [IPv6]. */
 bool url_is_valid(const char *url)
 {
-    const char *host, *colon, *end;
+    struct url_parts parts = url_split(url);
+    struct url_span host = parts.host;
 
-    if (strncmp(url, "http://", 7) == 0)
-        host = url + 7;
-    else if (strncmp(url, "https://", 8) == 0)
-        host = url + 8;
-    else
+    if (strncmp(url, "http://", 7) != 0 && !url_is_https(url))
         return false;
-    end = host + strcspn(host, "/");
-    if (end[0] == '/' && end[1] != '\0')
+    if (parts.port <= 0 || (parts.path[0] != '\0' && strcmp(parts.path, "/") != 0) ||
+        !is_host_text(host.start, host.length))
         return false;
-    if (host[0] == '[') {
-        colon = memchr(host, ']', (size_t)(end - host));
-        if (colon == NULL || colon - host < 3)
-            return false;
-        colon++;
-    } else {
-        colon = memchr(host, ':', (size_t)(end - host));
-    }
-    if (colon == NULL || colon >= end || *colon != ':' || !is_host_text(host, (size_t)(colon - host)))
-        return false;
-    return is_port(colon + 1, (size_t)(end - colon - 1));
+    if (parts.is_bracketed)
+        return host.length >= strlen("::") && memchr(host.start, ']', host.length) == NULL;
+    return host.start[0] != '[' && memchr(host.start, ':', host.length) == NULL;
 }
 
 /* Splits at commas; blanks around an entry are dropped, empty entries skipped. */
@@ -168,6 +143,14 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
     return true;
 }
 
+/* Accepts NAME:PORT. */
+static bool is_name_and_port(const char *text)
+{
+    struct url_parts parts = url_split(text);
+    return parts.scheme.length == 0 && parts.path[0] == '\0' && parts.port > 0 &&
+           is_host_text(parts.host.start, parts.host.length);
+}
+
 struct endpoints {
     size_t count;
     char (*texts)[URL_BYTES];
@@ -177,11 +160,8 @@ static bool add_endpoint(void *self, const char *entry, struct usher_error *err)
 {
     struct endpoints *endpoints = self;
     bool is_dns = strncmp(entry, "dns:", 4) == 0, is_srv = strncmp(entry, "srv:", 4) == 0;
-    const char *port = is_dns ? strrchr(entry + 4, ':') : NULL;
 
-    if (strlen(entry) >= URL_BYTES ||
-        (is_dns && (port == NULL || !is_host_text(entry + 4, (size_t)(port - entry - 4)) ||
-                    !is_port(port + 1, strlen(port + 1)))) ||
+    if (strlen(entry) >= URL_BYTES || (is_dns && !is_name_and_port(entry + 4)) ||
         (is_srv && !is_host_text(entry + 4, strlen(entry + 4))) || (!is_dns && !is_srv && !url_is_valid(entry)))
         return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN");
     if (endpoints->count >= ENDPOINT_TEXTS_MAX)

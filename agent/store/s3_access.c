@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "store_parts.h"
+#include "usher/core/net/url.h"
 #include "usher/util/text_file.h"
 
 static bool read_region(const char *text, char out[S3_REGION_BYTES], struct usher_error *err)
@@ -98,24 +99,24 @@ static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, e
 static bool read_endpoint(const char *bucket, const char *text, enum s3_addressing addressing, struct s3_access *out,
                           struct usher_error *err)
 {
-    const char *host = strstr(text, "://"), *path;
+    struct url_parts url = url_split(text);
+    const char *host = url.authority.start, *path = url.path;
+    bool is_https = url_span_is(url.scheme, "https");
     size_t length = strlen(text);
     struct endpoint endpoint;
 
-    if (host == NULL || (strncasecmp(text, "http://", 7) != 0 && strncasecmp(text, "https://", 8) != 0))
+    if (!is_https && !url_span_is(url.scheme, "http"))
         return store_refuse(
             err, "the S3 endpoint does not begin with http:// or https://",
             "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, without quotes");
-    host += 3;
     while (length > 0 && text[length - 1] == '/')
         length--;
-    path = host + strcspn(host, "/");
     if (path == host || strpbrk(host, "@?#\\\"' \t\r\n") != NULL)
         return store_refuse(err, "the S3 endpoint is not a valid URL",
                             "set --s3-endpoint to http(s)://HOST:PORT, without credentials or a bucket name");
-    endpoint = (struct endpoint){.scheme = strncasecmp(text, "https", 5) == 0 ? "https://" : "http://",
+    endpoint = (struct endpoint){.scheme = is_https ? "https://" : "http://",
                                  .host = host,
-                                 .host_bytes = (size_t)(path - host),
+                                 .host_bytes = url.authority.length,
                                  .path = path,
                                  .path_bytes = text + length > path ? (size_t)(text + length - path) : 0};
     return address_of_endpoint(bucket, &endpoint, addressing, out, err);

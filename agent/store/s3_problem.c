@@ -6,6 +6,7 @@
 
 #include "s3_call.h"
 #include "s3_xml.h"
+#include "usher/core/net/url.h"
 #include "usher/util/text_parts.h"
 
 enum { S3_MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
@@ -295,14 +296,12 @@ static const char *proxy_variable(const struct s3_call *call)
  * host it dialed. */
 static bool dialed_another_host(const struct s3_call *call)
 {
-    const char *host = call->access->host, *end = strrchr(host, ']'), *port = strchr(end != NULL ? end : host, ':');
-    const char *usual_port = strncmp(call->access->base, "https", 5) == 0 ? "443" : "80";
+    struct url_parts server = url_split(call->access->host);
+    int default_port = url_is_https(call->access->base) ? 443 : 80;
     char direct[S3_URL_BYTES + 32];
 
-    end = end != NULL ? end : host + strcspn(host, ":");
-    host += host[0] == '[' ? 1 : 0;
-    snprintf(direct, sizeof direct, "connect to %.*s port %s", (int)(end - host), host,
-             port != NULL ? port + 1 : usual_port);
+    snprintf(direct, sizeof direct, "connect to %.*s port %d", (int)server.host.length, server.host.start,
+             server.has_port ? server.port : default_port);
     return strstr(call->problem, "connect to ") != NULL && strcasestr(call->problem, direct) == NULL;
 }
 

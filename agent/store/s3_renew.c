@@ -7,6 +7,7 @@
 
 #include "s3_call.h"
 #include "store_parts.h"
+#include "usher/core/net/url.h"
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"
 
@@ -64,7 +65,7 @@ static const struct {
 static bool fail(const struct attempt *attempt, const char *seen, const char *next, struct usher_error *err)
 {
     const struct s3_identity *identity = &attempt->access->identity;
-    const char *scheme_end = strstr(identity->url, "//"), *host = scheme_end != NULL ? scheme_end + 2 : "";
+    const char *host = url_split(identity->url).authority.start;
 
     return usher_error_set(err, "cannot get credentials for %.200s from %s at %.*s" TEXT_SEEN "%s" TEXT_NEXT "%s",
                            s3_identity_name(identity), services[identity->kind].name, (int)strcspn(host, "/?#"), host,

@@ -293,6 +293,22 @@ static void feed_packed(const char *bytes, size_t length)
     fuzz_require(!bare_database_detected(&file) || length % 512 == 0, "a file with a checksum is not a bare database");
 }
 
+static void feed_url(const char *bytes, size_t length)
+{
+    struct url_parts url = url_split(bytes);
+    const char *authority_end = url.authority.start + url.authority.length;
+    char host[16];
+
+    fuzz_require(url.scheme.start == bytes && bytes + url.scheme.length <= url.authority.start &&
+                     url.authority.start <= url.host.start && url.host.length <= url.authority.length &&
+                     url.host.start + url.host.length <= authority_end && authority_end == url.path &&
+                     url.path <= bytes + length,
+                 "the parts are in order, and inside the text");
+    fuzz_require(url.port >= -1 && url.port <= UINT16_MAX && (url.has_port || url.port == -1), "the port is in range");
+    fuzz_require(url_span_copy(url.host, host, sizeof host) == url_span_is(url.host, host), "truncation is reported");
+    fuzz_require(!url_has_host_of(bytes, "http://a:1") || url_host_is_name(&url), "only a name matches a name");
+}
+
 const struct fuzz_target fuzz_host[] = {
     {"clients", feed_clients, {"unit/proc-net"}, NULL},
     {"status for people", feed_status, {"fuzz/corpus/status"}, NULL},
@@ -304,6 +320,7 @@ const struct fuzz_target fuzz_host[] = {
     {"permits", feed_permits, {"fuzz/corpus/permits"}, NULL},
     {"typed values", feed_typed, {"fuzz/corpus/typed"}, NULL},
     {"places", feed_place, {"fuzz/corpus/places"}, NULL},
+    {"URLs", feed_url, {"fuzz/corpus/urls"}, NULL},
     {"S3", feed_s3, {"fuzz/corpus/s3"}, NULL},
     {"credential services", feed_identity, {"fuzz/corpus/identity"}, NULL},
     {"cgroup", feed_cgroup, {"fuzz/corpus/cgroup"}, NULL},

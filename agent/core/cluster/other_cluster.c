@@ -21,12 +21,8 @@ static bool contains(const struct former_clusters *former, struct cluster_id clu
 
 static bool has_ip_host(const char *url)
 {
-    const char *host = strstr(url, "://");
-
-    if (host == NULL)
-        return false;
-    host += strlen("://");
-    return host[0] == '[' || host[strspn(host, "0123456789.")] == ':';
+    struct url_parts parts = url_split(url);
+    return parts.scheme.length > 0 && parts.has_port && !url_host_is_name(&parts);
 }
 
 /* The same name and peer URL identify a member, except for a pod IP: any namespace can have an etcd-0. There the other

@@ -2,18 +2,7 @@
 
 #include <string.h>
 
-/* Returns the URL from its port's colon on, so that the scheme is ignored. Returns NULL if there is no port. */
-static const char *port_of(const char *url)
-{
-    const char *colon = strrchr(url, ':');
-    return colon != NULL && colon[1] != '/' ? colon : NULL;
-}
-
-static bool is_same_port(const char *a, const char *b)
-{
-    const char *port_a = port_of(a), *port_b = port_of(b);
-    return port_a != NULL && port_b != NULL && url_equals(port_a, port_b);
-}
+static bool is_same_port(const char *a, const char *b) { return url_port(a) != 0 && url_port(a) == url_port(b); }
 
 /* Tests the literal URL, not its addresses: a machine's own name may resolve to 127.0.1.1 on that machine only. */
 static bool is_local(const char *url)

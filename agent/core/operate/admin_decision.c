@@ -40,11 +40,13 @@ struct admin_decision admin_transfer_leader(const struct cluster_view *view, enu
 /* "http://etcd-0.west:2380" has the host "etcd-0.west", with or without the port. */
 static bool has_host(const char *url, const char *word)
 {
-    const char *host = strstr(url, "://");
+    struct url_parts parts = url_split(url);
+    const char *address = parts.authority.start;
     size_t length = strlen(word);
 
-    return host != NULL && length > 0 && strncmp(host + 3, word, length) == 0 &&
-           (host[3 + length] == ':' || host[3 + length] == '\0');
+    if (parts.scheme.length == 0 || length == 0 || strncmp(address, word, length) != 0)
+        return false;
+    return address[length] == '\0' || (address[length] == ':' && length >= parts.host.length);
 }
 
 static bool has_address(const struct member *member, const char *word)

@@ -91,10 +91,7 @@ static struct migrate_decision transfer_leader(const struct migrate_facts *facts
 
 static bool url_leads_to(const char *url, const char *host, size_t length)
 {
-    const char *at = strstr(url, "://");
-
-    at = at == NULL ? url : at + 3;
-    at += *at == '[' ? 1 : 0;
+    const char *at = url_split(url).host.start;
     return length > 0 && strncmp(at, host, length) == 0 && strchr(".:/]", at[length]) != NULL;
 }
 

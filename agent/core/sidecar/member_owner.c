@@ -63,7 +63,7 @@ static bool has_record(const struct member_owners *owners)
 /* True if the domain after the pod name is local to our Kubernetes cluster: "etcd.space.svc:2380" or "etcd:2380". */
 static bool is_cluster_local(const char *domain)
 {
-    size_t length = strcspn(domain, ":/");
+    size_t length = url_split(domain).host.length;
     const char *service = strstr(domain, ".svc");
 
     if (memchr(domain, '.', length) == NULL)
@@ -74,12 +74,13 @@ static bool is_cluster_local(const char *domain)
 /* Returns "1.peers:2380" for "http://etcd-1.peers:2380", or NULL if the URL is not that of a pod of the set. */
 static const char *after_name(const char *set_name, const char *url)
 {
-    const char *host = strstr(url, "://");
+    struct url_parts parts = url_split(url);
+    const char *host = parts.authority.start;
     size_t length = strlen(set_name);
 
-    if (host == NULL || length == 0 || strncmp(host + 3, set_name, length) != 0 || host[3 + length] != '-')
+    if (parts.scheme.length == 0 || length == 0 || strncmp(host, set_name, length) != 0 || host[length] != '-')
         return NULL;
-    return host + 3 + length + 1;
+    return host + length + 1;
 }
 
 static bool names_ordinal(const struct member_owners *owners, int64_t ordinal)

@@ -27,8 +27,9 @@ bool url_entry_is_stale(const struct url_facts *facts)
 /* Ignores the scheme: http://a:2380 and https://a:2380 are the same port, which serves only one of them. */
 static bool is_same_address(const char *a, const char *b)
 {
-    const char *host_a = strstr(a, "://"), *host_b = strstr(b, "://");
-    return host_a != NULL && host_b != NULL && url_equals(host_a, host_b);
+    struct url_parts url_a = url_split(a), url_b = url_split(b);
+    return url_a.scheme.length > 0 && url_b.scheme.length > 0 &&
+           url_equals(url_a.authority.start, url_b.authority.start);
 }
 
 bool url_scheme_is_stale(const struct url_facts *facts)
@@ -88,15 +89,13 @@ static bool others_keep_quorum(const struct url_facts *facts)
 bool url_respell(const char *url, char out_url[URL_BYTES])
 {
     static const char mapped[] = {'[', ':', ':', 'f', 'f', 'f', 'f', ':'};
-    const char *host = strstr(url, "://");
-    size_t scheme, length;
+    struct url_parts parts = url_split(url);
+    const char *host = parts.host.start;
+    size_t scheme = (size_t)(host - url), length = parts.host.length;
 
-    if (host == NULL || host[3] == '[' || strlen(url) + sizeof "[::ffff:]" > URL_BYTES)
+    if (parts.scheme.length == 0 || parts.authority.start[0] == '[' || strlen(url) + sizeof "[::ffff:]" > URL_BYTES)
         return false;
-    host += 3;
-    scheme = (size_t)(host - url);
-    length = strcspn(host, ":/");
-    if (strspn(host, "0123456789.") == length) {
+    if (!url_host_is_name(&parts)) {
         memcpy(out_url, url, scheme);
         memcpy(out_url + scheme, mapped, sizeof mapped);
         memcpy(out_url + scheme + sizeof mapped, host, length);

@@ -9,11 +9,11 @@
 #include <stdint.h>
 
 #include "usher/core/cluster/ids.h"
+#include "usher/core/net/url.h"
 
 enum {
     MEMBERS_MAX = 32,
     MEMBER_URLS_MAX = 8,
-    URL_BYTES = 320, /* scheme, a DNS name of 253 bytes, port */
     NAME_BYTES = 256,
     VERSION_BYTES = 32,
 };
@@ -54,12 +54,6 @@ const struct member *member_list_find_by_peer_url(const struct member_list *list
  * started. Returns NULL if there is none. */
 const struct member *member_list_find_learner(const struct member_list *list, struct member_id except);
 
-bool url_equals(const char *a, const char *b);
-/* Returns true if both URLs have the same host, compared as text. Always false for IPv6 addresses, which have many
- * spellings. */
-bool url_has_host_of(const char *a, const char *b);
-/* Returns the URL's port, or 0 if it has none. */
-uint16_t url_port(const char *url);
 bool url_list_contains(const struct url_list *list, const char *url);
 bool url_list_overlaps(const struct url_list *a, const struct url_list *b);
 
