@@ -75,9 +75,8 @@ static void write_own_hosts(struct writer *to)
 
     for (size_t i = 0; i < 2; i++)
         for (size_t k = 0; k < lists[i]->count; k++) {
-            const char *host = strstr(lists[i]->url[k], "://") + 3;
             char text[URL_BYTES];
-            snprintf(text, sizeof text, "%.*s", (int)strcspn(host, ":/"), host);
+            url_span_copy(url_split(lists[i]->url[k]).host, text, sizeof text);
             preflight_add_item(to, text);
         }
 }

@@ -93,6 +93,17 @@ static void what_others_chose_runs_nothing(void **state)
     assert_string_equal(out, member->peer_urls.url[0]);
 }
 
+static void own_hosts_include_a_whole_ipv6_address(void **state)
+{
+    char out[1024];
+
+    (void)state;
+    fake.settings.join.peer_urls = (struct url_list){.count = 1, .url = {"https://[fd00::1]:2380"}};
+    fake.settings.client_urls = (struct url_list){.count = 1, .url = {"https://etcd-0.etcd:2379"}};
+    fill("{own-hosts}", true, out, sizeof out);
+    assert_string_equal(out, "fd00::1,etcd-0.etcd");
+}
+
 /* What they have is told as it is; what is to be typed fits the distance. */
 static void flags_of_the_others(void **state)
 {
@@ -239,6 +250,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_word_is_known, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_others_chose_runs_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(own_hosts_include_a_whole_ipv6_address, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_report, set_up, tear_down),
         cmocka_unit_test_setup_teardown(flags_of_the_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_look_is_no_verdict, set_up, tear_down),
