@@ -14,16 +14,17 @@ static bool no_member_responds(const struct preflight_facts *facts, struct findi
 {
     const struct cluster_view *view = facts->join->view;
 
-    preflight_advise_on_names(facts, finding);
+    if (cluster_view_has_unresolved_name(view))
+        finding->fix =
+            "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
     return (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM) && view->access == REASON_UNKNOWN &&
            !cluster_view_any_reachable(view);
 }
 
-static bool has_no_quorum(const struct preflight_facts *facts, struct finding *finding)
+static bool has_no_quorum(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
 
-    (void)finding;
     return view->live == LIVE_NO_QUORUM && view->access == REASON_UNKNOWN && cluster_view_any_reachable(view);
 }
 
@@ -66,15 +67,22 @@ static bool init_would_remove(const struct preflight_facts *facts, struct findin
     return true;
 }
 
-static bool clusters_disagree(const struct preflight_facts *facts, struct finding *finding)
+static bool clusters_disagree(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
 
-    (void)finding;
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (!view->endpoints[i].is_remembered && cluster_id_differs(view->endpoints[i].cluster, view->cluster))
             return true;
     return facts->decision.reason == REASON_CLUSTERS_DISAGREE;
+}
+
+static bool was_given(const struct preflight_facts *facts, const char *address)
+{
+    for (size_t i = 0; i < facts->given_count; i++)
+        if (url_equals(facts->given[i], address))
+            return true;
+    return false;
 }
 
 /* A member that does not respond at its own URL is reported by another row. */
@@ -82,7 +90,7 @@ bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpo
 {
     const struct member_list *list = preflight_list(facts);
 
-    if (list == NULL || endpoint->is_remembered || !preflight_was_given(facts, endpoint->address) ||
+    if (list == NULL || endpoint->is_remembered || !was_given(facts, endpoint->address) ||
         (endpoint->state != ENDPOINT_UNREACHABLE && endpoint->state != ENDPOINT_REFUSES))
         return false;
     for (size_t i = 0; i < list->count; i++)
@@ -91,12 +99,11 @@ bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpo
     return true;
 }
 
-static bool an_endpoint_is_vacant(const struct preflight_facts *facts, struct finding *finding)
+static bool an_endpoint_is_vacant(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
     size_t i = 0;
 
-    (void)finding;
     while (i < view->endpoint_count && !preflight_is_vacant(facts, &view->endpoints[i]))
         i++;
     return i < view->endpoint_count;
@@ -120,30 +127,25 @@ static bool is_too_new(const struct preflight_facts *facts, struct finding *find
     member_versions(facts->join->view, &members);
     if (version_is_known(members.lowest) && !etcd_has(members.lowest, ETCD_HAS_LEARNERS))
         finding->fix = "First upgrade members older than 3.3 to 3.3 in place, one at a time. To join a 3.3 cluster, "
-                       "run etcd 3.4 here "
-                       "(docs/from-old-etcd.md)";
+                       "run etcd 3.4 here (docs/from-old-etcd.md)";
     return conflict(facts) == VERSION_TOO_NEW;
 }
 
-static bool is_too_old(const struct preflight_facts *facts, struct finding *finding)
+static bool is_too_old(const struct preflight_facts *facts) { return conflict(facts) == VERSION_TOO_OLD; }
+
+static bool needs_patch(const struct preflight_facts *facts) { return conflict(facts) == VERSION_NEEDS_PATCH; }
+
+static bool versions_are_compatible(const struct preflight_facts *facts)
 {
-    (void)finding;
-    return conflict(facts) == VERSION_TOO_OLD;
+    return conflict(facts) == VERSION_CONFLICT_NONE;
 }
 
-static bool needs_patch(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return conflict(facts) == VERSION_NEEDS_PATCH;
-}
-
-static bool is_one_newer(const struct preflight_facts *facts, struct finding *finding)
+static bool is_one_newer(const struct preflight_facts *facts)
 {
     struct version_range members;
 
-    (void)finding;
     member_versions(facts->join->view, &members);
-    return conflict(facts) == VERSION_CONFLICT_NONE && version_is_known(members.lowest) &&
+    return versions_are_compatible(facts) && version_is_known(members.lowest) &&
            version_parse(facts->join->etcd_version).minor > members.lowest.minor;
 }
 
@@ -155,23 +157,17 @@ static bool needs_newer_patch(const struct preflight_facts *facts, size_t member
            !etcd_has(theirs, ETCD_READY_FOR_NEXT);
 }
 
-static bool some_need_newer_patch(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, needs_newer_patch) && conflict(facts) == VERSION_CONFLICT_NONE;
-}
-
 /* A new member replays the whole log until the leader has taken a Raft snapshot, and only a member's volume shows which
  * version wrote that log. If a member with our version is running, it has already replayed it. */
-static bool log_may_be_too_old(const struct preflight_facts *facts, struct finding *finding)
+static bool log_may_be_too_old(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
     const struct endpoint_view *leader = cluster_view_leader(view);
     struct version_range members;
 
-    (void)finding;
     (void)member_versions(view, &members);
     return leader != NULL && leader->raft_index > 0 && leader->raft_index <= SNAPSHOT_ENTRIES &&
-           conflict(facts) == VERSION_CONFLICT_NONE &&
+           versions_are_compatible(facts) &&
            etcd_has(version_parse(facts->join->etcd_version), ETCD_NEEDS_V3_MEMBERS) &&
            version_is_known(members.highest) && !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
 }
@@ -183,44 +179,37 @@ static bool has_known_fault(const struct preflight_facts *facts, size_t member)
 
 static bool is_known_bad(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, has_known_fault) || known_bad_etcd(facts->join->etcd_version) != NULL;
+    finding->about = preflight_matching_members(facts, has_known_fault);
+    return finding->about != 0 || known_bad_etcd(facts->join->etcd_version) != NULL;
 }
 
-static bool downgrade_is_on(const struct preflight_facts *facts, struct finding *finding)
+static bool downgrade_is_on(const struct preflight_facts *facts)
 {
-    (void)finding;
     return preflight_list(facts) != NULL && facts->join->downgrade_to[0] != '\0';
 }
 
-static bool has_v2_keys(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return facts->join->has_v2_keys == TRI_YES;
-}
+static bool has_v2_keys(const struct preflight_facts *facts) { return facts->join->has_v2_keys == TRI_YES; }
 
-static bool version_is_not_given(const struct preflight_facts *facts, struct finding *finding)
+static bool version_is_not_given(const struct preflight_facts *facts)
 {
-    (void)finding;
     return preflight_list(facts) != NULL && !version_is_known(version_parse(facts->join->etcd_version));
 }
 
 /* --- members ------------------------------------------------------------------------------------------------------ */
-static bool is_full(const struct preflight_facts *facts, struct finding *finding)
+static bool is_full(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
 
-    (void)finding;
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].no_space.count > 0)
             return true;
     return false;
 }
 
-static bool is_corrupt(const struct preflight_facts *facts, struct finding *finding)
+static bool is_corrupt(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
 
-    (void)finding;
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].is_corrupt)
             return true;
@@ -235,12 +224,12 @@ static const struct member *member_at(const struct preflight_facts *facts, size_
 static bool is_unresponsive_voter(const struct preflight_facts *facts, size_t member)
 {
     return !member_at(facts, member)->is_learner && !preflight_member_responds(facts, member) &&
-           !preflight_lives_at_peer_url(facts, member);
+           !preflight_peer_url_responds(facts, member);
 }
 
 static bool is_closed_to_clients(const struct preflight_facts *facts, size_t member)
 {
-    return !preflight_member_responds(facts, member) && preflight_lives_at_peer_url(facts, member);
+    return !preflight_member_responds(facts, member) && preflight_peer_url_responds(facts, member);
 }
 
 static bool is_unstarted_learner(const struct preflight_facts *facts, size_t member)
@@ -272,55 +261,18 @@ static bool add_is_accepted_anyway(const struct preflight_facts *facts)
     return some_add_by_quorum && available >= quorum_size(voters + 1);
 }
 
-static bool unavailable_voter_blocks(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_unresponsive_voter) && !add_is_accepted_anyway(facts);
-}
-
-static bool unavailable_voter_is_tolerated(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_unresponsive_voter) && add_is_accepted_anyway(facts);
-}
-
-static bool some_are_closed_to_clients(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_closed_to_clients);
-}
-
-static bool a_learner_never_started(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_unstarted_learner);
-}
-
-static bool a_learner_is_before_us(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_started_learner);
-}
+static bool add_needs_all_voters(const struct preflight_facts *facts) { return !add_is_accepted_anyway(facts); }
 
 static bool has_our_name(const struct preflight_facts *facts, size_t member)
 {
     return strcmp(member_at(facts, member)->name, facts->join->settings.name) == 0;
 }
 
-static bool names_are_shared(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, has_our_name);
-}
-
-static bool we_are_a_member(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return member_id_is_known(facts->ours);
-}
+static bool we_are_a_member(const struct preflight_facts *facts) { return member_id_is_known(facts->ours); }
 
 static bool is_bitnami(const struct preflight_facts *facts, size_t member)
 {
     return facts->members[member].how.is_bitnami;
-}
-
-static bool bitnami_chart_manages(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_bitnami);
 }
 
 static bool has_unknown_manager(const struct preflight_facts *facts, size_t member)
@@ -328,103 +280,101 @@ static bool has_unknown_manager(const struct preflight_facts *facts, size_t memb
     return preflight_member_responds(facts, member) && !facts->members[member].has_agent && !is_bitnami(facts, member);
 }
 
-static bool others_may_manage(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, has_unknown_manager);
-}
-
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "no-cluster", no_member_responds, "no etcd member responds at the given endpoints", "{endpoints}",
+    {SEVERITY_STOP, "no-cluster", WHEN(.custom = no_member_responds), "no etcd member responds at the given endpoints",
+     "{endpoints}",
      "On the source, check that its members are running:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_STOP, "no-quorum", has_no_quorum, "the cluster has no quorum, so it cannot add a member", "{endpoints}",
+    {SEVERITY_STOP, "no-quorum", WHEN(.holds = has_no_quorum), "the cluster has no quorum, so it cannot add a member",
+     "{endpoints}",
      "Start the voters that are down. To see which members respond:\netcdctl endpoint status --cluster "
      "--write-out=table"},
-    {SEVERITY_STOP, "kept-out", access_is_denied, "", "{endpoints}", ""},
-    {SEVERITY_STOP, "clusters-disagree", clusters_disagree, "the endpoints belong to different clusters", "{endpoints}",
-     "List the endpoints of only one cluster:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_STOP, "version-too-new", is_too_new,
+    {SEVERITY_STOP, "kept-out", WHEN(.custom = access_is_denied), "", "{endpoints}", ""},
+    {SEVERITY_STOP, "clusters-disagree", WHEN(.holds = clusters_disagree), "the endpoints belong to different clusters",
+     "{endpoints}", "List the endpoints of only one cluster:\n--endpoints={endpoints-of-cluster}"},
+    {SEVERITY_STOP, "version-too-new", WHEN(.custom = is_too_new),
      "this pod's etcd is too new: the existing members would panic at every start",
      "etcd {our-version} here, {their-versions} in the cluster: members may differ by at most one minor version",
      "Run the cluster's version here, and upgrade all members after the migration:\n--set image.tag=v{their-version}"},
-    {SEVERITY_STOP, "version-needs-patch", needs_patch,
+    {SEVERITY_STOP, "version-needs-patch", WHEN(.holds = needs_patch),
      "with these etcd versions, members would mistake voters for learners (etcd issue 19557)",
      "etcd {our-version} here, {their-versions} in the cluster",
      "First upgrade every 3.5 member to " ETCD_3_5 " or later"},
-    {SEVERITY_STOP, "version-too-old", is_too_old,
+    {SEVERITY_STOP, "version-too-old", WHEN(.holds = is_too_old),
      "this pod's etcd would exit at startup: it is older than the cluster",
      "etcd {our-version} here, {their-versions} in the cluster",
      "Run the cluster's version here:\n--set image.tag=v{their-version}"},
-    {SEVERITY_STOP, "v2-keys", has_v2_keys, "this pod's etcd would exit because the cluster has keys in the v2 store",
+    {SEVERITY_STOP, "v2-keys", WHEN(.holds = has_v2_keys),
+     "this pod's etcd would exit because the cluster has keys in the v2 store",
      "etcd {our-version} here, {their-versions} in the cluster",
      "Copy the v2 keys that you need to the v3 API, then delete all v2 keys (docs/from-old-etcd.md). Then remove "
-     "--enable-v2 from each 3.5 "
-     "member, and restart it once with --snapshot-count=1 and once without"},
-    {SEVERITY_STOP, "downgrade-is-on", downgrade_is_on,
+     "--enable-v2 from each 3.5 member, and restart it once with --snapshot-count=1 and once without"},
+    {SEVERITY_STOP, "downgrade-is-on", WHEN(.holds = downgrade_is_on),
      "a new member cannot start while a cluster downgrade is in progress",
      "The downgrade target is etcd {downgrade-to}",
      "Finish the downgrade by running that version on every member, or cancel it:\netcdctl --endpoints={endpoint} "
      "downgrade cancel"},
-    {SEVERITY_STOP, "alarm-no-space", is_full,
+    {SEVERITY_STOP, "alarm-no-space", WHEN(.holds = is_full),
      "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)", "{alarms}",
      "Compact (this discards the key history), defragment, and disarm the alarm:\n{make-room}"},
-    {SEVERITY_STOP, "alarm-corrupt", is_corrupt, "a CORRUPT alarm is active: a new member might receive corrupt data",
-     "{alarms}",
+    {SEVERITY_STOP, "alarm-corrupt", WHEN(.holds = is_corrupt),
+     "a CORRUPT alarm is active: a new member might receive corrupt data", "{alarms}",
      "Find the member whose hash differs, and replace it first:\netcdctl endpoint hashkv --cluster --write-out=table"},
-    {SEVERITY_STOP, "voter-away", unavailable_voter_blocks, "etcd refuses to add a member while a voter is unavailable",
-     "No response from {whom}",
+    {SEVERITY_STOP, "voter-away", WHEN(.holds = add_needs_all_voters, .any_member = is_unresponsive_voter),
+     "etcd refuses to add a member while a voter is unavailable", "No response from {whom}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
-    {SEVERITY_STOP, "learner-never-started", a_learner_never_started,
+    {SEVERITY_STOP, "learner-never-started", WHEN(.any_member = is_unstarted_learner),
      "a learner that never started blocks new members: etcd allows one learner at a time", "{whom}",
      "Start that learner, or remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
-    {SEVERITY_STOP, "init-waits", init_would_not_join, "", "{disk}", ""},
-    {SEVERITY_WARN, "would-replace", init_would_remove,
+    {SEVERITY_STOP, "init-waits", WHEN(.custom = init_would_not_join), "", "{disk}", ""},
+    {SEVERITY_WARN, "would-replace", WHEN(.custom = init_would_remove),
      "this pod would remove an existing member and join as its replacement", "{whom}",
      "If that is not intended, give this pod its own peer URL and set record"},
-    {SEVERITY_WARN, "voter-spared", unavailable_voter_is_tolerated,
+    {SEVERITY_WARN, "voter-spared", WHEN(.holds = add_is_accepted_anyway, .any_member = is_unresponsive_voter),
      "a voter is unavailable, so the cluster tolerates fewer failures during the migration", "No response from {whom}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
-    {SEVERITY_WARN, "learner-before-us", a_learner_is_before_us,
+    {SEVERITY_WARN, "learner-before-us", WHEN(.any_member = is_started_learner),
      "new members must wait until an existing learner is promoted", "{whom}. etcd allows one learner at a time",
      "No action is needed if it catches up. To see its progress:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_WARN, "client-url-unreachable", some_are_closed_to_clients,
+    {SEVERITY_WARN, "client-url-unreachable", WHEN(.any_member = is_closed_to_clients),
      "no learner can be promoted while one of these members is the leader",
      "{whom}. Promotion uses the leader's client URL, and only their peer URLs are reachable from here",
      "Allow connections from here to their client URLs: {client-urls}"},
-    {SEVERITY_WARN, "version-early", some_need_newer_patch,
+    {SEVERITY_WARN, "version-early", WHEN(.holds = versions_are_compatible, .any_member = needs_newer_patch),
      "etcd's upgrade guide requires newer patch releases before this minor version joins", "{whom}",
      "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
-    {SEVERITY_WARN, "version-one-way", is_one_newer,
+    {SEVERITY_WARN, "version-one-way", WHEN(.holds = is_one_newer),
      "the migration cannot be rolled back after the last member with the older etcd has left",
      "etcd {our-version} here, {their-versions} in the cluster: the cluster version then rises to the newer one",
      "To keep a rollback possible, run the cluster's version here:\n--set image.tag=v{their-version}"},
-    {SEVERITY_WARN, "log-may-be-too-old", log_may_be_too_old,
+    {SEVERITY_WARN, "log-may-be-too-old", WHEN(.holds = log_may_be_too_old),
      "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
      "etcd {our-version} here, {their-versions} in the cluster, and too few writes so far for a Raft snapshot",
      "If so, restart each existing member with --snapshot-count=1, write a key, and restart it without that flag"},
-    {SEVERITY_WARN, "version-known-bad", is_known_bad,
+    {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad),
      "an etcd version in use has a known bug that affects data or membership", "{known-bad}",
      "Upgrade to a newer patch release of the same minor version before the migration"},
-    {SEVERITY_WARN, "other-chart", bitnami_chart_manages,
+    {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami),
      "the source's Helm chart removes members that it does not manage",
      "{whom}: started by the bitnami chart's scripts",
      "Add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:\n--set "
      "preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
-    {SEVERITY_NOTE, "other-changers", others_may_manage,
+    {SEVERITY_NOTE, "other-changers", WHEN(.any_member = has_unknown_manager),
      "not checked: whether other automation on the source adds or removes members",
      "No etcd-usher agent responds for {whom}",
      "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get "
      "jobs,cronjobs"},
-    {SEVERITY_NOTE, "endpoint-vacant", an_endpoint_is_vacant, "some of the given endpoints have no member",
-     "{vacant-endpoints}",
+    {SEVERITY_NOTE, "endpoint-vacant", WHEN(.holds = an_endpoint_is_vacant),
+     "some of the given endpoints have no member", "{vacant-endpoints}",
      "No action is needed if a member will join there later. Otherwise correct --endpoints; this cluster is "
      "at:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_NOTE, "version-not-told", version_is_not_given,
+    {SEVERITY_NOTE, "version-not-told", WHEN(.holds = version_is_not_given),
      "not checked: whether this pod's etcd version is compatible with the cluster", "The members run {their-versions}",
      "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
-    {SEVERITY_NOTE, "name-shared", names_are_shared, "two members will have the same name", "{whom}",
+    {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), "two members will have the same name", "{whom}",
      "In commands, identify them by member ID or host"},
-    {SEVERITY_NOTE, "already-member", we_are_a_member, "this pod is already a member", "{ours}", "Nothing"},
+    {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), "this pod is already a member", "{ours}",
+     "Nothing"},
 };
-const struct preflight_table preflight_cluster_rows = PREFLIGHT_TABLE(rows);
+const struct preflight_table preflight_cluster_rows = {sizeof rows / sizeof rows[0], rows};

@@ -1,6 +1,60 @@
+/* Evaluates the tables of preflight checks, and applies --ignore-checks. */
 #include "usher/core/operate/preflight_findings.h"
 
+#include <string.h>
+
 #include "preflight_rows.h"
+
+const struct member_list *preflight_list(const struct preflight_facts *facts)
+{
+    return facts->join->view->live == LIVE_REACHABLE ? &facts->join->view->list : NULL;
+}
+
+uint32_t preflight_matching_members(const struct preflight_facts *facts, preflight_predicate *matches)
+{
+    const struct member_list *list = preflight_list(facts);
+    uint32_t mask = 0;
+
+    for (size_t i = 0; list != NULL && i < list->count; i++)
+        if (!member_id_equals(list->members[i].id, facts->ours) && matches(facts, i))
+            mask |= 1U << i;
+    return mask;
+}
+
+bool preflight_member_responds(const struct preflight_facts *facts, size_t member)
+{
+    const struct cluster_view *view = facts->join->view;
+    return cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id) != NULL;
+}
+
+bool preflight_peer_url_responds(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].peer > PORT_SILENT;
+}
+
+/* Alternative fixes outside Kubernetes, where kubectl and chart values do not apply. */
+static const struct {
+    const char *name, *fix; /* `name` is that of the row */
+} machine_fixes[] = {
+    {"version-too-new", "Install etcd {their-version} here, and upgrade all members after the migration"},
+    {"version-too-old", "Install etcd {their-version} here"},
+    {"version-one-way", "To keep a rollback possible, install etcd {their-version} here"},
+    {"other-changers", "Look for timers, scripts and playbooks on the source, and disable them until the migration is "
+                       "complete:\nsystemctl list-timers"},
+    {"peer-url-taken", "Give this machine its own peer URL: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url"},
+    {"client-url-taken", "Give this machine its own client URL: ETCD_ADVERTISE_CLIENT_URLS, or --client-url"},
+    {"peer-port-taken", "Find the process that listens on the port, and stop it:\nss -ltnp"},
+    {"certificate-lacks-host", "Issue a certificate that includes the host of the advertised URL: {own-hosts}"},
+    {"volume-too-small", "Put the data directory on a file system of {volume} or more, or free up space"},
+};
+
+static const char *fix_on_machines(const struct preflight_row *row)
+{
+    for (size_t i = 0; i < sizeof machine_fixes / sizeof machine_fixes[0]; i++)
+        if (strcmp(machine_fixes[i].name, row->name) == 0)
+            return machine_fixes[i].fix;
+    return row->fix;
+}
 
 static size_t add(const struct finding *finding, struct finding findings[FINDINGS_MAX], size_t count)
 {
@@ -14,6 +68,19 @@ static size_t add(const struct finding *finding, struct finding findings[FINDING
     return count + 1;
 }
 
+static bool applies(const struct preflight_condition *when, const struct preflight_facts *facts,
+                    struct finding *finding)
+{
+    if (when->any_member != NULL)
+        finding->about = preflight_matching_members(facts, when->any_member);
+    for (unsigned i = 0; when->any_certificate != NULL && i < CERTIFICATES; i++)
+        if (when->any_certificate(&facts->certificates[i]))
+            finding->about |= 1U << i;
+    if ((when->any_member != NULL || when->any_certificate != NULL) && finding->about == 0)
+        return false;
+    return (when->holds == NULL || when->holds(facts)) && (when->custom == NULL || when->custom(facts, finding));
+}
+
 size_t preflight_judge(const struct preflight_facts *facts, struct finding out_findings[FINDINGS_MAX])
 {
     static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
@@ -25,8 +92,8 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
             const struct preflight_row *row = &tables[i]->rows[k];
             struct finding finding = {row->severity, row->name, row->sentence, row->seen, row->fix, 0, false};
             if (!facts->in_kubernetes)
-                finding.fix = preflight_fix_on_machines(row);
-            if (row->applies(facts, &finding))
+                finding.fix = fix_on_machines(row);
+            if (applies(&row->when, facts, &finding))
                 count = add(&finding, out_findings, count);
         }
     return count;
@@ -79,4 +146,78 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
             count = add(&finding, out_findings, count);
     }
     return count;
+}
+
+/* --- `preflight --ignore-checks` ---------------------------------------------------------------------------------- */
+/* A new check is mandatory until it is listed here. */
+static const char *const ignorable[] = {
+    "alarm-corrupt",
+    "alarm-no-space",
+    "certificate-ended",
+    "certificate-for-clients",
+    "certificate-lacks-host",
+    "client-url-taken",
+    "learner-never-started",
+    "member-elsewhere",
+    "name-unknown",
+    "own-url-unknown",
+    "peer-distrusts-us",
+    "peer-not-trusted",
+    "peer-port-taken",
+    "quota-below-database",
+    "refused",
+    "round-trip-over-election",
+    "silent",
+    "volume-too-small",
+};
+
+static const char *next_entry(const char *entry)
+{
+    entry += strcspn(entry, ",");
+    return *entry == ',' ? entry + 1 : entry;
+}
+
+static bool entry_equals(const char *entry, const char *name)
+{
+    return strcspn(entry, ",") == strlen(name) && strncmp(entry, name, strlen(name)) == 0;
+}
+
+static bool is_ignorable(const char *entry)
+{
+    for (size_t i = 0; i < sizeof ignorable / sizeof ignorable[0]; i++)
+        if (entry_equals(entry, ignorable[i]))
+            return true;
+    return false;
+}
+
+const char *preflight_first_not_ignorable(const char *names)
+{
+    for (const char *entry = names; *entry != '\0'; entry = next_entry(entry))
+        if (!is_ignorable(entry))
+            return entry;
+    return NULL;
+}
+
+static bool is_ignored(const char *names, const char *name)
+{
+    for (const char *entry = names; *entry != '\0'; entry = next_entry(entry))
+        if (entry_equals(entry, name))
+            return is_ignorable(entry);
+    return false;
+}
+
+void preflight_ignore(const char *names, struct finding *findings, size_t count)
+{
+    size_t stops = 0;
+
+    for (size_t i = 0; i < count && findings[i].severity == SEVERITY_STOP; i++) {
+        const struct finding finding = findings[i];
+        if (is_ignored(names, finding.name)) {
+            findings[i].severity = SEVERITY_WARN;
+            findings[i].is_ignored = true;
+        } else {
+            findings[i] = findings[stops];
+            findings[stops++] = finding;
+        }
+    }
 }

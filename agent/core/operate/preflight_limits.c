@@ -11,20 +11,15 @@ int64_t preflight_quota(const struct preflight_facts *facts)
     return quota_bytes == 0 ? ETCD_DEFAULT_QUOTA_BYTES : quota_bytes;
 }
 
-static bool volume_is_too_small(const struct preflight_facts *facts, struct finding *finding)
+static bool volume_is_too_small(const struct preflight_facts *facts)
 {
     int64_t needed_bytes = join_expected_db_bytes(facts->join->view);
 
-    (void)finding;
     return !member_id_is_known(facts->ours) && needed_bytes >= 0 && facts->join->free_bytes >= 0 &&
            join_free_bytes_for_db(facts->join) < needed_bytes;
 }
 
-static bool free_space_is_unknown(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return facts->join->free_bytes < 0;
-}
+static bool free_space_is_unknown(const struct preflight_facts *facts) { return facts->join->free_bytes < 0; }
 
 /* Downgrades a finding to a warning if it rests on a default that our etcd may not use. */
 static void warn_if_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
@@ -54,8 +49,7 @@ static bool quota_is_below_theirs(const struct preflight_facts *facts, struct fi
     warn_if_default(facts, FLAG_QUOTA,
                     "not checked: the quota of this pod's etcd. The default is smaller than the members' quota",
                     finding);
-    return preflight_quota(facts) > join_expected_db_bytes(facts->join->view) &&
-           preflight_any(facts, finding, has_more_quota);
+    return preflight_quota(facts) > join_expected_db_bytes(facts->join->view);
 }
 
 static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
@@ -68,18 +62,7 @@ static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
     return endpoint != NULL && quota_bytes > 0 && endpoint->db_size_bytes / PERCENT_FULL >= quota_bytes / 100;
 }
 
-static bool quota_is_near(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_nearly_full);
-}
-
 /* --- timing ------------------------------------------------------------------------------------------------------- */
-/* Metrics may remain for a removed member, so only listed members count. */
-static bool is_listed(const struct member_list *list, struct member_id id)
-{
-    return member_list_find(list, id) != NULL;
-}
-
 int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_from, size_t *out_to)
 {
     const struct member_list *list = preflight_list(facts);
@@ -92,11 +75,13 @@ int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_fr
     for (size_t i = 0; list != NULL && i < list->count; i++) {
         const struct member_round_trips *ways = &facts->members[i].how.ways;
         for (size_t k = 0; k < ways->count; k++) {
-            if (ways->of[k].round_trip_ms <= longest_ms || !is_listed(list, ways->of[k].to))
+            const struct member *to = member_list_find(list, ways->of[k].to);
+            /* Metrics may remain for a removed member, so only listed members count. */
+            if (ways->of[k].round_trip_ms <= longest_ms || to == NULL)
                 continue;
             longest_ms = ways->of[k].round_trip_ms;
             *out_from = i;
-            *out_to = (size_t)(member_list_find(list, ways->of[k].to) - list->members);
+            *out_to = (size_t)(to - list->members);
         }
     }
     return longest_ms;
@@ -157,9 +142,7 @@ static bool times_out_too_soon(const struct preflight_facts *facts, size_t membe
 
 static bool election_cannot_finish(const struct preflight_facts *facts, struct finding *finding)
 {
-    struct finding unused = {0};
-
-    if (!preflight_any(facts, &unused, times_out_too_soon))
+    if (preflight_matching_members(facts, times_out_too_soon) == 0)
         warn_if_default(facts, FLAG_ELECTION,
                         "not checked: the election timeout of this pod's etcd. The default could elect no leader",
                         finding);
@@ -176,9 +159,8 @@ bool preflight_timing_is_short(const struct preflight_facts *facts)
            round_trip_ms * ROUND_TRIPS_PER_ELECTION > timing.election_ms;
 }
 
-static bool timing_is_tight(const struct preflight_facts *facts, struct finding *finding)
+static bool timing_is_tight(const struct preflight_facts *facts)
 {
-    (void)finding;
     return !round_trip_exceeds_election(facts) && preflight_timing_is_short(facts);
 }
 
@@ -186,46 +168,37 @@ static bool timing_is_tight(const struct preflight_facts *facts, struct finding 
 static bool is_not_measured(const struct preflight_facts *facts, size_t member)
 {
     return facts->members[member].round_trip_ms == 0 &&
-           (preflight_member_responds(facts, member) || preflight_lives_at_peer_url(facts, member));
-}
-
-static bool some_are_not_measured(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_not_measured);
+           (preflight_member_responds(facts, member) || preflight_peer_url_responds(facts, member));
 }
 
 static bool is_all_measured(const struct preflight_facts *facts)
 {
-    struct finding unused = {0};
-    return longest_round_trip(facts) > 0 && !some_are_not_measured(facts, &unused);
+    return longest_round_trip(facts) > 0 && preflight_matching_members(facts, is_not_measured) == 0;
 }
 
-static bool timing_is_long(const struct preflight_facts *facts, struct finding *finding)
+static bool timing_is_long(const struct preflight_facts *facts)
 {
-    (void)finding;
     return is_all_measured(facts) && !preflight_timing_is_short(facts) &&
            preflight_timing(facts).heartbeat_ms * 2 > preflight_timing_for(longest_round_trip(facts)).heartbeat_ms * 3;
 }
 
-/* Its timing is unknown, and etcd's defaults are too short for this distance. */
+/* Its timing is unknown, and etcd's defaults are too short for this distance. Timeouts that are known to be too short
+ * have their own row. */
 static bool may_have_short_timeouts(const struct preflight_facts *facts, size_t member)
 {
     const struct etcd_flags *flags = &facts->members[member].how.flags;
 
     return (etcd_flags_value(flags, FLAG_HEARTBEAT)[0] == '\0' || etcd_flags_value(flags, FLAG_ELECTION)[0] == '\0') &&
-           preflight_timing_for(longest_round_trip(facts)).election_ms > preflight_timing_for(0).election_ms;
-}
-
-static bool timing_is_unknown(const struct preflight_facts *facts, struct finding *finding)
-{
-    return !preflight_timing_is_short(facts) && preflight_any(facts, finding, may_have_short_timeouts);
+           preflight_timing_for(longest_round_trip(facts)).election_ms > preflight_timing_for(0).election_ms &&
+           !preflight_timing_is_short(facts);
 }
 
 /* Confirms suitable timeouts explicitly. Flags that were not specified are not assumed to have their defaults. */
-static bool timing_fits(const struct preflight_facts *facts, struct finding *finding)
+static bool timing_fits(const struct preflight_facts *facts)
 {
-    return is_all_measured(facts) && !preflight_timing_is_short(facts) && !timing_is_long(facts, finding) &&
-           !timing_is_unknown(facts, finding) && etcd_flags_value(&facts->flags, FLAG_HEARTBEAT)[0] != '\0' &&
+    return is_all_measured(facts) && !preflight_timing_is_short(facts) && !timing_is_long(facts) &&
+           preflight_matching_members(facts, may_have_short_timeouts) == 0 &&
+           etcd_flags_value(&facts->flags, FLAG_HEARTBEAT)[0] != '\0' &&
            etcd_flags_value(&facts->flags, FLAG_ELECTION)[0] != '\0';
 }
 
@@ -233,11 +206,6 @@ static bool has_clock_offset(const struct preflight_facts *facts, size_t member)
 {
     int64_t off_ms = facts->members[member].clock_skew_ms;
     return off_ms > CLOCK_OFF_MS || off_ms < -CLOCK_OFF_MS;
-}
-
-static bool clocks_differ(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, has_clock_offset);
 }
 
 /* --- flags -------------------------------------------------------------------------------------------------------- */
@@ -264,75 +232,65 @@ static bool hides_its_flags(const struct preflight_facts *facts, size_t member)
     return false;
 }
 
-static bool flags_differ(const struct preflight_facts *facts, struct finding *finding)
+static bool flags_are_not_given(const struct preflight_facts *facts)
 {
-    return preflight_any(facts, finding, has_other_flags);
-}
-
-static bool flags_are_hidden(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, hides_its_flags);
-}
-
-static bool flags_are_not_given(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
     return preflight_list(facts) != NULL && !facts->flags.is_whole;
 }
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "volume-too-small", volume_is_too_small,
+    {SEVERITY_STOP, "volume-too-small", WHEN(.holds = volume_is_too_small),
      "this pod's volume is too small for the cluster's database",
      "The database needs {database}; {room} are free after reserving space for the WAL",
      "Give this pod a larger volume; in charts/etcd:\n--set persistence.size={volume}"},
-    {SEVERITY_STOP, "quota-below-database", quota_is_below_database,
+    {SEVERITY_STOP, "quota-below-database", WHEN(.custom = quota_is_below_database),
      "the database exceeds this pod's quota: a NOSPACE alarm would stop all writes",
      "The quota here is {quota}; the database size is {database}",
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
-    {SEVERITY_STOP, "round-trip-over-election", election_cannot_finish,
+    {SEVERITY_STOP, "round-trip-over-election", WHEN(.custom = election_cannot_finish),
      "the round-trip time between the sites is too long to elect a leader",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
-    {SEVERITY_WARN, "quota-below-theirs", quota_is_below_theirs,
+    {SEVERITY_WARN, "quota-below-theirs", WHEN(.any_member = has_more_quota, .custom = quota_is_below_theirs),
      "this pod's quota is below the members', and the smallest quota limits the whole cluster",
      "{quota} here; {quotas}",
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
-    {SEVERITY_WARN, "database-near-quota", quota_is_near,
+    {SEVERITY_WARN, "database-near-quota", WHEN(.any_member = is_nearly_full),
      "the database is close to its quota: etcd may reject writes during the migration", "{quotas}",
      "Compact (this discards the key history) and defragment:\n{make-room}"},
-    {SEVERITY_WARN, "timing-too-short", timing_is_tight,
+    {SEVERITY_WARN, "timing-too-short", WHEN(.holds = timing_is_tight),
      "etcd's timeouts are too short for the round-trip time: expect needless elections",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
-    {SEVERITY_WARN, "timing-unknown", timing_is_unknown,
+    {SEVERITY_WARN, "timing-unknown", WHEN(.any_member = may_have_short_timeouts),
      "not checked: some members' timeouts. The defaults are too short for this round-trip time",
      "{round-trips}; the timeouts are not on the command line of {whom}",
      "Confirm that their ETCD_ variables or their configuration file set at least:\n{better-timing}"},
-    {SEVERITY_WARN, "clocks-differ", clocks_differ,
+    {SEVERITY_WARN, "clocks-differ", WHEN(.any_member = has_clock_offset),
      "the clocks differ, so leases, tokens and certificates may expire early or late", "{clocks}",
      "Synchronize the clocks of all hosts with NTP. To check a host:\ntimedatectl"},
-    {SEVERITY_WARN, "flags-differ", flags_differ,
+    {SEVERITY_WARN, "flags-differ", WHEN(.any_member = has_other_flags),
      "etcd's flags differ, so its behavior would depend on which member serves a request", "{other-flags}",
      "Start etcd here with the same flags as the other members:\n{their-flags}"},
-    {SEVERITY_NOTE, "free-space-unknown", free_space_is_unknown,
+    {SEVERITY_NOTE, "free-space-unknown", WHEN(.holds = free_space_is_unknown),
      "not checked: whether the database fits on this pod's volume", "{disk}",
      "Run this command where the data directory is, or specify it:\n--data-dir=DIR"},
-    {SEVERITY_NOTE, "flags-not-told", flags_are_not_given,
+    {SEVERITY_NOTE, "flags-not-told", WHEN(.holds = flags_are_not_given),
      "not checked: whether this pod's etcd gets the same flags as the members",
      "Only its ETCD_ variables, if any, are visible here. The members run with {their-flags}",
      "Pass the flags of this pod's etcd to this command, for example:\n--etcd-flags='{their-flags}'"},
-    {SEVERITY_NOTE, "flags-hidden", flags_are_hidden,
+    {SEVERITY_NOTE, "flags-hidden", WHEN(.any_member = hides_its_flags),
      "not checked: settings of the members that are not on their command line",
      "etcd does not report ETCD_ variables or its configuration file",
      "If the members use either, compare by hand: {shared-flags}"},
-    {SEVERITY_NOTE, "timing-long", timing_is_long,
+    {SEVERITY_NOTE, "timing-long", WHEN(.holds = timing_is_long),
      "the election timeout is longer than needed, which delays leader failover",
      "{round-trips}; the election timeout is {timing}",
      "To shorten it, set these flags on all members:\n{better-timing}"},
-    {SEVERITY_NOTE, "timing-fits", timing_fits, "the heartbeat interval and election timeout suit the round-trip time",
+    {SEVERITY_NOTE, "timing-fits", WHEN(.holds = timing_fits),
+     "the heartbeat interval and election timeout suit the round-trip time",
      "{round-trips}; the election timeout is {timing}", "Nothing"},
-    {SEVERITY_NOTE, "not-measured", some_are_not_measured,
+    {SEVERITY_NOTE, "not-measured", WHEN(.any_member = is_not_measured),
      "not checked: the round-trip time and clock offset of some members", "{whom}",
      "Allow connections from here to their client URLs: {client-urls}"},
 };
-const struct preflight_table preflight_limit_rows = PREFLIGHT_TABLE(rows);
+const struct preflight_table preflight_limit_rows = {sizeof rows / sizeof rows[0], rows};

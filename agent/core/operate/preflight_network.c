@@ -18,22 +18,6 @@ static size_t urls_of(const struct preflight_facts *facts, size_t member)
     return facts->join->view->list.members[member].peer_urls.count;
 }
 
-/* --- the given endpoints ------------------------------------------------------------------------------------------ */
-bool preflight_was_given(const struct preflight_facts *facts, const char *address)
-{
-    for (size_t i = 0; i < facts->given_count; i++)
-        if (url_equals(facts->given[i], address))
-            return true;
-    return false;
-}
-
-void preflight_advise_on_names(const struct preflight_facts *facts, struct finding *finding)
-{
-    if (cluster_view_has_unresolved_name(facts->join->view))
-        finding->fix =
-            "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
-}
-
 /* --- the members' peer URLs --------------------------------------------------------------------------------------- */
 static bool has_no_name(const struct preflight_facts *facts, size_t member)
 {
@@ -64,26 +48,11 @@ static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member
            facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }
 
-static bool a_name_is_unknown(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, has_no_name);
-}
-
-static bool a_member_is_out_of_reach(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_out_of_reach);
-}
-
-static bool a_proxy_is_between(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, is_behind_a_proxy);
-}
-
 static bool names_are_unclear(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_unclear) ||
-           (preflight_list(facts) != NULL &&
-            some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
+    finding->about = preflight_matching_members(facts, is_unclear);
+    return finding->about != 0 || (preflight_list(facts) != NULL &&
+                                   some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
 }
 
 /* --- our URLs ----------------------------------------------------------------------------------------------------- */
@@ -97,36 +66,21 @@ static bool has_our_client_url(const struct preflight_facts *facts, size_t membe
     return url_list_overlaps(&facts->join->view->list.members[member].client_urls, facts->client_urls);
 }
 
-static bool our_peer_url_is_taken(const struct preflight_facts *facts, struct finding *finding)
+static bool our_name_is_unknown(const struct preflight_facts *facts)
 {
-    return preflight_any(facts, finding, has_our_peer_url);
-}
-
-static bool our_client_url_is_taken(const struct preflight_facts *facts, struct finding *finding)
-{
-    return preflight_any(facts, finding, has_our_client_url);
-}
-
-static bool our_name_is_unknown(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
     return some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_NO_NAME);
 }
 
-static bool our_url_leads_to_another(const struct preflight_facts *facts, struct finding *finding)
+static bool our_url_leads_to_another(const struct preflight_facts *facts)
 {
-    return ways(facts)->holder.is_held && !our_peer_url_is_taken(facts, finding);
+    return ways(facts)->holder.is_held && preflight_matching_members(facts, has_our_peer_url) == 0;
 }
 
-static bool our_port_is_taken(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return facts->own_port == OWN_PORT_TAKEN;
-}
+static bool our_port_is_taken(const struct preflight_facts *facts) { return facts->own_port == OWN_PORT_TAKEN; }
 
-static bool our_url_leads_elsewhere(const struct preflight_facts *facts, struct finding *finding)
+static bool our_url_leads_elsewhere(const struct preflight_facts *facts)
 {
-    return facts->own_port >= OWN_PORT_ELSEWHERE && facts->caller_count == 0 && !our_name_is_unknown(facts, finding) &&
+    return facts->own_port >= OWN_PORT_ELSEWHERE && facts->caller_count == 0 && !our_name_is_unknown(facts) &&
            !ways(facts)->holder.is_held;
 }
 
@@ -139,11 +93,7 @@ static bool no_peer_connected(const struct preflight_facts *facts, struct findin
     return facts->caller_count == 0 && !member_id_is_known(facts->ours);
 }
 
-static bool a_peer_connected(const struct preflight_facts *facts, struct finding *finding)
-{
-    (void)finding;
-    return facts->caller_count > 0;
-}
+static bool a_peer_connected(const struct preflight_facts *facts) { return facts->caller_count > 0; }
 
 /* --- certificates ------------------------------------------------------------------------------------------------- */
 static bool is_https(const char *url) { return strncmp(url, "https://", 8) == 0; }
@@ -160,14 +110,9 @@ static bool has_other_scheme(const struct preflight_facts *facts, size_t member)
     return ours->count > 0 && urls_of(facts, member) > 0 && wants_tls(facts, member) != is_https(ours->url[0]);
 }
 
-static bool schemes_differ(const struct preflight_facts *facts, struct finding *finding)
+static bool peer_certificate_is_not_given(const struct preflight_facts *facts)
 {
-    return preflight_any(facts, finding, has_other_scheme);
-}
-
-static bool peer_certificate_is_given(const struct preflight_facts *facts)
-{
-    return facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_NOT_GIVEN;
+    return facts->certificates[CERTIFICATE_PEER].state == CERTIFICATE_NOT_GIVEN;
 }
 
 /* The agent's container may lack etcd's peer Secret. A handshake without those files says nothing about them. */
@@ -183,32 +128,6 @@ static bool distrusts_us(const struct preflight_facts *facts, size_t member)
 static bool is_distrusted(const struct preflight_facts *facts, size_t member)
 {
     return facts->members[member].peer == PORT_SERVER_UNTRUSTED;
-}
-
-static bool some_distrust_us(const struct preflight_facts *facts, struct finding *finding)
-{
-    return peer_certificate_is_read(facts) && preflight_any(facts, finding, distrusts_us);
-}
-
-static bool some_are_distrusted(const struct preflight_facts *facts, struct finding *finding)
-{
-    return peer_certificate_is_read(facts) && preflight_any(facts, finding, is_distrusted);
-}
-
-static bool peer_certificates_are_unseen(const struct preflight_facts *facts, struct finding *finding)
-{
-    return !peer_certificate_is_given(facts) && preflight_any(facts, finding, wants_tls);
-}
-
-/* Sets a bit in `about` for each matching certificate: 1 for the peer certificate, 2 for the server certificate. */
-static bool any_certificate(const struct preflight_facts *facts, struct finding *finding,
-                            bool (*matches)(const struct certificate_facts *))
-{
-    finding->about = 0;
-    for (unsigned i = 0; i < CERTIFICATES; i++)
-        if (matches(&facts->certificates[i]))
-            finding->about |= 1U << i;
-    return finding->about != 0;
 }
 
 static bool has_expired(const struct certificate_facts *one)
@@ -229,108 +148,82 @@ static bool is_for_clients(const struct certificate_facts *one)
 }
 static bool is_unreadable(const struct certificate_facts *one) { return one->state == CERTIFICATE_UNREADABLE; }
 
-static bool a_certificate_has_expired(const struct preflight_facts *facts, struct finding *finding)
-{
-    return any_certificate(facts, finding, has_expired);
-}
-
-static bool a_certificate_expires_soon(const struct preflight_facts *facts, struct finding *finding)
-{
-    return any_certificate(facts, finding, expires_soon);
-}
-
-static bool a_certificate_lacks_our_host(const struct preflight_facts *facts, struct finding *finding)
-{
-    return any_certificate(facts, finding, lacks_host);
-}
-
-static bool a_certificate_is_for_clients(const struct preflight_facts *facts, struct finding *finding)
-{
-    return any_certificate(facts, finding, is_for_clients);
-}
-
-static bool a_certificate_is_unreadable(const struct preflight_facts *facts, struct finding *finding)
-{
-    return any_certificate(facts, finding, is_unreadable);
-}
-
 #define ASK_FROM_THERE                                                                                                 \
     "Run `etcd-usher preflight --listen-for=60s` here, and meanwhile connect from the source (with curl if it has no " \
     "etcd-usher):\n"                                                                                                   \
     "etcd-usher preflight --reach={own-peer-urls}"
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "own-url-unknown", our_name_is_unknown,
+    {SEVERITY_STOP, "own-url-unknown", WHEN(.holds = our_name_is_unknown),
      "members could not connect to this pod: the host of its peer URL does not resolve", "{own-names}",
      "Check --peer-url for typos, also in its domain, or add the name to the DNS of both the source and the target"},
-    {SEVERITY_STOP, "own-url-held", our_url_leads_to_another, "this pod's peer URL resolves to another member",
-     "{holder}", "Correct --peer-url, or its entry in DNS or /etc/hosts"},
-    {SEVERITY_STOP, "peer-url-taken", our_peer_url_is_taken, "an existing member already uses this pod's peer URL",
-     "{whom}",
+    {SEVERITY_STOP, "own-url-held", WHEN(.holds = our_url_leads_to_another),
+     "this pod's peer URL resolves to another member", "{holder}",
+     "Correct --peer-url, or its entry in DNS or /etc/hosts"},
+    {SEVERITY_STOP, "peer-url-taken", WHEN(.any_member = has_our_peer_url),
+     "an existing member already uses this pod's peer URL", "{whom}",
      "Give the source and the target different URLs; in charts/etcd:\n--set "
      "'advertise.peerUrl=http://$(POD_NAME).NEW-DOMAIN:2380'"},
-    {SEVERITY_STOP, "client-url-taken", our_client_url_is_taken,
+    {SEVERITY_STOP, "client-url-taken", WHEN(.any_member = has_our_client_url),
      "an existing member already advertises this pod's client URL", "{whom}",
      "Give the source and the target different URLs; in charts/etcd:\n--set "
      "'advertise.clientUrl=http://$(POD_NAME).NEW-DOMAIN:2379'"},
-    {SEVERITY_STOP, "peer-port-taken", our_port_is_taken,
+    {SEVERITY_STOP, "peer-port-taken", WHEN(.holds = our_port_is_taken),
      "this pod's etcd could not start: its peer port is already in use", "{own-port}",
      "Give etcd a free port. This one is used by another container of the pod or, with hostNetwork, by a process on "
      "the node"},
-    {SEVERITY_STOP, "name-unknown", a_name_is_unknown,
+    {SEVERITY_STOP, "name-unknown", WHEN(.any_member = has_no_name),
      "this pod's etcd could not join: the members' host names do not resolve here", "{peer-urls}",
      "Add these names to this site's DNS, then check with:\netcd-usher preflight --reach={peer-urls}"},
-    {SEVERITY_STOP, "member-elsewhere", a_member_is_out_of_reach,
+    {SEVERITY_STOP, "member-elsewhere", WHEN(.any_member = is_out_of_reach),
      "this pod's etcd could not join: the peer URLs of some members are unreachable",
      "These members serve clients, but accept no connection from here at {peer-urls}",
      "Allow connections from here to these URLs, then check with:\netcd-usher preflight --reach={peer-urls}"},
-    {SEVERITY_STOP, "peer-not-trusted", some_are_distrusted,
+    {SEVERITY_STOP, "peer-not-trusted", WHEN(.holds = peer_certificate_is_read, .any_member = is_distrusted),
      "this pod's etcd would not trust the peer certificates of these members",
      "{whom}: their certificates are not signed by a CA that it trusts",
      "Before the migration, put the CAs of both the source and the target into --peer-trusted-ca-file on all members"},
-    {SEVERITY_STOP, "peer-distrusts-us", some_distrust_us,
+    {SEVERITY_STOP, "peer-distrusts-us", WHEN(.holds = peer_certificate_is_read, .any_member = distrusts_us),
      "these members would not trust the peer certificate of this pod's etcd", "Its certificate is rejected by {whom}",
      "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them "
-     "one at a time: etcd "
-     "reads the file at startup"},
-    {SEVERITY_STOP, "certificate-ended", a_certificate_has_expired,
+     "one at a time: etcd reads the file at startup"},
+    {SEVERITY_STOP, "certificate-ended", WHEN(.any_certificate = has_expired),
      "the certificate of this pod's etcd has expired or is not yet valid", "{certificates}", "Renew the certificate"},
-    {SEVERITY_STOP, "certificate-for-clients", a_certificate_is_for_clients,
+    {SEVERITY_STOP, "certificate-for-clients", WHEN(.any_certificate = is_for_clients),
      "the certificate of this pod's etcd is valid only for client authentication", "{certificates}",
      "Use a certificate whose extended key usage has both serverAuth and clientAuth"},
-    {SEVERITY_STOP, "certificate-lacks-host", a_certificate_lacks_our_host,
+    {SEVERITY_STOP, "certificate-lacks-host", WHEN(.any_certificate = lacks_host),
      "the certificate of this pod's etcd does not include its advertised host", "{certificates}",
      "Issue a certificate that includes the host of the advertised URL; with cert-manager in charts/etcd:\n--set "
      "'tls.certManager.extraDnsNames={{own-hosts}}'"},
-    {SEVERITY_WARN, "certificate-ends-soon", a_certificate_expires_soon,
+    {SEVERITY_WARN, "certificate-ends-soon", WHEN(.any_certificate = expires_soon),
      "the certificate of this pod's etcd expires soon; connections to it will then fail", "{certificates}",
      "Renew the certificate before the migration"},
-    {SEVERITY_WARN, "schemes-differ", schemes_differ, "only one of the source and the target uses peer TLS",
-     "The peer URL scheme differs from this pod's on {whom}",
+    {SEVERITY_WARN, "schemes-differ", WHEN(.any_member = has_other_scheme),
+     "only one of the source and the target uses peer TLS", "The peer URL scheme differs from this pod's on {whom}",
      "Use the same scheme, https or http, in the peer URLs of all members"},
-    {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between,
+    {SEVERITY_WARN, "peer-port-silent", WHEN(.any_member = is_behind_a_proxy),
      "connections to these members' peer URLs are accepted, but do not reach etcd",
      "etcd does not respond at {peer-urls}",
      "Look for a load balancer without a backend, or a mesh proxy. With peer TLS, etcd also closes connections whose "
-     "source address "
-     "does not resolve to a name in the certificate (--peer-skip-client-san-verification)"},
-    {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere,
+     "source address does not resolve to a name in the certificate (--peer-skip-client-san-verification)"},
+    {SEVERITY_WARN, "own-url-elsewhere", WHEN(.holds = our_url_leads_elsewhere),
      "members may be unable to connect to this pod: its peer URL does not reach it from here", "{own-port}",
      ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back-not-checked", no_peer_connected, "not checked: whether members reach this pod's peer URL",
-     "{callers}", ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back", a_peer_connected, "this pod's peer URL is reachable from other hosts", "{callers}",
-     "No action is needed if these addresses include all members of the source"},
-    {SEVERITY_NOTE, "names-unclear", names_are_unclear,
+    {SEVERITY_NOTE, "way-back-not-checked", WHEN(.custom = no_peer_connected),
+     "not checked: whether members reach this pod's peer URL", "{callers}", ASK_FROM_THERE},
+    {SEVERITY_NOTE, "way-back", WHEN(.holds = a_peer_connected), "this pod's peer URL is reachable from other hosts",
+     "{callers}", "No action is needed if these addresses include all members of the source"},
+    {SEVERITY_NOTE, "names-unclear", WHEN(.custom = names_are_unclear),
      "not checked: some peer URLs, because their DNS lookup got no response", "{unclear-urls}",
      "Try again:\netcd-usher preflight --reach={unclear-urls}"},
-    {SEVERITY_NOTE, "certificates-not-told", peer_certificates_are_unseen,
+    {SEVERITY_NOTE, "certificates-not-told", WHEN(.holds = peer_certificate_is_not_given, .any_member = wants_tls),
      "not checked: whether members trust each other's certificates",
      "Peer TLS is used by {whom}, and this pod's certificate was not specified",
      "Pass the files that etcd will use:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE "
      "--peer-trusted-ca-file=FILE'"},
-    {SEVERITY_NOTE, "certificate-unreadable", a_certificate_is_unreadable,
+    {SEVERITY_NOTE, "certificate-unreadable", WHEN(.any_certificate = is_unreadable),
      "not checked: a certificate that cannot be read here", "{certificates}",
      "Mount the file here too, or run this command where etcd runs"},
 };
-const struct preflight_table preflight_network_rows = PREFLIGHT_TABLE(rows);
+const struct preflight_table preflight_network_rows = {sizeof rows / sizeof rows[0], rows};

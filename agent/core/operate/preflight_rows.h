@@ -4,11 +4,28 @@
 
 #include "usher/core/operate/preflight_findings.h"
 
+/* Tests the member at this index of the view's list. */
+typedef bool preflight_predicate(const struct preflight_facts *facts, size_t member);
+
+/* When a finding applies: every test that is not NULL must pass. */
+struct preflight_condition {
+    bool (*holds)(const struct preflight_facts *facts);
+    preflight_predicate *any_member; /* a member other than ours matches; `about` gets a bit for each that does */
+    bool (*any_certificate)(const struct certificate_facts *certificate); /* likewise, by enum certificate_use */
+    /* May also set `about`, and override the severity or the texts. */
+    bool (*custom)(const struct preflight_facts *facts, struct finding *finding);
+};
+
+/* Initializes a condition. With bare braces, clang-format would give each field of a row its own line. */
+#define WHEN(...)                                                                                                      \
+    {                                                                                                                  \
+        __VA_ARGS__                                                                                                    \
+    }
+
 struct preflight_row {
     enum severity severity;
     const char *name;
-    /* Returns true if the finding applies. May set `about`, and override the severity or the texts. */
-    bool (*applies)(const struct preflight_facts *facts, struct finding *finding);
+    struct preflight_condition when;
     const char *sentence, *seen, *fix;
 };
 
@@ -18,22 +35,13 @@ struct preflight_table {
 };
 extern const struct preflight_table preflight_cluster_rows, preflight_network_rows, preflight_limit_rows;
 
-#define PREFLIGHT_TABLE(table)                                                                                         \
-    {                                                                                                                  \
-        sizeof(table) / sizeof(table)[0], table                                                                        \
-    }
-
-/* Returns the row's fix for hosts outside Kubernetes, which is its usual fix unless there is an alternative. */
-const char *preflight_fix_on_machines(const struct preflight_row *row);
-
 /* Returns the linearizable member list, or NULL if there is none. */
 const struct member_list *preflight_list(const struct preflight_facts *facts);
-/* preflight_any() sets a bit in finding->about for each other member that matches, and returns true if any does. */
-typedef bool preflight_predicate(const struct preflight_facts *facts, size_t member);
-bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_predicate *matches);
-/* For a finding that no endpoint responds: if a given host name does not resolve, advises correcting it instead. */
-void preflight_advise_on_names(const struct preflight_facts *facts, struct finding *finding);
+/* Returns a mask with a bit for each member other than ours that matches; 0 without a member list. */
+uint32_t preflight_matching_members(const struct preflight_facts *facts, preflight_predicate *matches);
+/* True if the member's etcd responded at a client URL. */
+bool preflight_member_responds(const struct preflight_facts *facts, size_t member);
 /* True if a server responds at the member's peer URLs, in any way. */
-bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member);
+bool preflight_peer_url_responds(const struct preflight_facts *facts, size_t member);
 
 #endif

@@ -3,7 +3,7 @@
  *
  * Each check is a table row with a condition, a severity, the effect on the migration, the evidence and a fix.
  * preflight_cluster.c checks the existing cluster; preflight_network.c names, addresses and certificates;
- * preflight_limits.c space, timing and flags. preflight_machines.c has the fixes for hosts outside Kubernetes. */
+ * preflight_limits.c space, timing and flags.  */
 #ifndef USHER_CORE_PREFLIGHT_FINDINGS_H
 #define USHER_CORE_PREFLIGHT_FINDINGS_H
 
@@ -94,7 +94,7 @@ struct reach_facts {
 };
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
 
-/* --ignore-checks (preflight_ignore.c). `names` is a comma-separated list. Checks of the quorum, of versions and of the
+/* --ignore-checks. `names` is a comma-separated list. Checks of the quorum, of versions and of the
  * identity of the cluster or a member cannot be ignored. Returns the first entry that is such a check, or none at all;
  * NULL if all are valid. */
 const char *preflight_first_not_ignorable(const char *names);
@@ -120,9 +120,6 @@ struct preflight_timing preflight_timing_for(int64_t round_trip_ms);
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag);
 /* True if the timeouts in use are too short for the round-trip time. */
 bool preflight_timing_is_short(const struct preflight_facts *facts);
-bool preflight_member_responds(const struct preflight_facts *facts,
-                               size_t member); /* its etcd responded at a client URL */
-bool preflight_was_given(const struct preflight_facts *facts, const char *address);
 /* True if the endpoint was given in --endpoints, but no member is there. */
 bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpoint_view *endpoint);
 
