@@ -94,11 +94,11 @@ void admin_poll(struct admin_command *admin)
         remember_members(admin);
     }
     all.wanted = cluster_id_is_known(admin->facts.cluster) ? admin->facts.cluster : view->cluster;
-    add_configured_endpoints(admin, &all); /* the member list's URLs may be unreachable from here */
+    /* The member list's URLs may be unreachable from here, or unusable: old machines advertise localhost. */
+    add_configured_endpoints(admin, &all);
     for (size_t i = 0; i < admin->known_count; i++)
         observe_add_address(&all, admin->known[i], false);
     if (all.address_count > 0) {
-        add_configured_endpoints(admin, &all); /* an advertised URL may be unusable: old machines advertise localhost */
         mark_unresponsive(admin, &all);
         poll_endpoints(admin, &all, MEMBERS_POLL_MS);
     }
