@@ -117,7 +117,13 @@ static bool is_as_expected(const struct restore_run *run, struct usher_error *er
         expected, actual);
 }
 
-/* Observes, waits and stages until a decision needs neither. False: err says what went wrong. */
+static bool fail_to_settle(struct restore_decision *out, enum reason reason)
+{
+    *out = (struct restore_decision){.step = STEP_REFUSE, .reason = reason};
+    return false;
+}
+
+/* Observes, waits and stages until a decision needs neither. On failure `out` has the reason, and err the message. */
 static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
 {
     const struct world *world = run->admin->world;
@@ -126,11 +132,14 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
 
     for (;;) {
         run->facts.is_wait_over |= deadline_is_over(report_deadline);
-        if (!restore_observe(run, err) || is_interrupted(run, err))
-            return false;
+        if (!restore_observe(run, err))
+            return fail_to_settle(out, REASON_ORDER_NO_SUCH_MEMBER);
+        if (is_interrupted(run, err))
+            return fail_to_settle(out, REASON_COMMAND_FAILED);
         *out = restore_decide(&run->facts);
         if (out->step == STEP_STAGE && !restore_stage(run, err))
-            return false;
+            return fail_to_settle(out,
+                                  world->clock.is_stopping(world->self) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
         if (out->step != STEP_STAGE && out->step != STEP_WAIT)
             return true;
         if (out->step == STEP_WAIT && !has_printed)
@@ -168,7 +177,7 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
         if (tries > 0 && (!is_settled || record->state == RECORD_UNREADABLE))
             break;
         if (!is_settled) {
-            (void)end_with_error(run, REASON_NO_SNAPSHOT, err);
+            (void)end_with_error(run, decision.reason, err);
             return false;
         }
         if (decision.step == STEP_FOLLOW || strcmp(record->restore.id, run->id) == 0)
@@ -261,11 +270,14 @@ static bool is_agents_user(const struct settings *settings, struct usher_error *
 static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 {
     const struct world *world = run->admin->world;
-    int lock = restore_open_source(run, err) ? lock_staging(run, err) : -1;
     bool is_requested;
+    int lock;
 
-    if (lock < 0)
+    if (!restore_open_source(run, err))
         return end_with_error(run, REASON_NO_SNAPSHOT, err);
+    lock = lock_staging(run, err);
+    if (lock < 0)
+        return end_with_error(run, REASON_COMMAND_FAILED, err);
     snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->clock.random(world->self),
              (unsigned long long)world->clock.random(world->self));
     is_requested = check_and_request(run, err);
@@ -286,7 +298,7 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
         if (tries > 0 && !is_withdrawn && (!is_observed || usher->record.state == RECORD_UNREADABLE))
             break;
         if (tries == 0 && !is_observed)
-            return end_with_error(run, REASON_RESTORE_UNREACHABLE, err);
+            return end_with_error(run, REASON_ORDER_NO_SUCH_MEMBER, err);
         if (decision.step == STEP_REFUSE)
             return end_with(run, decision, USHER_EXIT_REFUSED, err);
         if (usher->settings->is_dry_run)

@@ -67,10 +67,69 @@ static void configured_endpoints_are_polled_with_the_members(void **state)
     assert_string_equal(printed, "http://configured\nhttp://configured http://0 http://1 http://2");
 }
 
+static void expect_restore_failure(enum usher_exit exit, enum reason reason)
+{
+    struct usher_error err = {0};
+    char field[128];
+
+    fake.settings.output = STATUS_OUTPUT_JSON;
+    assert_int_equal(admin_run(admin, &admin_restore_ops, &err), exit);
+    snprintf(field, sizeof field, "\"step\":\"refuse\",\"reason\":\"%s\"", reason_name(reason));
+    if (strstr(printed, field) == NULL)
+        fail_msg("%s", printed);
+    assert_int_equal(fake.record_swaps, 0);
+}
+
+static void restore_from_a_missing_file(void **state)
+{
+    fake.settings.words[fake.settings.word_count++] = scratch_path("%s/missing.db", (char *)*state);
+    expect_restore_failure(USHER_EXIT_REFUSED, REASON_NO_SNAPSHOT);
+}
+
+static void restore_with_an_unknown_gone_member(void **state)
+{
+    (void)state;
+    fake.settings.restore.joins = true;
+    snprintf(fake.settings.gone[fake.settings.gone_count++], NAME_BYTES, "etcd-9");
+    expect_restore_failure(USHER_EXIT_USAGE, REASON_ORDER_NO_SUCH_MEMBER);
+}
+
+static void cancel_with_an_unknown_gone_member(void **state)
+{
+    fake.settings.restore.cancels = true;
+    restore_with_an_unknown_gone_member(state);
+}
+
+static void restore_without_a_plan_directory(void **state)
+{
+    fake.settings.restore.joins = true;
+    snprintf(fake.settings.plan_dir, PATH_BYTES, "%s/missing", (char *)*state);
+    expect_restore_failure(USHER_EXIT_REFUSED, REASON_COMMAND_FAILED);
+}
+
+static bool is_stopping(void *self)
+{
+    (void)self;
+    return true;
+}
+
+static void restore_is_interrupted(void **state)
+{
+    (void)state;
+    fake.settings.restore.joins = true;
+    fake.world.clock.is_stopping = is_stopping;
+    expect_restore_failure(USHER_EXIT_REFUSED, REASON_COMMAND_FAILED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(configured_endpoints_are_polled_with_the_members, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(restore_from_a_missing_file, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(restore_with_an_unknown_gone_member, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(cancel_with_an_unknown_gone_member, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(restore_without_a_plan_directory, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(restore_is_interrupted, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
