@@ -296,35 +296,41 @@ bool data_dir_has_separate_wal(const char *data_dir, const char *wal_dir)
            !(strncmp(wal_dir, data_dir, length) == 0 && strncmp(wal_dir + length, "/member/", 8) == 0);
 }
 
+/* `wal_dir` is empty if the WAL is inside member/. */
+static bool move_into_archive(const char *data_dir, const char *wal_dir, const char *archive, struct usher_error *err)
+{
+    char member[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 16];
+
+    snprintf(member, sizeof member, "%s/member", data_dir);
+    snprintf(target, sizeof target, "%s/member", archive);
+    if (mkdir(archive, 0700) == 0 || errno == EEXIST) {
+        if (wal_dir[0] != '\0' && !archive_wal_dir(wal_dir, strrchr(archive, '/') + 1, err))
+            return false;
+        if ((rename(member, target) == 0 || errno == ENOENT) && sync_directory(archive) && sync_directory(data_dir))
+            return true;
+    }
+    return usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
+}
+
 bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
                       char *out_archive_path, size_t path_bytes, struct usher_error *err)
 {
-    char archive[PATH_TEXT_BYTES], member[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 16];
-    bool has_wal_dir = data_dir_has_separate_wal(data_dir, wal_dir), is_done;
-    struct usher_error wal_error = {0};
+    const char *separate_wal = data_dir_has_separate_wal(data_dir, wal_dir) ? wal_dir : "";
+    char archive[PATH_TEXT_BYTES];
     int lock = lock_database(data_dir, err);
+    bool is_done;
 
     if (lock == -1)
         return false;
-    name_archive(data_dir, has_wal_dir ? wal_dir : "", why, id, archive);
-    snprintf(member, sizeof member, "%s/member", data_dir);
-    snprintf(target, sizeof target, "%s/member", archive);
-    is_done = (mkdir(archive, 0700) == 0 || errno == EEXIST) &&
-              (!has_wal_dir || archive_wal_dir(wal_dir, strrchr(archive, '/') + 1, &wal_error));
-    is_done = is_done && (rename(member, target) == 0 || errno == ENOENT) && sync_directory(archive) &&
-              sync_directory(data_dir);
-    if (!is_done && wal_error.text[0] != '\0')
-        usher_error_set(err, "%s", wal_error.text);
-    else if (!is_done)
-        usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
-    if (!is_done && (!has_wal_dir || access(wal_dir, F_OK) == 0))
-        /* an empty archive would count as evidence of an earlier cluster; if the WAL was moved, it stays for the
-         * retry */
+    name_archive(data_dir, separate_wal, why, id, archive);
+    is_done = move_into_archive(data_dir, separate_wal, archive, err);
+    /* An empty archive would count as evidence of an earlier cluster. If the WAL was moved, it stays for the retry. */
+    if (is_done)
+        snprintf(out_archive_path, path_bytes, "%s", archive);
+    else if (separate_wal[0] == '\0' || access(separate_wal, F_OK) == 0)
         (void)rmdir(archive);
     if (lock >= 0)
         close(lock);
-    if (is_done)
-        snprintf(out_archive_path, path_bytes, "%s", archive);
     return is_done;
 }
 

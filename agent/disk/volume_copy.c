@@ -8,7 +8,6 @@
 #include "bolt_format.h"
 #include "data_paths.h"
 #include "usher/disk/data_health.h"
-#include "usher/util/text_parts.h"
 
 enum { CHUNK_BYTES = 64 * 1024 };
 
@@ -48,11 +47,12 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *sink, st
         return usher_error_wrap(err, "the database on this volume failed verification");
     if (!copy_pages(fd, before.page_count * before.page_bytes, sum, sink, deadline, err))
         return false;
-    if (!bolt_meta_of_file(fd, &after) || after.transaction != before.transaction)
-        return usher_error_set(
+    if (!bolt_meta_of_file(fd, &after) || after.transaction != before.transaction) {
+        usher_error_set(err, "etcd wrote to the database while it was being copied");
+        return usher_error_next(
             err,
-            "etcd wrote to the database while it was being copied" TEXT_NEXT
             "if the cluster has a quorum, take the snapshot without --from-volume; otherwise stop this etcd first");
+    }
     if (EVP_DigestFinal_ex(sum, digest, &digest_bytes) != 1)
         return usher_error_set(err, "cannot compute the SHA-256 checksum");
     return sink->take(sink->self, digest, digest_bytes, 0, err);
