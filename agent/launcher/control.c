@@ -12,15 +12,10 @@
 static int connect_to_sidecar(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    const char *directory = plan_directory();
-    size_t length = strlen(directory), name_length = strlen(CONTROL_SOCKET_NAME);
     int fd;
 
-    if (length + name_length + 2 > sizeof address.sun_path)
+    if (!concatenate(address.sun_path, sizeof address.sun_path, plan_directory(), "/" CONTROL_SOCKET_NAME, END))
         return -1;
-    memcpy(address.sun_path, directory, length);
-    address.sun_path[length] = '/';
-    memcpy(address.sun_path + length + 1, CONTROL_SOCKET_NAME, name_length + 1);
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
         close(fd);
@@ -78,21 +73,7 @@ static int read_responses(int fd, long long until_ms)
     }
 }
 
-int control_leave(long limit_ms)
-{
-    static const char line[] = CONTROL_LEAVE_HOOK "\n";
-    int fd = connect_to_sidecar();
-    int code = -1;
-
-    if (fd < 0)
-        return -1;
-    if (write(fd, line, sizeof line - 1) == (ssize_t)(sizeof line - 1))
-        code = read_responses(fd, now_ms() + limit_ms);
-    close(fd);
-    return code;
-}
-
-long leave_limit_ms(void)
+static long leave_limit_ms(void)
 {
     const char *text = getenv("USHER_LEAVE_TIMEOUT");
     const char *end = NULL;
@@ -103,4 +84,18 @@ long leave_limit_ms(void)
     if (strcmp(end, "ms") == 0)
         return value + 2000;
     return value * (strcmp(end, "h") == 0 ? 3600 : strcmp(end, "m") == 0 ? 60 : 1) * 1000 + 2000;
+}
+
+int control_leave(void)
+{
+    static const char line[] = CONTROL_LEAVE_HOOK "\n";
+    int fd = connect_to_sidecar();
+    int code = -1;
+
+    if (fd < 0)
+        return -1;
+    if (write(fd, line, sizeof line - 1) == (ssize_t)(sizeof line - 1))
+        code = read_responses(fd, now_ms() + leave_limit_ms());
+    close(fd);
+    return code;
 }

@@ -5,20 +5,16 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/join/trial_protocol.h"
 
 static bool is_executable_in(const char *directory, size_t length, const char *name)
 {
-    char path[4096];
-    size_t name_bytes = strlen(name) + 1;
+    char path[PATH_TEXT_BYTES];
 
-    if (length + 1 + name_bytes > sizeof path)
+    if (length >= sizeof path)
         return false;
     memcpy(path, directory, length);
-    path[length] = '/';
-    memcpy(path + length + 1, name, name_bytes);
-    return access(path, X_OK) == 0;
+    return concatenate(path + length, sizeof path - length, "/", name, END) && access(path, X_OK) == 0;
 }
 
 /* Where restore.c looks for it: beside etcd, or on the PATH if etcd is found there. */
@@ -39,16 +35,13 @@ static bool has_tool(const char *program, const char *name)
 
 void report_etcd_limits(char **argv)
 {
-    const char *program = program_of(argv), *quota;
+    const char *program = program_of(argv), *quota = etcd_quota(argv);
 
     if (program != NULL)
         (void)write_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
                                                       : has_tool(program, "etcdctl") ? "etcdctl"
                                                                                      : "none");
-    if (!is_etcd(argv[0]) ||
-        /* a script or a config file may set another quota */
-        etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE") != NULL)
+    if (!is_etcd(argv[0]) || etcd_config_file(argv) != NULL) /* a script or a config file may set another quota */
         return;
-    quota = etcd_setting_value(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
     (void)write_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");
 }

@@ -12,13 +12,9 @@
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
 
-enum { QUERY_LIMIT_MS = 5000, ANSWER_BYTES = 256, VERSION_TEXT_BYTES = 32 };
+enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 
-bool is_etcd(const char *program)
-{
-    const char *slash = strrchr(program, '/');
-    return strcmp(slash == NULL ? program : slash + 1, "etcd") == 0;
-}
+bool is_etcd(const char *program) { return strcmp(base_name(program), "etcd") == 0; }
 
 static _Noreturn void exec_version_query(const char *program, int out)
 {
@@ -31,22 +27,22 @@ static _Noreturn void exec_version_query(const char *program, int out)
 }
 
 /* Reads the start of the output, until EOF or the deadline. Returns false on a timeout. */
-static bool read_answer(int from, char answer[ANSWER_BYTES])
+static bool read_output(int from, char output[OUTPUT_BYTES])
 {
     long long until_ms = now_ms() + QUERY_LIMIT_MS;
     size_t length = 0;
 
-    while (length < ANSWER_BYTES - 1 && now_ms() < until_ms) {
+    while (length < OUTPUT_BYTES - 1 && now_ms() < until_ms) {
         struct pollfd poll_fd = {.fd = from, .events = POLLIN};
         ssize_t count;
         if (poll(&poll_fd, 1, (int)(until_ms - now_ms())) <= 0)
             continue;
-        count = read(from, answer + length, ANSWER_BYTES - 1 - length);
+        count = read(from, output + length, OUTPUT_BYTES - 1 - length);
         if (count <= 0 && errno != EINTR)
             break;
         length += count > 0 ? (size_t)count : 0;
     }
-    answer[length] = '\0';
+    output[length] = '\0';
     return now_ms() < until_ms;
 }
 
@@ -54,7 +50,7 @@ static bool has_timed_out;
 
 static struct etcd_version query_version(const char *program)
 {
-    char answer[ANSWER_BYTES], *line;
+    char output[OUTPUT_BYTES], *line;
     int pipe_fds[2];
     pid_t child, ended;
 
@@ -65,14 +61,14 @@ static struct etcd_version query_version(const char *program)
         exec_version_query(program, pipe_fds[1]);
     close(pipe_fds[1]);
     if (child > 0) {
-        has_timed_out = !read_answer(pipe_fds[0], answer);
+        has_timed_out = !read_output(pipe_fds[0], output);
         kill(child, SIGKILL); /* our own child, and its output has been read */
         do
             ended = waitpid(child, NULL, 0);
         while (ended < 0 && errno == EINTR);
     }
     close(pipe_fds[0]);
-    line = child > 0 ? strstr(answer, "etcd Version: ") : NULL;
+    line = child > 0 ? strstr(output, "etcd Version: ") : NULL;
     if (line == NULL)
         return (struct etcd_version){0};
     line[strcspn(line, "\r\n")] = '\0';
@@ -133,34 +129,20 @@ static const char *advice_for(enum version_conflict conflict)
     return "";
 }
 
-static void add(char *out, size_t out_bytes, const char *text)
-{
-    size_t length = strlen(out), more = strlen(text);
-
-    if (length + more < out_bytes)
-        memcpy(out + length, text, more + 1);
-}
-
 static bool is_first_start(const struct launch_plan *plan)
 {
     return strcmp(plan->reason, "start-joining") == 0 || strcmp(plan->reason, "start-awaited") == 0;
 }
 
-static char message[768];
-
 static const char *describe_conflict(const char *program, const char *between, struct etcd_version other,
                                      const char *advice)
 {
-    char text[VERSION_TEXT_BYTES];
+    static char message[768];
+    char our_text[VERSION_TEXT_BYTES], other_text[VERSION_TEXT_BYTES];
 
-    message[0] = '\0';
-    add(message, sizeof message, "this etcd is ");
-    version_text(our_version(program), text, sizeof text);
-    add(message, sizeof message, text);
-    add(message, sizeof message, between);
-    version_text(other, text, sizeof text);
-    add(message, sizeof message, text);
-    add(message, sizeof message, advice);
+    version_text(our_version(program), our_text, sizeof our_text);
+    version_text(other, other_text, sizeof other_text);
+    (void)concatenate(message, sizeof message, "this etcd is ", our_text, between, other_text, advice, END);
     return message;
 }
 

@@ -11,10 +11,10 @@
 
 enum { RANK_NONE = 0, RANK_PLAIN, RANK_WARNING, RANK_ERROR, RANK_FATAL, SECRET_BYTES_MIN = 4, FINISH_MS = 2000 };
 
-static bool has_one_of(const char *line, const char *const marks[], size_t count)
+static bool has_one_of(const char *line, const char *const patterns[], size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (strstr(line, marks[i]) != NULL)
+        if (strstr(line, patterns[i]) != NULL)
             return true;
     return false;
 }
@@ -37,7 +37,7 @@ static int rank_of(const char *line)
                                                                                                      : RANK_PLAIN;
 }
 
-static void take_line(struct exit_log *capture)
+static void finish_line(struct exit_log *capture)
 {
     char *trace;
     int rank;
@@ -58,7 +58,7 @@ void exit_log_feed(struct exit_log *capture, const char *text, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         if (text[i] == '\n')
-            take_line(capture);
+            finish_line(capture);
         else if (capture->length < sizeof capture->line - 1) /* long lines are truncated */
             capture->line[capture->length++] = text[i];
     }
@@ -66,20 +66,20 @@ void exit_log_feed(struct exit_log *capture, const char *text, size_t length)
 
 static bool is_secret(const char *variable, size_t name_length)
 {
-    static const char *const marks[] = {"PASSWORD", "SECRET", "TOKEN"};
+    static const char *const patterns[] = {"PASSWORD", "SECRET", "TOKEN"};
     char name[128];
 
     if (name_length >= sizeof name)
         return true;
     memcpy(name, variable, name_length);
     name[name_length] = '\0';
-    return has_one_of(name, marks, sizeof marks / sizeof marks[0]);
+    return has_one_of(name, patterns, sizeof patterns / sizeof patterns[0]);
 }
 
 const char *exit_log_redacted(struct exit_log *capture)
 {
     if (capture->length > 0)
-        take_line(capture);
+        finish_line(capture);
     for (char **variable = environ; *variable != NULL; variable++) {
         size_t name_length = strcspn(*variable, "=");
         const char *value = *variable + name_length + ((*variable)[name_length] == '=' ? 1 : 0);
@@ -125,7 +125,7 @@ static pid_t listener;
 /* True if an etcd was started here before and has not been seen serving since. Records the current start. */
 static bool is_started_again(void)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
     bool is_again = path_in_plan_directory(ETCD_STARTS_FILE, path) && access(path, F_OK) == 0;
 
     (void)write_in_plan_directory(ETCD_STARTS_FILE, "");

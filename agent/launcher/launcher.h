@@ -3,17 +3,20 @@
  * main.c waits for the plan and execs etcd. plan_file.c reads `launch`. rewrite.c edits argv and the environment.
  * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_version.c queries etcd's
  * version. trial.c and rewrite_trial.c run the trial start. exit_log.c saves etcd's last error. supervise.c stays as
- * etcd's parent (in a pod, and with --leave-first). output.c prints messages. */
+ * etcd's parent (in a pod, and with --leave-first). util.c has helpers. */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
 
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 enum {
     LAUNCH_FILE_BYTES = 64 * 1024,
     LOG_LINE_BYTES = 4096,
+    PATH_TEXT_BYTES = 4096,
+    NUMBER_TEXT_BYTES = 24,
     EXIT_DONE = 0,
     EXIT_FAILED = 1,
     EXIT_USAGE = 2,
@@ -28,13 +31,14 @@ struct launch_plan {
         *restore_version;
 };
 
-enum plan_reading { PLAN_READING_UNKNOWN = 0, PLAN_READING_ABSENT, PLAN_READING_INCOMPLETE, PLAN_READING_COMPLETE };
-
 const char *plan_directory(void); /* USHER_PLAN_DIR, else /run/etcd-usher */
-enum plan_reading plan_file_read(struct launch_plan *out);
+/* Returns false if the plan is absent or incomplete; *out is then unspecified. */
+bool plan_file_read(struct launch_plan *out);
 /* True if the agent has replaced the start plan by a hold. */
 bool plan_is_held_again(void);
-bool path_in_plan_directory(const char *name, char out[4096]);
+bool path_in_plan_directory(const char *name, char out[PATH_TEXT_BYTES]);
+/* Reads at most LAUNCH_FILE_BYTES, and terminates them. Returns their number, or -1 on failure. */
+ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]);
 /* Atomically writes a small file in the plan directory, for the agent to read. */
 bool write_in_plan_directory(const char *name, const char *text);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */
@@ -48,6 +52,8 @@ char **etcd_args_of(char **argv);
 bool rewrite_args(const struct launch_plan *plan, char **args);
 /* Returns the value that etcd will use for a setting: the last flag, else the variable, else NULL. */
 const char *etcd_setting_value(char **argv, const char *flag, const char *variable);
+const char *etcd_config_file(char **argv); /* NULL if there is none */
+const char *etcd_quota(char **argv);       /* NULL if it is not set */
 struct etcd_setting {
     const char *flag, *variable, *value;
 };
@@ -126,10 +132,10 @@ enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, 
  * published them. */
 bool load_config_variables(void);
 
-/* Sends "leave evaluate exec-hook" to the sidecar, prints its progress and verdict, and waits at most limit_ms. Returns
- * the sidecar's exit code, or -1 if it did not respond. */
-int control_leave(long limit_ms);
-long leave_limit_ms(void); /* USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour */
+/* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
+ * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns the sidecar's exit code, or -1 if it
+ * did not respond. */
+int control_leave(void);
 
 /* Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,
  * SIGTERM first sends the leave request to the sidecar. */
@@ -143,9 +149,14 @@ void announce_stop_hook(void);
 #define END ((const char *)0)
 void print_message(const char *first, ...) __attribute__((sentinel));
 
+/* Concatenates the strings up to END. Returns false if they do not all fit. */
+bool concatenate(char *out, size_t out_bytes, ...) __attribute__((sentinel));
+const char *base_name(const char *path);
+/* Formats a value that is not negative. The result points into `buffer`. */
+const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES]);
 long long now_ms(void);
 /* Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
- * rest. It replaces strtol(), which would enlarge the binary. */
+ * rest. */
 long long read_digits(const char *text, const char **out_end_or_null);
 
 #endif

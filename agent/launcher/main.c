@@ -55,32 +55,20 @@ static int usage(void)
 }
 
 static volatile sig_atomic_t stop_signal;
-static void note_signal(int number) { stop_signal = number; }
+static void record_signal(int number) { stop_signal = number; }
 
 static void catch_signals(bool catches)
 {
-    struct sigaction action = {.sa_handler = catches ? note_signal : SIG_DFL};
+    struct sigaction action = {.sa_handler = catches ? record_signal : SIG_DFL};
 
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
 }
 
-static void print_waiting(const char *reason, const char *message, long long waited_ms)
-{
-    char seconds[24], *at = seconds + sizeof seconds - 1;
-    long long value = waited_ms / 1000;
-
-    *at = '\0';
-    do
-        *--at = (char)('0' + value % 10);
-    while ((value /= 10) > 0);
-    print_message("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
-}
-
 /* A plan with state `new` must not bootstrap a second time if the data is lost. The marker holds the plan's token. */
 static bool was_launched(const char *token)
 {
-    char path[4096], old[512];
+    char path[PATH_TEXT_BYTES], old[512];
     ssize_t count;
 
     if (!path_in_plan_directory("launched", path))
@@ -92,7 +80,7 @@ static bool was_launched(const char *token)
 /* A symbolic link holds the token, because it is created atomically. */
 static bool mark_launched(const char *token)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
     if (!path_in_plan_directory("launched", path))
         return false;
@@ -106,13 +94,13 @@ static bool plan_bootstraps(void)
 }
 
 /* True if the plan lets etcd start. Otherwise *out_reason and *out_message say why not. */
-static bool may_start(enum plan_reading reading, const char *program, const char **out_reason, const char **out_message)
+static bool may_start(bool has_plan, const char *program, const char **out_reason, const char **out_message)
 {
     const char *objection;
 
     *out_reason = "no-plan";
     *out_message = "waiting for the agent to write the start plan";
-    if (reading != PLAN_READING_COMPLETE)
+    if (!has_plan)
         return false;
     *out_reason = plan.reason;
     *out_message = plan.message;
@@ -130,11 +118,11 @@ static bool may_start(enum plan_reading reading, const char *program, const char
 }
 
 /* Runs the trial start if the agent asks for it before adding this member. Returns false if etcd can never start. */
-static bool run_trial_if_requested(enum plan_reading reading, char **argv)
+static bool run_trial_if_requested(char **argv)
 {
     static long long again_at_ms;
 
-    if (reading != PLAN_READING_COMPLETE || now_ms() < again_at_ms ||
+    if (now_ms() < again_at_ms ||
         (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0))
         return true;
     if (!run_trial(&plan, argv, &stop_signal) && stop_signal == 0)
@@ -148,22 +136,23 @@ static bool wait_for_plan(char **argv)
 {
     const char *program = program_of(argv);
     long long began_ms = now_ms(), logged_ms = -LOG_AGAIN_MS;
-    char last[64] = "-";
+    char last[64] = "-", seconds[NUMBER_TEXT_BYTES];
 
     for (;;) {
-        enum plan_reading reading = plan_file_read(&plan);
+        bool has_plan = plan_file_read(&plan);
         const char *reason, *message;
-        if (may_start(reading, program, &reason, &message))
+        if (may_start(has_plan, program, &reason, &message))
             return true;
         (void)report_etcd_version(program);
         if (strncmp(last, reason, sizeof last - 1) != 0 || now_ms() - logged_ms >= LOG_AGAIN_MS) {
-            size_t length = strlen(reason) < sizeof last ? strlen(reason) : sizeof last - 1;
+            size_t length = strnlen(reason, sizeof last - 1);
             memcpy(last, reason, length);
             last[length] = '\0';
             logged_ms = now_ms();
-            print_waiting(reason, message, logged_ms - began_ms);
+            print_message("etcd start on hold for ", format_number((logged_ms - began_ms) / 1000, seconds),
+                          " s: ", reason, ": ", message, END);
         }
-        if (!run_trial_if_requested(reading, argv))
+        if (has_plan && !run_trial_if_requested(argv))
             return false;
         if (stop_signal != 0)
             return false;
@@ -220,7 +209,7 @@ int main(int argc, char *argv[])
     if (argc == 2 && strcmp(argv[1], "leave") == 0) {
         int code;
         announce_stop_hook();
-        code = control_leave(leave_limit_ms());
+        code = control_leave();
         if (code < 0)
             print_message(
                 "the sidecar did not respond to the leave request; check the member list to see whether the member was "

@@ -13,22 +13,31 @@ const char *plan_directory(void)
     return directory != NULL && directory[0] != '\0' ? directory : "/run/etcd-usher";
 }
 
-bool path_in_plan_directory(const char *name, char out[4096])
+bool path_in_plan_directory(const char *name, char out[PATH_TEXT_BYTES])
 {
-    const char *directory = plan_directory();
-    size_t length = strlen(directory), name_length = strlen(name);
+    return concatenate(out, PATH_TEXT_BYTES, plan_directory(), "/", name, END);
+}
 
-    if (length + name_length + 2 > 4096)
-        return false;
-    memcpy(out, directory, length + 1);
-    out[length] = '/';
-    memcpy(out + length + 1, name, name_length + 1);
-    return true;
+ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1])
+{
+    char path[PATH_TEXT_BYTES];
+    int fd = path_in_plan_directory(name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    ssize_t length = 0, count;
+
+    if (fd < 0)
+        return -1;
+    do {
+        count = read(fd, out + length, (size_t)(LAUNCH_FILE_BYTES - length));
+        length += count > 0 ? count : 0;
+    } while (count > 0 || (count < 0 && errno == EINTR));
+    close(fd);
+    out[length] = '\0';
+    return count < 0 ? -1 : length;
 }
 
 bool write_in_plan_directory(const char *name, const char *text)
 {
-    char path[4096], temporary[4096];
+    char path[PATH_TEXT_BYTES], temporary[PATH_TEXT_BYTES];
     bool is_written;
     int fd;
 
@@ -44,8 +53,8 @@ bool write_in_plan_directory(const char *name, const char *text)
     return false;
 }
 
-static void take_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format,
-                      bool *out_has_end)
+static void parse_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format,
+                       bool *out_has_end)
 {
     const struct {
         const char *key;
@@ -100,40 +109,18 @@ static bool parse(struct launch_plan *plan)
         equals = strchr(line, '=');
         if (equals != NULL) {
             *equals = '\0';
-            take_line(plan, line, equals + 1, &format, &has_end);
+            parse_line(plan, line, equals + 1, &format, &has_end);
         }
         line = end + 1;
     }
     return has_end && strcmp(format, plan->restore_from[0] == '\0' ? "1" : "2") == 0;
 }
 
-enum plan_reading plan_file_read(struct launch_plan *out)
-{
-    char path[4096];
-    size_t length = 0;
-    int fd;
-
-    if (!path_in_plan_directory("launch", path))
-        return PLAN_READING_ABSENT;
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return PLAN_READING_ABSENT;
-    while (length < LAUNCH_FILE_BYTES) {
-        ssize_t count = read(fd, out->text + length, LAUNCH_FILE_BYTES - length);
-        if (count < 0 && errno == EINTR)
-            continue;
-        if (count <= 0)
-            break;
-        length += (size_t)count;
-    }
-    close(fd);
-    out->text[length] = '\0';
-    return parse(out) ? PLAN_READING_COMPLETE : PLAN_READING_INCOMPLETE;
-}
+bool plan_file_read(struct launch_plan *out) { return read_in_plan_directory("launch", out->text) >= 0 && parse(out); }
 
 bool plan_is_held_again(void)
 {
     static struct launch_plan latest; /* separate, because argv points into the first plan */
 
-    return plan_file_read(&latest) == PLAN_READING_COMPLETE && strcmp(latest.state, "start") != 0;
+    return plan_file_read(&latest) && strcmp(latest.state, "start") != 0;
 }

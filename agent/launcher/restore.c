@@ -51,7 +51,6 @@ static void drop_revision_bump(char **flag)
 
 static _Noreturn void exec_tool(const struct launch_plan *plan, const char *program, const struct paths *paths)
 {
-    const char *slash = strrchr(program, '/');
     bool bumps = strcmp(plan->restore_bump, "0") != 0;
     char *directory = join3(program, "", "");
     char *argv[] = {"etcdutl",
@@ -72,7 +71,7 @@ static _Noreturn void exec_tool(const struct launch_plan *plan, const char *prog
         argv[10] = join3("--bump-revision=", plan->restore_bump, "");
     else if (bumps)
         drop_revision_bump(&argv[10]);
-    directory[slash == NULL ? 0 : slash + 1 - program] = '\0';
+    directory[base_name(program) - program] = '\0';
     signal(SIGTERM, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -46,6 +46,13 @@ const char *etcd_setting_value(char **argv, const char *flag, const char *variab
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
+const char *etcd_config_file(char **argv) { return etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE"); }
+
+const char *etcd_quota(char **argv)
+{
+    return etcd_setting_value(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
+}
+
 /* Strings built here live until exec, in a fixed-size arena instead of malloc. */
 static _Alignas(16) char arena[4 * LAUNCH_FILE_BYTES];
 static size_t arena_used;
@@ -63,18 +70,10 @@ static void *arena_alloc(size_t bytes)
 
 char *join3(const char *a, const char *b, const char *c)
 {
-    const char *const parts[] = {a, b, c};
-    char *out = arena_alloc(strlen(a) + strlen(b) + strlen(c) + 1), *at = out;
+    size_t bytes = strlen(a) + strlen(b) + strlen(c) + 1;
+    char *out = arena_alloc(bytes);
 
-    if (out == NULL)
-        return NULL;
-    for (size_t i = 0; i < 3; i++) {
-        size_t length = strlen(parts[i]);
-        memcpy(at, parts[i], length);
-        at += length;
-    }
-    *at = '\0';
-    return out;
+    return out != NULL && concatenate(out, bytes, a, b, c, END) ? out : NULL;
 }
 
 bool replace_setting(char **args, const struct etcd_setting *setting)
@@ -99,28 +98,35 @@ bool replace_setting(char **args, const struct etcd_setting *setting)
     return (is_in_argv ? unsetenv(setting->variable) : setenv(setting->variable, setting->value, 1)) == 0;
 }
 
-/* Compares URL lists, ignoring order and trailing slashes. */
-static bool same_urls(const char *a, const char *b)
+/* Advances past the next URL of a comma-separated list. Returns its length without a trailing slash. */
+static size_t next_url(const char **list)
 {
-    for (int pass = 0; pass < 2; pass++) {
-        const char *rest = pass == 0 ? a : b, *other = pass == 0 ? b : a;
-        while (*rest != '\0') {
-            size_t length = strcspn(rest, ",");
-            size_t bare = length > 0 && rest[length - 1] == '/' ? length - 1 : length;
-            bool is_found = false;
-            for (const char *at = other; *at != '\0';) {
-                size_t other_length = strcspn(at, ",");
-                size_t other_bare = other_length > 0 && at[other_length - 1] == '/' ? other_length - 1 : other_length;
-                is_found |= bare == other_bare && strncmp(rest, at, bare) == 0;
-                at += other_length + (at[other_length] == ',' ? 1 : 0);
-            }
-            if (!is_found)
-                return false;
-            rest += length + (rest[length] == ',' ? 1 : 0);
+    const char *url = *list;
+    size_t length = strcspn(url, ",");
+
+    *list += length + (url[length] == ',' ? 1 : 0);
+    return length > 0 && url[length - 1] == '/' ? length - 1 : length;
+}
+
+static bool contains_all_urls(const char *list, const char *wanted)
+{
+    while (*wanted != '\0') {
+        const char *url = wanted;
+        size_t length = next_url(&wanted);
+        bool is_found = false;
+
+        for (const char *rest = list; *rest != '\0' && !is_found;) {
+            const char *candidate = rest;
+            is_found = next_url(&rest) == length && strncmp(candidate, url, length) == 0;
         }
+        if (!is_found)
+            return false;
     }
     return true;
 }
+
+/* Compares URL lists, ignoring order and trailing slashes. */
+static bool same_urls(const char *a, const char *b) { return contains_all_urls(a, b) && contains_all_urls(b, a); }
 
 static bool same_path(const char *a, const char *b)
 {
@@ -135,8 +141,8 @@ static bool same_path(const char *a, const char *b)
 
 static bool same_text(const char *a, const char *b) { return strcmp(a, b) == 0; }
 
-static bool compare(char **argv, const char *flag, const char *variable, const char *planned,
-                    bool (*same)(const char *, const char *))
+static bool match_setting(char **argv, const char *flag, const char *variable, const char *planned,
+                          bool (*same)(const char *, const char *))
 {
     const char *actual = etcd_setting_value(argv, flag, variable);
 
@@ -175,7 +181,7 @@ static bool fits_quota(const struct launch_plan *plan, const char *actual, bool 
 }
 
 /* Prints the name without the value, because a discovery token is a secret. */
-static bool refuse_misleading(const char *setting, const char *where)
+static bool refuse_override(const char *setting, const char *where)
 {
     char name[64] = "";
 
@@ -189,16 +195,16 @@ static bool refuse_misleading(const char *setting, const char *where)
     return false;
 }
 
-static bool refuse_forbidden(char **argv)
+static bool check_no_overrides(char **argv)
 {
-    const char *config = etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE");
+    const char *config = etcd_config_file(argv);
 
     for (size_t i = 1; argv[i] != NULL; i++)
         if (etcd_flag_overrides_plan(argv[i], argv[i + 1]))
-            return refuse_misleading(argv[i], "flags");
+            return refuse_override(argv[i], "flags");
     for (char **variable = environ; *variable != NULL; variable++)
         if (etcd_variable_overrides_plan(*variable))
-            return refuse_misleading(*variable, "environment");
+            return refuse_override(*variable, "environment");
     if (config != NULL && !etcd_config_is_planned(config, plan_directory())) {
         print_message("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config,
                       ". Next: use ", plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
@@ -210,12 +216,11 @@ static bool refuse_forbidden(char **argv)
 /* Returns the index of the script in `sh -c '...'`, or 0 if argv is no such call. */
 static size_t script_index(char **argv)
 {
-    const char *program = strrchr(argv[0], '/') != NULL ? strrchr(argv[0], '/') + 1 : argv[0];
     static const char *const shells[] = {"sh", "bash", "ash", "dash"};
     bool is_shell = false;
 
     for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++)
-        is_shell |= strcmp(program, shells[i]) == 0;
+        is_shell |= strcmp(base_name(argv[0]), shells[i]) == 0;
     for (size_t i = 1; is_shell && argv[i] != NULL; i++) {
         size_t length = strlen(argv[i]);
         if (argv[i][0] != '-')
@@ -258,7 +263,7 @@ static char **split_literal_script(const char *script)
 
 const char *program_of(char **argv)
 {
-    static char program[4096];
+    static char program[PATH_TEXT_BYTES];
     size_t script = script_index(argv), length;
     const char *at;
 
@@ -292,17 +297,17 @@ bool rewrite_args(const struct launch_plan *plan, char **args)
         {"initial-cluster-token", "ETCD_INITIAL_CLUSTER_TOKEN", plan->token},
     };
 
-    if (!refuse_forbidden(args))
+    if (!check_no_overrides(args))
         return false;
-    if (etcd_setting_value(args, "config-file", "ETCD_CONFIG_FILE") != NULL) /* our own etcd.json has all settings */
+    if (etcd_config_file(args) != NULL) /* our own etcd.json has all settings */
         return plan->quota_bytes[0] == '\0' || fits_quota(plan, plan->quota_bytes, true);
-    if (!compare(args, "name", "ETCD_NAME", plan->name, same_text) ||
-        !compare(args, "data-dir", "ETCD_DATA_DIR", plan->data_dir, same_path) ||
-        !compare(args, "wal-dir", "ETCD_WAL_DIR", plan->wal_dir, same_path) ||
-        !compare(args, "initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", plan->peer_urls, same_urls) ||
-        !compare(args, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", plan->client_urls, same_urls) ||
-        !fits_quota(plan, etcd_setting_value(args, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES"),
-                    is_etcd(args[0])))
+    if (!match_setting(args, "name", "ETCD_NAME", plan->name, same_text) ||
+        !match_setting(args, "data-dir", "ETCD_DATA_DIR", plan->data_dir, same_path) ||
+        !match_setting(args, "wal-dir", "ETCD_WAL_DIR", plan->wal_dir, same_path) ||
+        !match_setting(args, "initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", plan->peer_urls,
+                       same_urls) ||
+        !match_setting(args, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", plan->client_urls, same_urls) ||
+        !fits_quota(plan, etcd_quota(args), is_etcd(args[0])))
         return false;
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         if (!replace_setting(args, &all[i])) {

@@ -4,7 +4,6 @@
  * restart etcd in the same way. */
 #include <fcntl.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -19,16 +18,14 @@ static int stop_socket = -1, restart_socket = -1;
 static int open_socket(const char *name, int flags)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    char path[4096];
     int fd;
 
-    if (!path_in_plan_directory(name, path) || strlen(path) >= sizeof address.sun_path)
+    if (!concatenate(address.sun_path, sizeof address.sun_path, plan_directory(), "/", name, END))
         return -1;
-    memcpy(address.sun_path, path, strlen(path) + 1);
-    (void)unlink(path);
+    (void)unlink(address.sun_path);
     fd = socket(AF_UNIX, SOCK_DGRAM | flags, 0);
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address) == 0)
-        (void)chmod(path, 0660);
+        (void)chmod(address.sun_path, 0660);
     return fd;
 }
 

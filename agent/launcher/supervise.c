@@ -19,7 +19,7 @@ void announce_stop_hook(void) { (void)write_in_plan_directory(hook_file, ""); }
 /* True if the hook has run since the last call. */
 static bool take_stop_hook(void)
 {
-    char path[4096];
+    char path[PATH_TEXT_BYTES];
 
     return path_in_plan_directory(hook_file, path) && unlink(path) == 0;
 }
@@ -88,7 +88,7 @@ static pid_t start_leave(void)
     pid_t leave_child = fork();
 
     if (leave_child == 0)
-        _exit(control_leave(leave_limit_ms()) < 0 ? 1 : 0);
+        _exit(control_leave() < 0 ? 1 : 0);
     return leave_child;
 }
 

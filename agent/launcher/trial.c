@@ -29,9 +29,9 @@ enum {
     CANNOT_TRY = 99
 };
 
-static int remove_entry(const char *path, const struct stat *entry, int kind, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *entry, int kind, struct FTW *position)
 {
-    (void)entry, (void)kind, (void)place;
+    (void)entry, (void)kind, (void)position;
     (void)remove(path);
     return 0;
 }
@@ -81,7 +81,7 @@ static _Noreturn void exec_trial(const struct launch_plan *plan, char **argv, co
         setenv("NOTIFY_SOCKET", notify, 1) != 0)
         _exit(CANNOT_TRY);
     args = etcd_args_of(argv);
-    config = args != NULL ? etcd_setting_value(args, "config-file", "ETCD_CONFIG_FILE") : NULL;
+    config = args != NULL ? etcd_config_file(args) : NULL;
     if (config != NULL && etcd_config_is_planned(config, plan_directory())) {
         if (!use_config_variables(plan, args))
             _exit(CANNOT_TRY);
@@ -101,7 +101,7 @@ static _Noreturn void exec_trial(const struct launch_plan *plan, char **argv, co
 enum verdict { VERDICT_UNKNOWN = 0, VERDICT_WORKS, VERDICT_FAILS, VERDICT_REFUSED };
 
 /* The result is unknown if etcd was killed from outside, or the trial could not be set up. */
-static enum verdict judge_exit(int status)
+static enum verdict verdict_of_exit(int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
 
@@ -126,7 +126,7 @@ static enum verdict watch(pid_t child, int output, int notify, struct exit_log *
         while ((count = read(output, text, sizeof text)) > 0)
             exit_log_feed(capture, text, (size_t)count);
         if (has_ended)
-            return judge_exit(status);
+            return verdict_of_exit(status);
         if (!is_up && recv(notify, text, sizeof text, 0) > 0) {
             is_up = true;
             until_ms = now_ms() + SETTLE_MS;
@@ -166,25 +166,14 @@ static enum verdict run(const struct launch_plan *plan, char **argv, const char 
 
 enum { TEXT_BYTES = LOG_LINE_BYTES + 32 }; /* longer than any path */
 
-/* Returns false if the result is too long. */
-static bool join(char out[TEXT_BYTES], const char *text, const char *ending)
-{
-    size_t length = strlen(text), ending_length = strlen(ending);
-
-    if (length + ending_length >= TEXT_BYTES)
-        return false;
-    memcpy(out, text, length + 1);
-    memcpy(out + length, ending, ending_length + 1);
-    return true;
-}
-
 /* Also called before a trial, because a killed one leaves its directories behind. */
 static void remove_trial_directories(const struct launch_plan *plan, const char *directory)
 {
     char wal_directory[TEXT_BYTES];
 
     remove_tree(directory);
-    if (plan->wal_dir[0] != '\0' && join(wal_directory, plan->wal_dir, TRIAL_DIRECTORY))
+    if (plan->wal_dir[0] != '\0' &&
+        concatenate(wal_directory, sizeof wal_directory, plan->wal_dir, TRIAL_DIRECTORY, END))
         remove_tree(wal_directory);
 }
 
@@ -201,14 +190,15 @@ bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_a
     capture = (struct exit_log){0};
     /* The units of etcd and of its sidecar may both run a trial at the same time. */
     if (lock >= 0 && flock(lock, LOCK_EX) == 0 && program != NULL && is_etcd(program) &&
-        join(directory, plan->data_dir, "/" TRIAL_DIRECTORY)) {
+        concatenate(directory, sizeof directory, plan->data_dir, "/" TRIAL_DIRECTORY, END)) {
         remove_trial_directories(plan, directory);
         verdict = run(plan, argv, directory, &capture, stop_signal);
         remove_trial_directories(plan, directory);
     }
     if (lock >= 0)
         close(lock);
-    if (join(report, texts[verdict], verdict >= VERDICT_FAILS ? exit_log_redacted(&capture) : ""))
+    if (concatenate(report, sizeof report, texts[verdict], verdict >= VERDICT_FAILS ? exit_log_redacted(&capture) : "",
+                    END))
         (void)write_in_plan_directory(ETCD_TRIAL_FILE, report);
     return verdict != VERDICT_REFUSED;
 }
@@ -239,7 +229,8 @@ void run_trial_before_init(char **argv)
                 &(struct etcd_setting){"initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", ""});
     plan.client_urls = setting(argv, "USHER_CLIENT_URL",
                                &(struct etcd_setting){"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", ""});
-    if (plan.data_dir[0] != '\0' && join(path, plan.data_dir, "/member") && access(path, F_OK) != 0)
+    if (plan.data_dir[0] != '\0' && concatenate(path, sizeof path, plan.data_dir, "/member", END) &&
+        access(path, F_OK) != 0)
         (void)run_trial(&plan, argv, &no_signal);
     else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))
         (void)unlink(path); /* the result applied to an empty volume */

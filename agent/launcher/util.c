@@ -1,3 +1,4 @@
+/* Replacements for printf(), snprintf() and strtol(), which would enlarge the binary, and other small helpers. */
 #include <stdarg.h>
 #include <stdbool.h>
 #include <string.h>
@@ -7,7 +8,7 @@
 
 #include "launcher.h"
 
-enum { PARTS_MAX = 24, MARK_BYTES = 8 };
+enum { PARTS_MAX = 24, SEPARATOR_BYTES = 8 };
 
 static struct iovec bytes(const char *text, size_t length)
 {
@@ -15,10 +16,10 @@ static struct iovec bytes(const char *text, size_t length)
 }
 
 /* Finds the separator before the evidence or the remedy of a message (usher/util/text_parts.h). */
-static const char *find_mark(const char *text)
+static const char *find_separator(const char *text)
 {
-    while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", MARK_BYTES) != 0 &&
-           strncmp(text, ". Next: ", MARK_BYTES) != 0)
+    while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", SEPARATOR_BYTES) != 0 &&
+           strncmp(text, ". Next: ", SEPARATOR_BYTES) != 0)
         text++;
     return text;
 }
@@ -33,7 +34,7 @@ void print_message(const char *first, ...)
     parts[count++] = bytes("etcd-usher-exec: ", 17);
     va_start(values, first);
     for (const char *part = first; part != NULL && count < PARTS_MAX - 1; part = va_arg(values, const char *)) {
-        for (const char *mark; is_terminal && count < PARTS_MAX - 3 && (mark = find_mark(part)) != NULL;
+        for (const char *mark; is_terminal && count < PARTS_MAX - 3 && (mark = find_separator(part)) != NULL;
              part = mark + 2) {
             parts[count++] = bytes(part, (size_t)(mark - part));
             parts[count++] = bytes("\n    ", 5);
@@ -44,6 +45,40 @@ void print_message(const char *first, ...)
     parts[count++] = bytes("\n", 1);
     if (writev(STDERR_FILENO, parts, count) < 0)
         return; /* there is nowhere to report the error */
+}
+
+bool concatenate(char *out, size_t out_bytes, ...)
+{
+    size_t length = 0;
+    const char *part;
+    va_list parts;
+
+    out[0] = '\0';
+    va_start(parts, out_bytes);
+    while ((part = va_arg(parts, const char *)) != NULL && strlen(part) < out_bytes - length) {
+        memcpy(out + length, part, strlen(part) + 1);
+        length += strlen(part);
+    }
+    va_end(parts);
+    return part == NULL;
+}
+
+const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash == NULL ? path : slash + 1;
+}
+
+const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES])
+{
+    char *at = buffer + NUMBER_TEXT_BYTES - 1;
+
+    *at = '\0';
+    do
+        *--at = (char)('0' + value % 10);
+    while ((value /= 10) > 0);
+    return at;
 }
 
 long long read_digits(const char *text, const char **out_end_or_null)
