@@ -3,7 +3,6 @@
  * only bound and released. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -75,7 +74,7 @@ static bool can_bind(const struct listeners *listeners, const char *url, const c
 static const char *loopback_for(struct listeners *listeners, const char *host)
 {
     size_t index = 0;
-    char digits[3] = "";
+    char digits[NUMBER_TEXT_BYTES];
 
     while (index < listeners->count && strcmp(listeners->addresses[index], host) != 0)
         index++;
@@ -83,9 +82,7 @@ static const char *loopback_for(struct listeners *listeners, const char *host)
         return NULL;
     if (index == listeners->count)
         listeners->addresses[listeners->count++] = host;
-    digits[0] = (char)('0' + (index + 1) / 10);
-    digits[1] = (char)('0' + (index + 1) % 10);
-    return join3("127.0.0.", digits + (digits[0] == '0' ? 1 : 0), ":0");
+    return join3("127.0.0.", format_number((long long)index + 1, digits), ":0");
 }
 
 /* The replacement for one listen URL. A malformed URL is returned unchanged, so that etcd reports the error. */
@@ -215,12 +212,8 @@ static bool unset_etcd_variables(void)
 bool load_config_variables(void)
 {
     static char text[LAUNCH_FILE_BYTES + 1]; /* putenv() keeps pointers into it */
-    char path[4096];
-    int fd = path_in_plan_directory(ETCD_CONFIG_VARIABLES_FILE, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t length = fd >= 0 ? read(fd, text, LAUNCH_FILE_BYTES) : -1;
+    ssize_t length = read_in_plan_directory(ETCD_CONFIG_VARIABLES_FILE, text);
 
-    if (fd >= 0)
-        close(fd);
     if (length < 0 || length == LAUNCH_FILE_BYTES || !unset_etcd_variables())
         return false;
     for (char *variable = text; variable < text + length; variable += strlen(variable) + 1)
