@@ -1,9 +1,9 @@
 /* The launcher, etcd-usher-exec. It is static, uses only libc, and allocates nothing beyond argv and the environment.
  *
  * main.c waits for the plan and execs etcd. plan_file.c reads `launch`. rewrite.c edits argv and the environment.
- * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_version.c queries etcd's
- * version. trial.c and rewrite_trial.c run the trial start. exit_log.c saves etcd's last error. supervise.c stays as
- * etcd's parent (in a pod, and with --leave-first). util.c has helpers. */
+ * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_binary.c reports etcd's
+ * version and limits. trial.c runs the trial start. exit_log.c saves etcd's last error. supervise.c stays as etcd's
+ * parent (in a pod, and with --leave-first). stop_socket.c lets the agent stop etcd. util.c has helpers. */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
 
@@ -96,8 +96,6 @@ bool restart_socket_take(void);
  * returns false; *out_is_final means that a retry cannot help. */
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
                       bool *out_is_final);
-/* Removes a directory recursively, without following symbolic links. */
-void remove_tree(const char *path);
 
 /* Captures why etcd exited: its last error line, or else the first line that is not in a log format. Nothing else is
  * kept, because warnings name variables with their values. */
@@ -121,16 +119,6 @@ bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_a
 /* On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
  * trial immediately, with the settings from the environment. */
 void run_trial_before_init(char **argv);
-#define TRIAL_DIRECTORY ".usher-trial"
-enum trial_setup {
-    TRIAL_NOT_POSSIBLE = 0, /* a limit of the launcher, which says nothing about etcd */
-    TRIAL_READY,
-    TRIAL_CANNOT_START, /* a listen address cannot be bound; the reason was printed */
-};
-enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const char *directory);
-/* Replaces all ETCD_* variables with those from which the agent will render the config file. False if it has not
- * published them. */
-bool load_config_variables(void);
 
 /* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
  * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns the sidecar's exit code, or -1 if it
@@ -154,6 +142,8 @@ bool concatenate(char *out, size_t out_bytes, ...) __attribute__((sentinel));
 const char *base_name(const char *path);
 /* Formats a value that is not negative. The result points into `buffer`. */
 const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES]);
+/* Removes a directory recursively, without following symbolic links. */
+void remove_tree(const char *path);
 long long now_ms(void);
 /* Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
  * rest. */

@@ -1,6 +1,7 @@
 /* Replacements for printf(), snprintf() and strtol(), which would enlarge the binary, and other small helpers. */
+#include <ftw.h>
 #include <stdarg.h>
-#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -8,7 +9,7 @@
 
 #include "launcher.h"
 
-enum { PARTS_MAX = 24, SEPARATOR_BYTES = 8 };
+enum { PARTS_MAX = 24, SEPARATOR_BYTES = 8, OPEN_DIRECTORIES_MAX = 16 };
 
 static struct iovec bytes(const char *text, size_t length)
 {
@@ -92,6 +93,15 @@ long long read_digits(const char *text, const char **out_end_or_null)
         *out_end_or_null = text;
     return value;
 }
+
+static int remove_entry(const char *path, const struct stat *entry, int kind, struct FTW *position)
+{
+    (void)entry, (void)kind, (void)position;
+    (void)remove(path);
+    return 0;
+}
+
+void remove_tree(const char *path) { (void)nftw(path, remove_entry, OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS); }
 
 long long now_ms(void)
 {

@@ -1,9 +1,11 @@
-/* The final version check. The launcher runs in etcd's container, so it can query the very binary that it will exec. */
+/* Examines the etcd that the launcher will exec, which only etcd's container can see: its version, for the final
+ * version check, and its limits for a restore. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -11,6 +13,7 @@
 #include "launcher.h"
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
+#include "usher/core/join/trial_protocol.h"
 
 enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 
@@ -166,4 +169,45 @@ const char *check_etcd_version(const struct launch_plan *plan, const char *progr
     if (conflict == VERSION_CONFLICT_NONE)
         return NULL;
     return describe_conflict(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));
+}
+
+/* --- Restore limits: the agent checks a snapshot against the quota and the restore tool before it stops any member ---
+ */
+static bool is_executable_in(const char *directory, size_t length, const char *name)
+{
+    char path[PATH_TEXT_BYTES];
+
+    if (length >= sizeof path)
+        return false;
+    memcpy(path, directory, length);
+    return concatenate(path + length, sizeof path - length, "/", name, END) && access(path, X_OK) == 0;
+}
+
+/* Where restore.c looks for it: beside etcd, or on the PATH if etcd is found there. */
+static bool has_tool(const char *program, const char *name)
+{
+    const char *slash = strrchr(program, '/'), *path = getenv("PATH");
+
+    if (slash != NULL)
+        return is_executable_in(program, (size_t)(slash - program), name);
+    for (path = path != NULL ? path : "/usr/local/bin:/bin:/usr/bin"; *path != '\0'; path += *path == ':' ? 1 : 0) {
+        size_t length = strcspn(path, ":");
+        if (is_executable_in(path, length, name))
+            return true;
+        path += length;
+    }
+    return false;
+}
+
+void report_etcd_limits(char **argv)
+{
+    const char *program = program_of(argv), *quota = etcd_quota(argv);
+
+    if (program != NULL)
+        (void)write_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
+                                                      : has_tool(program, "etcdctl") ? "etcdctl"
+                                                                                     : "none");
+    if (!is_etcd(argv[0]) || etcd_config_file(argv) != NULL) /* a script or a config file may set another quota */
+        return;
+    (void)write_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");
 }
