@@ -99,8 +99,6 @@
     X(125, COPY_CONNECTED, "copy-connected", "J3",                                                                     \
       "the local etcd is down, but the leader gets traffic from its ID: a copy of it is running",                      \
       "find and stop the etcd that runs on a copy of this volume; the local etcd then starts automatically")           \
-    X(126, UPDATE_URLS, "update-urls", "J3",                                                                           \
-      "no longer used: the agent updates a voter's peer URLs after etcd has started", "nothing")                       \
     X(127, LEARNER_URLS_CHANGED, "learner-urls-changed", "J3",                                                         \
       "this learner's peer URL has changed: removing it to rejoin with the new URL", "nothing")                        \
     X(128, URL_HELD_BY_OTHER, "url-held-by-other", "J3",                                                               \

@@ -38,8 +38,6 @@
       "start the members that are down")                                                                               \
     X(150, REMOVAL_SPACING, "removal-spacing", "J11",                                                                  \
       "waiting before rejoining: etcd rejects a member ID that was removed in the same second", "nothing")             \
-    X(151, QUORUM_FORBIDS, "quorum-forbids", "Quorum rule",                                                            \
-      "no longer used: removing a member that is already down cannot cost the quorum", "nothing")                      \
     X(152, NOTES_UNREADABLE, "notes-unreadable", "-",                                                                  \
       "the state file usher.json in the data directory is unreadable or from a newer release",                         \
       "correct its permissions or contents. If a newer etcd-usher ran here before, run that release again. Remove "    \

@@ -15,8 +15,6 @@
       "this learner has no leader, or the leader's commit index cannot be read",                                       \
       "check the network between the members' peer ports")                                                             \
     X(305, CATCHING_UP, "catching-up", "Promote", "this learner is catching up with the leader", "nothing")            \
-    X(306, PROMOTE_QUORUM, "promote-quorum", "Promote",                                                                \
-      "no longer used: promoting a learner that has caught up cannot cost the quorum", "nothing")                      \
     X(307, PROMOTE, "promote", "Promote", "this learner has caught up: promoting it to a voter", "nothing")            \
     X(308, PROMOTE_ORPHAN, "promote-orphan", "Promote",                                                                \
       "promoting another pod's learner, which has caught up but was not promoted by its agent", "nothing")             \
