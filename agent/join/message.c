@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "message_seen.h"
-#include "usher/core/join/idle_permit.h"
+#include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/leave_proof.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/wait_details.h"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "join_bench.h"
-#include "usher/core/join/idle_permit.h"
+#include "usher/core/join/join_decision.h"
 
 /* Our data is a0's, and the decision is about a1, and cluster c1. */
 static const char *idle(const char *in_file, const char *in_record, enum join_action action, enum reason reason)

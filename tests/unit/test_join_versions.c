@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/core/join/join_versions.h"
+#include "../../agent/core/join/join_rows.h"
 #include "join_bench.h"
 #include "usher/core/cluster/member_versions.h"
 

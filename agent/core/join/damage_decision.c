@@ -1,6 +1,6 @@
 #include "usher/core/join/damage_decision.h"
 
-#include "join_versions.h"
+#include "join_rows.h"
 
 /* Our etcd is down, and a quorum responds without it. */
 static bool others_have_quorum(const struct join_facts *facts)

@@ -1,6 +1,6 @@
 /* The checks before a member add, evaluated in order. A pod that waits here is not in the member list yet, so it does
  * not block others. */
-#include "join_versions.h"
+#include "join_rows.h"
 #include "usher/core/cluster/member_versions.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/core/sidecar/quorum.h"

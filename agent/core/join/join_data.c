@@ -1,6 +1,5 @@
 /* J1 to J4: the data directory holds a WAL that names its cluster and member. */
 #include "join_rows.h"
-#include "join_versions.h"
 
 static struct join_decision about_us(const struct join_facts *facts, struct join_decision decision)
 {

@@ -47,10 +47,10 @@ bool join_copy_responds(const struct join_facts *facts);
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
 /* Decides this member's part in a restore request that is in progress (join_restore.c). */
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
-/* B1: decides what happens to this volume when the set replaces its cluster with a snapshot (join_restore_permit.c). */
+/* B1: decides what happens to this volume when the set replaces its cluster with a snapshot (join_restore.c). */
 bool join_follows_restore_permit(const struct join_facts *facts, struct join_decision *out);
 /* D4: an empty volume in a set that has migrated away. An operator decides whether it bootstraps or rejoins
- * (join_return.c). */
+ * (join_foreign.c). */
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out);
 
 /* J1 to J4: the data directory holds a WAL with IDs. */
@@ -68,5 +68,17 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *out);
 /* Returns ARCHIVE, or REFUSE if the new data would not fit next to the archive. */
 struct join_decision join_archive_or_refuse(const struct join_facts *facts, enum reason reason);
+
+/* -- join_versions.c: incompatible etcd versions -- */
+/* J10, J11, J13: checks whether our etcd version may join. Unknown versions raise no objection. */
+bool join_object_to_versions(const struct join_facts *facts, struct join_decision *out);
+/* J3: checks whether our member may start with its data as this version. Applies only if the cluster is reachable
+ * (I10). */
+bool join_object_to_start(const struct join_facts *facts, struct join_decision *out);
+
+/* J10: checks whether the members have v2 keys, which they would replicate to our etcd and make it exit. */
+bool join_object_to_v2_keys(const struct join_facts *facts, struct join_decision *out);
+/* Returns why our etcd would exit on its own WAL, or REASON_UNKNOWN if no problem was seen. */
+enum reason join_log_problem(const struct join_facts *facts);
 
 #endif

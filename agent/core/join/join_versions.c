@@ -1,5 +1,4 @@
-#include "join_versions.h"
-
+#include "join_rows.h"
 #include "usher/core/cluster/member_versions.h"
 
 static enum reason reason_for(enum version_conflict conflict)

@@ -47,6 +47,10 @@ struct join_decision {
 
 struct join_decision join_decide(const struct join_facts *facts);
 
+/* Returns the first permit for this pod that `decision` does not use, so that the operator does not wait for its
+ * effect. NULL if there is none, or a later step may still use it. The result points into `facts`. */
+const struct permit *idle_permit(const struct join_facts *facts, const struct join_decision *decision);
+
 /* Our entry in the member list (docs/design.md, Terms): the member with the WAL's ID or, without a WAL, the one that
  * shares a peer URL with us or that the set record assigns to our slot. */
 enum our_entry_state {
