@@ -5,7 +5,7 @@
 /* Our etcd is down, and a quorum responds without it. */
 static bool others_have_quorum(const struct join_facts *facts)
 {
-    return join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster) &&
+    return join_has_list_of(facts, facts->wal.cluster) &&
            member_list_find(&facts->view->list, facts->wal.member) != NULL;
 }
 
@@ -24,8 +24,7 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
     if (!is_ours_to_judge(facts))
         return (struct join_decision){0};
     if (!others_have_quorum(facts))
-        return health == DATA_DAMAGED ? join_about(join_wait(REASON_DATA_DAMAGED_WAIT, JOIN_AGAIN_MS),
-                                                   facts->wal.member, facts->wal.cluster)
+        return health == DATA_DAMAGED ? join_about_data(facts, join_wait(REASON_DATA_DAMAGED_WAIT, JOIN_AGAIN_MS))
                                       : (struct join_decision){0};
     if (health == DATA_DAMAGED && facts->settings.lost_data == DATA_POLICY_ACT)
         decision = join_archive_or_refuse(facts, REASON_ARCHIVE_DAMAGED);
@@ -37,7 +36,7 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
     else
         decision = join_suggest_permit(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP),
                                        PERMIT_ARCHIVE, facts->wal.member.value, NULL);
-    decision = join_apply_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
+    decision = join_apply_permits(facts, join_about_data(facts, decision));
     if (health == DATA_HEALTH_UNKNOWN && decision.action == JOIN_REFUSE)
         return (struct join_decision){0}; /* the data was unreadable: only an operator's permit can decide */
     return decision;

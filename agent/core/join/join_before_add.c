@@ -10,8 +10,13 @@ typedef bool objection(const struct join_facts *facts, struct join_decision *out
 static bool wait_for(const struct join_facts *facts, const struct member *member, enum reason reason,
                      int64_t again_in_ms, struct join_decision *out)
 {
-    *out = join_about(join_wait(reason, again_in_ms), member == NULL ? (struct member_id){0} : member->id,
-                      facts->view->cluster);
+    *out = join_about_member(facts, member, join_wait(reason, again_in_ms));
+    return true;
+}
+
+static bool refuse(const struct join_facts *facts, enum reason reason, struct join_decision *out)
+{
+    *out = join_about_member(facts, NULL, join_refuse(reason));
     return true;
 }
 
@@ -101,7 +106,7 @@ static bool a_learner_is_before_us(const struct join_facts *facts, struct join_d
         return false;
     if (!is_left_behind(facts, learner))
         return wait_for(facts, NULL, REASON_LEARNER_BEFORE_US, JOIN_AGAIN_SOON_MS, out);
-    *out = join_about(join_act(JOIN_REMOVE, REASON_LEARNER_LEFT_BEHIND), learner->id, facts->view->cluster);
+    *out = join_about_member(facts, learner, join_act(JOIN_REMOVE, REASON_LEARNER_LEFT_BEHIND));
     return true;
 }
 
@@ -117,10 +122,8 @@ bool join_adds_a_voter(const struct join_facts *facts)
  * cannot be tested in advance, there is no quorum to remove it again. */
 static bool single_voter_has_no_learners(const struct join_facts *facts, struct join_decision *out)
 {
-    if (member_list_voter_count(&facts->view->list) != 1 || !join_adds_a_voter(facts))
-        return false;
-    *out = join_about(join_refuse(REASON_SINGLE_MEMBER_TOO_OLD), (struct member_id){0}, facts->view->cluster);
-    return true;
+    return member_list_voter_count(&facts->view->list) == 1 && join_adds_a_voter(facts) &&
+           refuse(facts, REASON_SINGLE_MEMBER_TOO_OLD, out);
 }
 
 /* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be
@@ -203,13 +206,17 @@ static bool names_are_unclear(const struct join_facts *facts, struct join_decisi
            wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
 }
 
+/* The members would replicate their v2 keys to our etcd, and make it exit. */
+static bool members_have_v2_keys(const struct join_facts *facts, struct join_decision *out)
+{
+    return facts->has_v2_keys == TRI_YES && refuse(facts, REASON_V2_KEYS, out);
+}
+
 /* A learner that never starts, for whatever reason, would block all other joins. */
 bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *out)
 {
-    if (facts->etcd_starts == TRI_NO) {
-        *out = join_about(join_refuse(REASON_ETCD_CANNOT_START), (struct member_id){0}, facts->view->cluster);
-        return true;
-    }
+    if (facts->etcd_starts == TRI_NO)
+        return refuse(facts, REASON_ETCD_CANNOT_START, out);
     return facts->etcd_is_tried && wait_for(facts, NULL, REASON_ETCD_IS_TRIED, JOIN_TRIED_AGAIN_MS, out);
 }
 
@@ -219,7 +226,7 @@ bool join_object_to_add(const struct join_facts *facts, struct join_decision *ou
         single_voter_has_no_learners, state_is_unreadable, we_may_not_add,         volume_is_too_small,
         quota_is_too_small,           we_removed_just_now, a_learner_is_before_us, own_url_is_unknown,
         join_own_url_is_held,         a_name_is_unknown,   a_member_is_elsewhere,  names_are_unclear,
-        join_object_to_v2_keys,       join_object_to_etcd, too_few_are_in_sync,
+        members_have_v2_keys,         join_object_to_etcd, too_few_are_in_sync,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)

@@ -1,11 +1,6 @@
 /* J1 to J4: the data directory holds a WAL that names its cluster and member. */
 #include "join_rows.h"
 
-static struct join_decision about_us(const struct join_facts *facts, struct join_decision decision)
-{
-    return join_about(decision, facts->wal.member, facts->wal.cluster);
-}
-
 bool join_would_lead_alone(const struct join_facts *facts)
 {
     return facts->wal.state == WAL_IDS && facts->database.member_count == 1 &&
@@ -42,12 +37,12 @@ static bool record_knows_more(const struct join_facts *facts)
 static struct join_decision start_unseen(const struct join_facts *facts)
 {
     if (join_data_is_stale(facts))
-        return about_us(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
+        return join_about_data(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
     if (join_copy_responds(facts))
-        return about_us(facts, join_refuse(REASON_COPY_LIVES));
+        return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
     if (record_knows_more(facts) && !facts->is_start_permitted)
-        return about_us(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
-    return about_us(facts, join_act(JOIN_START, REASON_START_UNSEEN));
+        return join_about_data(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
+    return join_about_data(facts, join_act(JOIN_START, REASON_START_UNSEEN));
 }
 
 bool join_cluster_is_older(const struct join_facts *facts)
@@ -65,14 +60,14 @@ bool join_data_is_stale(const struct join_facts *facts)
 static struct join_decision handle_removed(const struct join_facts *facts)
 {
     if (join_cluster_is_older(facts))
-        return about_us(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
+        return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (!join_data_is_stale(facts))
-        return about_us(facts, join_act(JOIN_MARK_LEFT, REASON_MARK_LEFT));
+        return join_about_data(facts, join_act(JOIN_MARK_LEFT, REASON_MARK_LEFT));
     if (facts->settings.rejoin == REJOIN_NEVER)
-        return about_us(facts, join_act(JOIN_HOLD_REMOVED, REASON_REJOIN_NEVER));
+        return join_about_data(facts, join_act(JOIN_HOLD_REMOVED, REASON_REJOIN_NEVER));
     if (facts->settings.stale_data != DATA_POLICY_ACT)
-        return about_us(facts, join_suggest_permit(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE,
-                                                   facts->wal.member.value, NULL));
+        return join_about_data(facts, join_suggest_permit(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE,
+                                                          facts->wal.member.value, NULL));
     return join_archive_or_refuse(facts, REASON_ARCHIVE_STALE);
 }
 
@@ -108,30 +103,30 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
     bool is_elsewhere = facts->settings.peer_urls.count > 0 && !join_is_here(facts, ours);
 
     if (join_copy_responds(facts))
-        return about_us(facts, join_refuse(REASON_COPY_LIVES));
+        return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
     if (is_elsewhere && facts->volume.is_of_other_slot == TRI_YES && !another_responds_there(facts, ours))
-        return about_us(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
+        return join_about_data(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_has_traffic)
-        return about_us(facts, join_refuse(REASON_COPY_CONNECTED));
+        return join_about_data(facts, join_refuse(REASON_COPY_CONNECTED));
     /* The gauge can leak. After this wait, the leader's traffic counter decides. */
     if (facts->our_connectivity == CONNECTIVITY_CONNECTED && facts->polled_for_ms < JOIN_POLL_WINDOW_MS)
-        return about_us(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
+        return join_about_data(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
     for (size_t i = 0; i < list->count; i++)
         if (!member_id_equals(list->members[i].id, ours->id) && holds_our_url(facts, &list->members[i]))
             return join_about(join_refuse(REASON_URL_HELD_BY_OTHER), list->members[i].id, facts->wal.cluster);
     /* A voter updates its own entry once its new address accepts connections (url_decision.h). etcd's member update
      * drops the learner flag (fixed only in 3.5.31 and 3.6.12), so a learner is removed and rejoins. */
     if (is_elsewhere && ours->is_learner)
-        return about_us(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
+        return join_about_data(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
     /* Volumes restored from a backup have formed a quorum. If the terms of both logs match, Raft would append after our
      * last entry, and this member would serve different keys than the rest. */
     if (join_cluster_is_older(facts))
-        return about_us(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
+        return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     /* The others have a quorum without us, and this data knows none of them. */
     if (join_would_lead_alone(facts) && member_list_voter_count(list) > 2)
-        return about_us(facts, join_act(JOIN_REMOVE, REASON_OLDER_THAN_CLUSTER));
+        return join_about_data(facts, join_act(JOIN_REMOVE, REASON_OLDER_THAN_CLUSTER));
     return join_object_to_start(facts, &objection) ? objection
-                                                   : about_us(facts, join_act(JOIN_START, REASON_START_LISTED));
+                                                   : join_about_data(facts, join_act(JOIN_START, REASON_START_LISTED));
 }
 
 struct join_decision join_with_ids(const struct join_facts *facts)
@@ -139,7 +134,7 @@ struct join_decision join_with_ids(const struct join_facts *facts)
     const struct member *ours;
 
     /* Another cluster's member list says nothing about our IDs (the guards only let it pass as a stray endpoint). */
-    if (join_cluster_state(facts) != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
+    if (!join_has_list_of(facts, facts->wal.cluster))
         return start_unseen(facts);
     ours = member_list_find(&facts->view->list, facts->wal.member);
     return ours == NULL ? handle_removed(facts) : start_listed(facts, ours);

@@ -1,75 +1,37 @@
 /* The join table (docs/design.md, Join): the guards G1 to G5, then the rows for the data directory's contents. */
 #include "join_rows.h"
 
-bool join_action_mutates(enum join_action action)
+static const struct action {
+    const char *name;
+    bool mutates;
+} actions[] = {
+    [JOIN_UNKNOWN] = {"unknown", false},
+    [JOIN_WAIT] = {"wait", false},
+    [JOIN_REFUSE] = {"refuse", false},
+    [JOIN_KEEP] = {"keep", false},
+    [JOIN_HOLD_REMOVED] = {"hold-removed", false},
+    [JOIN_START] = {"start", false},
+    [JOIN_START_JOINING] = {"start-joining", false},
+    [JOIN_MARK_LEFT] = {"mark-left", true},
+    [JOIN_ARCHIVE] = {"archive", true},
+    [JOIN_DROP] = {"drop", true},
+    [JOIN_DELETE_REMAINS] = {"delete-remains", true},
+    [JOIN_ADD] = {"add", true},
+    [JOIN_REMOVE] = {"remove", true},
+    [JOIN_FOUND] = {"found", true},
+    [JOIN_FORGET] = {"forget", true},
+    [JOIN_CONFIRM_STOP] = {"confirm-stop", true},
+    [JOIN_WITHDRAW_RESTORE] = {"withdraw-restore", true},
+    [JOIN_BEGIN_RESTORE] = {"begin-restore", true},
+};
+
+static const struct action *find_action(enum join_action action)
 {
-    switch (action) {
-    case JOIN_MARK_LEFT:
-    case JOIN_ARCHIVE:
-    case JOIN_DROP:
-    case JOIN_DELETE_REMAINS:
-    case JOIN_ADD:
-    case JOIN_REMOVE:
-    case JOIN_FOUND:
-    case JOIN_FORGET:
-    case JOIN_CONFIRM_STOP:
-    case JOIN_WITHDRAW_RESTORE:
-    case JOIN_BEGIN_RESTORE:
-        return true;
-    case JOIN_UNKNOWN:
-    case JOIN_WAIT:
-    case JOIN_REFUSE:
-    case JOIN_KEEP:
-    case JOIN_HOLD_REMOVED:
-    case JOIN_START:
-    case JOIN_START_JOINING:
-        return false;
-    }
-    return false;
+    return &actions[(size_t)action < sizeof actions / sizeof actions[0] ? action : JOIN_UNKNOWN];
 }
 
-const char *join_action_name(enum join_action action)
-{
-    switch (action) {
-    case JOIN_WAIT:
-        return "wait";
-    case JOIN_REFUSE:
-        return "refuse";
-    case JOIN_KEEP:
-        return "keep";
-    case JOIN_HOLD_REMOVED:
-        return "hold-removed";
-    case JOIN_START:
-        return "start";
-    case JOIN_START_JOINING:
-        return "start-joining";
-    case JOIN_MARK_LEFT:
-        return "mark-left";
-    case JOIN_ARCHIVE:
-        return "archive";
-    case JOIN_DROP:
-        return "drop";
-    case JOIN_DELETE_REMAINS:
-        return "delete-remains";
-    case JOIN_ADD:
-        return "add";
-    case JOIN_REMOVE:
-        return "remove";
-    case JOIN_FOUND:
-        return "found";
-    case JOIN_FORGET:
-        return "forget";
-    case JOIN_CONFIRM_STOP:
-        return "confirm-stop";
-    case JOIN_WITHDRAW_RESTORE:
-        return "withdraw-restore";
-    case JOIN_BEGIN_RESTORE:
-        return "begin-restore";
-    case JOIN_UNKNOWN:
-        break;
-    }
-    return "unknown";
-}
+bool join_action_mutates(enum join_action action) { return find_action(action)->mutates; }
+const char *join_action_name(enum join_action action) { return find_action(action)->name; }
 
 /* G1. Decide nothing about the data while an etcd may be writing it. */
 static bool guard_etcd_running(const struct join_facts *facts, struct join_decision *out)
@@ -91,32 +53,27 @@ static bool guard_pod_was_removed(const struct join_facts *facts, struct join_de
 {
     if (!facts->pod_turned_removed || facts->settings.rejoin == REJOIN_ALWAYS)
         return false;
-    *out = join_about(join_act(JOIN_HOLD_REMOVED, REASON_POD_WAS_REMOVED), facts->wal.member, facts->wal.cluster);
+    *out = join_about_data(facts, join_act(JOIN_HOLD_REMOVED, REASON_POD_WAS_REMOVED));
     return true;
 }
 
 /* G3. A wrong path must not look like a lost volume. */
 static bool guard_data_dir(const struct join_facts *facts, struct join_decision *out)
 {
-    switch (facts->data_dir_state) {
-    case DATA_DIR_GOOD:
+    static const enum reason refusals[] = {
+        [DATA_DIR_MISSING] = REASON_DATA_DIR_MISSING,
+        [DATA_DIR_NOT_MOUNTED] = REASON_DATA_DIR_NOT_MOUNTED,
+        [DATA_DIR_WAL_ELSEWHERE] = REASON_WAL_ELSEWHERE,
+        [DATA_DIR_WAL_IS_MOUNT] = REASON_WAL_IS_MOUNT,
+    };
+    enum data_dir_state state = facts->data_dir_state;
+
+    if (state == DATA_DIR_GOOD)
         return false;
-    case DATA_DIR_MISSING:
-        *out = join_refuse(REASON_DATA_DIR_MISSING);
-        return true;
-    case DATA_DIR_NOT_MOUNTED:
-        *out = join_refuse(REASON_DATA_DIR_NOT_MOUNTED);
-        return true;
-    case DATA_DIR_WAL_ELSEWHERE:
-        *out = join_refuse(REASON_WAL_ELSEWHERE);
-        return true;
-    case DATA_DIR_WAL_IS_MOUNT:
-        *out = join_refuse(REASON_WAL_IS_MOUNT);
-        return true;
-    case DATA_DIR_UNKNOWN:
-        break;
-    }
-    *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
+    if (state == DATA_DIR_UNKNOWN || (size_t)state >= sizeof refusals / sizeof refusals[0])
+        *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
+    else
+        *out = join_refuse(refusals[state]);
     return true;
 }
 

@@ -18,8 +18,7 @@ static enum listing listing_of(const struct join_facts *facts)
 {
     const struct member *ours;
 
-    if (facts->wal.state != WAL_IDS || join_cluster_state(facts) != LIVE_REACHABLE ||
-        !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
+    if (facts->wal.state != WAL_IDS || !join_has_list_of(facts, facts->wal.cluster))
         return LISTING_UNKNOWN;
     ours = member_list_find(&facts->view->list, facts->wal.member);
     if (ours == NULL)
@@ -52,9 +51,8 @@ static struct join_decision refuse_foreign(const struct join_facts *facts, enum 
     struct join_decision decision = join_refuse(reason);
     uint64_t id = facts->wal.member.value;
 
-    if (facts->wal.state == WAL_NONE)
-        return join_suggest_permit(decision, PERMIT_ARCHIVE, 0,
-                                   facts->settings.slot_name); /* data without an ID is named by the slot */
+    if (facts->wal.state == WAL_NONE) /* data without an ID is named by the slot */
+        return join_suggest_permit(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);
     /* A quorum has removed its member, and the cluster that the pod should join is known. */
     if (listing_of(facts) == LISTING_REMOVED && cluster_id_is_known(join_known_cluster(facts)))
         return join_suggest_permit(decision, PERMIT_ARCHIVE, id, NULL);
@@ -71,7 +69,7 @@ bool join_object_to_foreign(const struct join_facts *facts, struct join_decision
 
     if (reason == REASON_UNKNOWN)
         return false;
-    *out = join_about(refuse_foreign(facts, reason), facts->wal.member, facts->wal.cluster);
+    *out = join_about_data(facts, refuse_foreign(facts, reason));
     return true;
 }
 
@@ -154,8 +152,7 @@ static bool all_have_left(const struct join_facts *facts)
     const struct set_record *record = facts->record;
     size_t members = 0;
 
-    if (join_cluster_state(facts) != LIVE_REACHABLE || !cluster_id_equals(record->cluster, facts->view->cluster) ||
-        !join_record_knows_our_set(facts))
+    if (!join_has_list_of(facts, record->cluster) || !join_record_knows_our_set(facts))
         return false;
     for (size_t i = 0; i < record->slot_count; i++) {
         if (member_list_find(&facts->view->list, record->slots[i].id) != NULL)

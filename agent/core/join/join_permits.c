@@ -94,7 +94,7 @@ static struct join_decision apply_override(const struct join_facts *facts, const
         return join_about(join_act(JOIN_REMOVE, override->then), blocked->target, blocked->cluster);
     if (override->action == JOIN_FORGET)
         return join_about(join_act(JOIN_FORGET, override->then), (struct member_id){0}, facts->record->cluster);
-    return join_about(join_act(override->action, override->then), facts->wal.member, facts->wal.cluster);
+    return join_about_data(facts, join_act(override->action, override->then));
 }
 
 struct join_decision join_apply_permits(const struct join_facts *facts, struct join_decision decision)

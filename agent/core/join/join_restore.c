@@ -38,7 +38,7 @@ static struct join_decision begin(const struct join_facts *facts)
         return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);
-    if (join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, request->replaces))
+    if (join_has_list_of(facts, request->replaces))
         return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
     if (old_member_responds(facts))
         return wait_for(facts, REASON_RESTORE_STOPPING);
@@ -76,7 +76,7 @@ static bool while_bootstrapping(const struct join_facts *facts, struct join_deci
     else if (restore_object(facts) != OBJECTION_NONE)
         *out = wait_for(facts, REASON_RESTORE_UNUSABLE);
     else if (facts->wal.state != WAL_NONE)
-        *out = join_about(join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED), facts->wal.member, facts->wal.cluster);
+        *out = join_about_data(facts, join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED));
     else
         *out = join_act(JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT);
     return true;
@@ -246,8 +246,7 @@ bool join_follows_restore_permit(const struct join_facts *facts, struct join_dec
         return false;
     /* That cluster has a quorum, whatever the record says. After a restore request, that quorum is another site's half
      * of a split brain. */
-    if (join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) &&
-        record->restore.id[0] == '\0')
+    if (join_has_list_of(facts, ours) && record->restore.id[0] == '\0')
         return false;
     *out = archive_replaced(facts);
     return true;

@@ -35,6 +35,22 @@ struct join_decision join_about(struct join_decision decision, struct member_id 
     return decision;
 }
 
+struct join_decision join_about_data(const struct join_facts *facts, struct join_decision decision)
+{
+    return join_about(decision, facts->wal.member, facts->wal.cluster);
+}
+
+struct join_decision join_about_member(const struct join_facts *facts, const struct member *member,
+                                       struct join_decision decision)
+{
+    return join_about(decision, member == NULL ? (struct member_id){0} : member->id, facts->view->cluster);
+}
+
+bool join_has_list_of(const struct join_facts *facts, struct cluster_id cluster)
+{
+    return join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, cluster);
+}
+
 struct cluster_id join_known_cluster(const struct join_facts *facts)
 {
     if (cluster_id_is_known(facts->settings.expected_cluster))
@@ -78,10 +94,9 @@ bool join_may_forget(const struct join_facts *facts)
         set_record_next_holder(record, facts->settings.slot_name, &facts->file_permits, &at) != NULL)
         return false;
     for (size_t i = 0; i < record->slot_count; i++)
-        without_data += !record->slots[i].has_left && member_id_is_known(record->slots[i].id) &&
-                                strcmp(record->slots[i].name, facts->settings.slot_name) != 0
-                            ? 1
-                            : 0;
+        if (!record->slots[i].has_left && member_id_is_known(record->slots[i].id) &&
+            strcmp(record->slots[i].name, facts->settings.slot_name) != 0)
+            without_data++;
     return others_remembered(facts) <= without_data;
 }
 
@@ -120,13 +135,13 @@ int64_t join_expected_db_bytes(const struct cluster_view *view)
 
 struct join_decision join_archive_or_refuse(const struct join_facts *facts, enum reason reason)
 {
-    const char *slot =
-        facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name; /* data without an ID is named by the slot */
+    /* Data without an ID is named by the slot. */
+    const char *slot = facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name;
     int64_t needed_bytes = join_expected_db_bytes(facts->view);
     struct join_decision decision = join_act(JOIN_ARCHIVE, reason);
 
     if (facts->free_bytes >= 0 && needed_bytes >= 0 && facts->free_bytes < needed_bytes)
         decision =
             join_suggest_permit(join_refuse(REASON_NO_SPACE_TO_ARCHIVE), PERMIT_DROP, facts->wal.member.value, slot);
-    return join_about(decision, facts->wal.member, facts->wal.cluster);
+    return join_about_data(facts, decision);
 }

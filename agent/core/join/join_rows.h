@@ -12,6 +12,11 @@ struct join_decision join_refuse(enum reason reason);
 struct join_decision join_suggest_permit(struct join_decision decision, enum permit_kind kind, uint64_t id,
                                          const char *name);
 struct join_decision join_about(struct join_decision decision, struct member_id target, struct cluster_id cluster);
+/* The same for the WAL's member and cluster. */
+struct join_decision join_about_data(const struct join_facts *facts, struct join_decision decision);
+/* The same for a listed member, which may be NULL, and the polled cluster. */
+struct join_decision join_about_member(const struct join_facts *facts, const struct member *member,
+                                       struct join_decision decision);
 
 /* Evaluates the join table without permits. */
 struct join_decision join_decide_by_rows(const struct join_facts *facts);
@@ -29,6 +34,8 @@ bool join_record_knows_our_set(const struct join_facts *facts);
 bool join_may_forget(const struct join_facts *facts);
 
 enum live_cluster join_cluster_state(const struct join_facts *facts);
+/* Returns true if the view holds a linearizable member list of `cluster`. */
+bool join_has_list_of(const struct join_facts *facts, struct cluster_id cluster);
 
 bool join_is_on_our_host(const struct join_facts *facts, const char *url);
 
@@ -76,8 +83,6 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
  * (I10). */
 bool join_object_to_start(const struct join_facts *facts, struct join_decision *out);
 
-/* J10: checks whether the members have v2 keys, which they would replicate to our etcd and make it exit. */
-bool join_object_to_v2_keys(const struct join_facts *facts, struct join_decision *out);
 /* Returns why our etcd would exit on its own WAL, or REASON_UNKNOWN if no problem was seen. */
 enum reason join_log_problem(const struct join_facts *facts);
 

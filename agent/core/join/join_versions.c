@@ -1,30 +1,19 @@
 #include "join_rows.h"
 #include "usher/core/cluster/member_versions.h"
 
-static enum reason reason_for(enum version_conflict conflict)
-{
-    switch (conflict) {
-    case VERSION_TOO_NEW:
-        return REASON_VERSION_TOO_NEW;
-    case VERSION_NEEDS_PATCH:
-        return REASON_VERSION_NEEDS_PATCH;
-    case VERSION_TOO_OLD:
-        return REASON_VERSION_TOO_OLD;
-    case VERSION_CONFLICT_NONE:
-        break;
-    }
-    return REASON_UNKNOWN;
-}
-
 static bool object(const struct join_facts *facts, enum version_conflict conflict, const struct version_range *members,
                    struct join_decision *out)
 {
+    static const enum reason reasons[] = {
+        [VERSION_TOO_NEW] = REASON_VERSION_TOO_NEW,
+        [VERSION_NEEDS_PATCH] = REASON_VERSION_NEEDS_PATCH,
+        [VERSION_TOO_OLD] = REASON_VERSION_TOO_OLD,
+    };
     const struct member *oldest = member_versions_find(facts->view, members->lowest);
 
     if (conflict == VERSION_CONFLICT_NONE)
         return false;
-    *out = join_about(join_refuse(reason_for(conflict)), oldest != NULL ? oldest->id : (struct member_id){0},
-                      facts->view->cluster);
+    *out = join_about_member(facts, oldest, join_refuse(reasons[conflict]));
     return true;
 }
 
@@ -38,8 +27,7 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
     if (join_cluster_state(facts) != LIVE_REACHABLE && !facts->has_own_list)
         return false;
     if (facts->downgrade_to[0] != '\0') { /* also prevents removing a member that could not be replaced */
-        *out =
-            join_about(join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS), (struct member_id){0}, facts->view->cluster);
+        *out = join_about_member(facts, NULL, join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS));
         return true;
     }
     reported = member_versions(facts->view, &members);
@@ -53,14 +41,6 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
         member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
         return false;
     return object(facts, conflict, &members, out);
-}
-
-bool join_object_to_v2_keys(const struct join_facts *facts, struct join_decision *out)
-{
-    if (facts->has_v2_keys != TRI_YES)
-        return false;
-    *out = join_about(join_refuse(REASON_V2_KEYS), (struct member_id){0}, facts->view->cluster);
-    return true;
 }
 
 enum reason join_log_problem(const struct join_facts *facts)

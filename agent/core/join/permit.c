@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-static const char *const kind_names[] = {"", "archive", "replace", "start", "drop", "forget", "rescue", "restore"};
+static const char *const kind_names[] = {"unknown", "archive", "replace", "start",
+                                         "drop",    "forget",  "rescue",  "restore"};
 
 const char *permit_kind_name(enum permit_kind kind)
 {
-    return (size_t)kind < sizeof kind_names / sizeof kind_names[0] && kind != PERMIT_UNKNOWN ? kind_names[kind]
-                                                                                             : "unknown";
+    return kind_names[(size_t)kind < sizeof kind_names / sizeof kind_names[0] ? kind : PERMIT_UNKNOWN];
 }
 
 static enum permit_kind kind_of(const char *word, size_t length)
@@ -35,7 +35,6 @@ static bool parse_entry(const char *entry, size_t length, enum permit_source sou
     out->source = source;
     memcpy(out->name, equals + 1, name_length);
     out->name[name_length] = '\0';
-    out->id = 0;
     if (!id_from_hex(out->name, &out->id))
         out->id = 0;
     return true;

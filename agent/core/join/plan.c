@@ -2,17 +2,7 @@
 
 const char *plan_state_name(enum plan_state state)
 {
-    switch (state) {
-    case PLAN_START:
-        return "start";
-    case PLAN_HOLD:
-        return "hold";
-    case PLAN_REMOVED:
-        return "removed";
-    case PLAN_REFUSED:
-        return "refused";
-    case PLAN_UNKNOWN:
-        break;
-    }
-    return "unknown";
+    static const char *const names[] = {"unknown", "start", "hold", "removed", "refused"};
+
+    return names[(size_t)state < sizeof names / sizeof names[0] ? state : PLAN_UNKNOWN];
 }
