@@ -1,6 +1,7 @@
 #include "usher/serve/metrics_text.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
 
 #include "sites.h"
@@ -13,11 +14,17 @@ static void family(struct bounded_text *text, const char *name, const char *type
     (void)bounded_text_printf(text, "# HELP etcd_usher_%s %s\n# TYPE etcd_usher_%s %s\n", name, help, name, type);
 }
 
+/* NAN means unknown. It makes comparisons in alert rules false, whereas 0 could trigger or hide an alert. */
 static void gauge(struct bounded_text *text, const char *name, const char *help, double value)
 {
     family(text, name, "gauge", help);
-    (void)bounded_text_printf(text, "etcd_usher_%s %.15g\n", name, value);
+    if (isnan(value))
+        (void)bounded_text_printf(text, "etcd_usher_%s NaN\n", name);
+    else
+        (void)bounded_text_printf(text, "etcd_usher_%s %.15g\n", name, value);
 }
+
+static double nan_unless(bool is_known, double value) { return is_known ? value : (double)NAN; }
 
 static void counter(struct bounded_text *text, const char *name, const char *help, uint64_t value)
 {
@@ -26,12 +33,13 @@ static void counter(struct bounded_text *text, const char *name, const char *hel
 }
 
 /* Writes a sample with one label. The values are our own constants, and need no escaping. */
-static void labelled(struct bounded_text *text, const char *name, const char *label, const char *word, uint64_t value)
+static void labelled(struct bounded_text *text, const char *name, const char *label, const char *label_value,
+                     uint64_t value)
 {
-    (void)bounded_text_printf(text, "etcd_usher_%s{%s=\"%s\"} %" PRIu64 "\n", name, label, word, value);
+    (void)bounded_text_printf(text, "etcd_usher_%s{%s=\"%s\"} %" PRIu64 "\n", name, label, label_value, value);
 }
 
-/* "Never" is NaN, which makes comparisons in alert rules false. An age of 0 would look recent. */
+/* "Never" is NaN: an age of 0 would look recent. */
 static void age(struct bounded_text *text, const char *name, const char *help, int64_t at_ms, int64_t now_ms)
 {
     family(text, name, "gauge", help);
@@ -93,8 +101,7 @@ static void write_states(struct bounded_text *text, const struct published_statu
                                                             PUBLISHED_LEARNER, PUBLISHED_VOTER};
     family(text, "membership", "gauge",
            "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, "
-           "not-listed or "
-           "unknown.");
+           "not-listed or unknown.");
     for (size_t i = 0; i < sizeof memberships / sizeof memberships[0]; i++)
         labelled(text, "membership", "state", published_membership_name(memberships[i]),
                  published->membership == memberships[i]);
@@ -109,8 +116,7 @@ static void write_states(struct bounded_text *text, const struct published_statu
     bool is_refused = published->plan == PLAN_REFUSED;
     family(text, "refused", "gauge",
            "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name "
-           "of the reason, or "
-           "none.");
+           "of the reason, or none.");
     labelled(text, "refused", "reason", is_refused ? reason_name(published->last_reason) : "none", is_refused);
 
     gauge(text, "is_leader", "1 if the local member is the Raft leader, otherwise 0.", published->is_leader);
@@ -135,49 +141,36 @@ static void write_states(struct bounded_text *text, const struct published_statu
           has_time ? (double)(now_ms - published->waiting_since_ms) / 1000.0 : 0.0);
 }
 
-/* Writes NaN if the value is unknown, and 0 if the member is not a learner. */
-static void to_go(struct bounded_text *text, const char *name, const char *help, bool is_learner, bool is_known,
-                  double value)
-{
-    family(text, name, "gauge", help);
-    if (is_learner && !is_known)
-        (void)bounded_text_printf(text, "etcd_usher_%s NaN\n", name);
-    else
-        (void)bounded_text_printf(text, "etcd_usher_%s %.15g\n", name, is_learner ? value : 0.0);
-}
-
 static void write_learners(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
 {
-    bool is_learner = published->learner.is_known, is_measured = published->learner.is_measured;
+    static const struct published_learner none = {.is_measured = true}; /* every value is 0 */
+    const struct published_learner *learner = published->learner.is_known ? &published->learner : &none;
 
     gauge(text, "learner_progress_ratio",
           "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit "
-          "index, or the received "
-          "fraction of the initial snapshot. 1 for a voter.",
-          is_learner ? published->learner.fraction : (double)(published->membership == PUBLISHED_VOTER));
-    to_go(text, "learner_entries_to_go",
+          "index, or the received fraction of the initial snapshot. 1 for a voter.",
+          learner->is_known ? learner->fraction : (double)(published->membership == PUBLISHED_VOTER));
+    gauge(text, "learner_entries_to_go",
           "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
           "unknown.",
-          is_learner, is_measured, (double)published->learner.entries_to_go);
-    to_go(text, "learner_bytes_to_go",
+          nan_unless(learner->is_measured, (double)learner->entries_to_go));
+    gauge(text, "learner_bytes_to_go",
           "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is "
-          "not a learner, NaN if "
-          "unknown.",
-          is_learner, is_measured, (double)published->learner.bytes_to_go);
-    to_go(text, "learner_seconds_to_go",
+          "not a learner, NaN if unknown.",
+          nan_unless(learner->is_measured, (double)learner->bytes_to_go));
+    gauge(text, "learner_seconds_to_go",
           "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a "
           "learner, NaN if unknown.",
-          is_learner, published->learner.left_ms >= 0, (double)published->learner.left_ms / 1000.0);
-    to_go(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.",
-          is_learner, true, (double)published->learner.idle_ms / 1000.0);
+          nan_unless(learner->left_ms >= 0, (double)learner->left_ms / 1000.0));
+    gauge(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.",
+          (double)learner->idle_ms / 1000.0);
     gauge(text, "learner_stalled",
           "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0.",
-          is_learner && published->learner.is_stalled);
+          learner->is_stalled);
 
     family(text, "other_learner_seconds", "gauge",
            "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if "
-           "there is none. "
-           "Labels: member (its ID in hex), started (true once its etcd has started, otherwise false).");
+           "there is none. Labels: member (its ID in hex), started (true once its etcd has started, otherwise false).");
     if (published->other_learner.id.value == 0)
         return;
     char hex[ID_TEXT_BYTES];
@@ -195,14 +188,10 @@ static void write_tolerance(struct bounded_text *text, const struct published_st
 
     for (size_t i = 0; i < published->member_count; i++)
         is_known &= published->members[i].is_learner || published->members[i].is_healthy != TRI_UNKNOWN;
-    family(text, "fault_tolerance_voters", "gauge",
-           "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health "
-           "is unknown.");
-    if (healthy > quorum || is_known)
-        (void)bounded_text_printf(text, "etcd_usher_fault_tolerance_voters %zu\n",
-                                  healthy > quorum ? healthy - quorum : 0);
-    else
-        (void)bounded_text_add_c(text, "etcd_usher_fault_tolerance_voters NaN\n");
+    gauge(text, "fault_tolerance_voters",
+          "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health "
+          "is unknown.",
+          healthy > quorum ? (double)(healthy - quorum) : nan_unless(is_known, 0));
 }
 
 /* Uses the last member list regardless of health: the metric is about the effect of losing a site. */
@@ -218,8 +207,7 @@ static void write_sites(struct bounded_text *text, const struct published_status
     sites_find(members, published->member_count, &sites);
     gauge(text, "side_has_quorum",
           "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
-          "that losing it loses "
-          "quorum, otherwise 0.",
+          "that losing it loses quorum, otherwise 0.",
           sites_find_majority(&sites) < sites.count);
 }
 
@@ -252,40 +240,13 @@ static void write_cluster(struct bounded_text *text, const struct published_stat
     }
 }
 
-static void write_clients(struct bounded_text *text, const struct tcp_clients *clients)
-{
-    family(text, "client_connections", "gauge",
-           "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host "
-           "and from other "
-           "members. NaN if unknown.");
-    if (clients->was_read)
-        (void)bounded_text_printf(text, "etcd_usher_client_connections %" PRIu32 "\n", clients->connections);
-    else
-        (void)bounded_text_add_c(text, "etcd_usher_client_connections NaN\n");
-}
-
-static void write_certificates(struct bounded_text *text, int64_t until_s)
-{
-    family(text, "certificate_end_timestamp_seconds", "gauge",
-           "Earliest expiry among the certificates that the local etcd serves and those that the agent uses, in Unix "
-           "seconds. NaN if none "
-           "is known.");
-    if (until_s != 0)
-        (void)bounded_text_printf(text, "etcd_usher_certificate_end_timestamp_seconds %" PRId64 "\n", until_s);
-    else
-        (void)bounded_text_add_c(text, "etcd_usher_certificate_end_timestamp_seconds NaN\n");
-}
-
 /* With a schedule but no known snapshot the timestamp is 0 (1970), so that an alert on its age fires. */
 static void write_schedule(struct bounded_text *text, const struct published_schedule *schedule)
 {
-    family(text, "snapshot_timestamp_seconds", "gauge",
-           "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN "
-           "without a schedule.");
-    if (schedule->every_ms > 0)
-        (void)bounded_text_printf(text, "etcd_usher_snapshot_timestamp_seconds %" PRId64 "\n", schedule->last.at_s);
-    else
-        (void)bounded_text_add_c(text, "etcd_usher_snapshot_timestamp_seconds NaN\n");
+    gauge(text, "snapshot_timestamp_seconds",
+          "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN "
+          "without a schedule.",
+          nan_unless(schedule->every_ms > 0, (double)schedule->last.at_s));
     gauge(text, "snapshot_bytes", "Size of the last successful scheduled snapshot in bytes. 0 if none is known.",
           (double)schedule->last.bytes);
     gauge(text, "snapshot_schedule_seconds",
@@ -312,8 +273,7 @@ static void write_archives(struct bounded_text *text, const struct archive_usage
 {
     family(text, "archive_bytes", "gauge",
            "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: "
-           "replaced (by a restore; "
-           "deleted only on request) or other.");
+           "replaced (by a restore; deleted only on request) or other.");
     if (!usage->is_known)
         return;
     labelled(text, "archive_bytes", "kind", "replaced", usage->replaced_bytes);
@@ -346,6 +306,21 @@ static void write_counters(struct bounded_text *text, const struct published_cou
     labelled(text, "leave_evaluations_total", "result", "failed", counters->leaves_failed);
 }
 
+static void write_http(struct bounded_text *text, const struct http_counters *http)
+{
+    counter(text, "http_requests_total", "Total number of HTTP requests that the agent has answered.", http->requests);
+    counter(text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.",
+            http->not_found);
+    counter(text, "http_bad_methods_total",
+            "Total number of HTTP requests to the agent that were rejected because of their method.",
+            http->bad_methods);
+    counter(text, "http_cut_off_total",
+            "Total number of HTTP connections that the agent closed because a request arrived too slowly or the "
+            "connection limit was reached.",
+            http->cut_off);
+    gauge(text, "http_connections", "Number of open HTTP connections to the agent.", (double)http->connections);
+}
+
 bool metrics_text_write(const struct published_status *published, const struct http_counters *http, const char *version,
                         int64_t now_ms, struct bounded_text *out_text)
 {
@@ -355,8 +330,14 @@ bool metrics_text_write(const struct published_status *published, const struct h
     write_states(out_text, published, now_ms);
     write_learners(out_text, published, now_ms);
     write_cluster(out_text, published);
-    write_clients(out_text, &published->clients);
-    write_certificates(out_text, published->certificate_until_s);
+    gauge(out_text, "client_connections",
+          "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host "
+          "and from other members. NaN if unknown.",
+          nan_unless(published->clients.was_read, published->clients.connections));
+    gauge(out_text, "certificate_end_timestamp_seconds",
+          "Earliest expiry among the certificates that the local etcd serves and those that the agent uses, in Unix "
+          "seconds. NaN if none is known.",
+          nan_unless(published->certificate_until_s != 0, (double)published->certificate_until_s));
     write_schedule(out_text, &published->schedule);
     gauge(out_text, "split_brain",
           "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
@@ -367,17 +348,6 @@ bool metrics_text_write(const struct published_status *published, const struct h
     write_alarms(out_text, &published->alarms);
     write_archives(out_text, &published->archives);
     write_counters(out_text, &published->counters);
-    counter(out_text, "http_requests_total", "Total number of HTTP requests that the agent has answered.",
-            http->requests);
-    counter(out_text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.",
-            http->not_found);
-    counter(out_text, "http_bad_methods_total",
-            "Total number of HTTP requests to the agent that were rejected because of their method.",
-            http->bad_methods);
-    counter(out_text, "http_cut_off_total",
-            "Total number of HTTP connections that the agent closed because a request arrived too slowly or the "
-            "connection limit was reached.",
-            http->cut_off);
-    gauge(out_text, "http_connections", "Number of open HTTP connections to the agent.", (double)http->connections);
+    write_http(out_text, http);
     return !out_text->overflowed;
 }

@@ -104,9 +104,9 @@ static void add_members(struct bounded_text *text, const struct picture *picture
         bool is_first = i == 0 || picture->rows[i].site != picture->rows[i - 1].site;
         if (is_first && i > 0)
             add(text, "</ul>\n");
-        if (is_first && picture->site_count > 1) {
+        if (is_first && picture->sites.count > 1) {
             add(text, "<h2>");
-            add_escaped(text, picture->sites[picture->rows[i].site]);
+            add_escaped(text, picture->sites.names[picture->rows[i].site]);
             add(text, "</h2>\n");
         }
         if (is_first)

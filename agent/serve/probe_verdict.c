@@ -27,52 +27,17 @@ static const enum part probe_parts[PROBES][PARTS_MAX] = {
     [PROBE_ETCD_LIVE] = {PART_PORT},
 };
 
-static const char *part_name(enum part part)
-{
-    switch (part) {
-    case PART_LOOP:
-        return "loop";
-    case PART_MEMBERSHIP:
-        return "seat";
-    case PART_VOTER:
-        return "voter";
-    case PART_RECORD:
-        return "founding-recorded";
-    case PART_QUORUM:
-        return "quorum-read";
-    case PART_DATA:
-        return "no-corrupt-alarm";
-    case PART_HELD:
-        return "settings";
-    case PART_REACHED:
-        return "reached-by-others";
-    case PART_PLAN:
-        return "plan";
-    case PART_PORT:
-        return "etcd-port";
-    case PART_UNKNOWN:
-        break;
-    }
-    return "unknown";
-}
+/* Both tables hold released spellings. */
+static const char *const part_names[] = {
+    [PART_LOOP] = "loop",          [PART_MEMBERSHIP] = "seat",
+    [PART_VOTER] = "voter",        [PART_RECORD] = "founding-recorded",
+    [PART_QUORUM] = "quorum-read", [PART_DATA] = "no-corrupt-alarm",
+    [PART_HELD] = "settings",      [PART_REACHED] = "reached-by-others",
+    [PART_PLAN] = "plan",          [PART_PORT] = "etcd-port",
+};
 
-static const char *probe_name(enum probe probe)
-{
-    switch (probe) {
-    case PROBE_LIVE:
-        return "livez";
-    case PROBE_READY:
-        return "readyz";
-    case PROBE_STARTUP:
-        return "startupz";
-    case PROBE_ETCD_LIVE:
-        return "etcd/livez";
-    case PROBE_UNKNOWN:
-    case PROBES:
-        break;
-    }
-    return "unknown";
-}
+static const char *const probe_names[PROBES] = {
+    [PROBE_LIVE] = "livez", [PROBE_READY] = "readyz", [PROBE_STARTUP] = "startupz", [PROBE_ETCD_LIVE] = "etcd/livez"};
 
 static struct health_facts all_healthy(int64_t now_ms)
 {
@@ -136,23 +101,8 @@ static struct health_verdict judge_part(const struct health_facts *seen, enum pa
     return health_judge(&facts);
 }
 
-static bool is_passed(const struct health_verdict *verdict, enum part part)
+static bool passes(struct health_verdict verdict, enum probe probe)
 {
-    if (part == PART_PLAN)
-        return verdict->is_started;
-    if (part == PART_PORT)
-        return verdict->is_etcd_live;
-    if (part == PART_LOOP)
-        return verdict->is_live;
-    return verdict->is_ready;
-}
-
-/* The fast path, which suffices for nearly every probe: evaluates all checks in one call. */
-static bool passes(const struct health_facts *seen, enum probe probe, int64_t now_ms)
-{
-    struct health_facts facts = *seen;
-    facts.now_ms = now_ms;
-    struct health_verdict verdict = health_judge(&facts);
     switch (probe) {
     case PROBE_LIVE:
         return verdict.is_live;
@@ -172,14 +122,14 @@ static bool passes(const struct health_facts *seen, enum probe probe, int64_t no
 uint32_t probe_judge(const struct published_status *published, enum probe probe, int64_t now_ms)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
-    if (passes(&published->health, probe, now_ms))
+    struct health_facts facts = published->health;
+    facts.now_ms = now_ms;
+    if (passes(health_judge(&facts), probe)) /* one evaluation suffices for nearly every request */
         return 0;
     uint32_t failed = 0;
-    for (unsigned i = 0; i < PARTS_MAX && probe_parts[probe][i] != PART_UNKNOWN; i++) {
-        struct health_verdict verdict = judge_part(&published->health, probe_parts[probe][i], now_ms);
-        if (!is_passed(&verdict, probe_parts[probe][i]))
+    for (unsigned i = 0; i < PARTS_MAX && probe_parts[probe][i] != PART_UNKNOWN; i++)
+        if (!passes(judge_part(&facts, probe_parts[probe][i], now_ms), probe))
             failed |= UINT32_C(1) << i;
-    }
     /* The probe fails even if no single check explains it. */
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
@@ -198,8 +148,7 @@ static const char *why_failed(const struct published_status *published, enum par
         facts.last_iteration_at_ms = -1;
     if (part == PART_QUORUM)
         facts.quorum_read_at_ms = -1;
-    struct health_verdict verdict = judge_part(&facts, part, 0);
-    return reason_sentence(verdict.ready_reason);
+    return reason_sentence(judge_part(&facts, part, 0).ready_reason);
 }
 
 bool probe_part(const struct published_status *published, enum probe probe, unsigned part, const char **out_name,
@@ -208,7 +157,7 @@ bool probe_part(const struct published_status *published, enum probe probe, unsi
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
     if (part >= PARTS_MAX || probe_parts[probe][part] == PART_UNKNOWN)
         return false;
-    *out_name = part_name(probe_parts[probe][part]);
+    *out_name = part_names[probe_parts[probe][part]];
     *out_why_failed = why_failed(published, probe_parts[probe][part]);
     return true;
 }
@@ -227,5 +176,5 @@ void probe_text(const struct published_status *published, enum probe probe, uint
         else
             (void)bounded_text_printf(out_text, "[+]%s ok\n", name);
     }
-    (void)bounded_text_printf(out_text, "%s check %s\n", probe_name(probe), failed_parts == 0 ? "passed" : "failed");
+    (void)bounded_text_printf(out_text, "%s check %s\n", probe_names[probe], failed_parts == 0 ? "passed" : "failed");
 }

@@ -34,35 +34,27 @@ static void put_text(struct cell *cell, const char *text)
         snprintf(cell->text, CELL_BYTES, "%s", text);
 }
 
-static void put_state(struct cell *cell, const json_t *member)
+static struct cell state_of(const json_t *member)
 {
-    const json_t *alarms = json_object_get(member, "alarms"), *is_healthy = json_object_get(member, "is_healthy");
-    const char *alarm = json_string_value(json_array_get(alarms, 0)), *state = "not checked";
+    const json_t *is_healthy = json_object_get(member, "is_healthy");
+    const char *alarm = json_string_value(json_array_get(json_object_get(member, "alarms"), 0));
 
-    cell->tone = TONE_FAINT;
-    if (json_is_true(is_healthy)) {
-        state = "healthy";
-        cell->tone = TONE_GOOD;
-    } else if (json_is_false(is_healthy) && value_is_true(member, "has_no_quorum")) {
-        state = "no quorum"; /* it is running, so it needs no restart */
-        cell->tone = TONE_WARNING;
-    } else if (json_is_false(is_healthy)) {
-        state = "no answer";
-        cell->tone = TONE_BAD;
-    }
-    if (json_is_object(json_object_get(member, "learner")) &&
-        !json_is_true(is_healthy)) { /* its etcd is starting, or receiving the snapshot */
-        state = "joining";
-        cell->tone = TONE_WARNING;
-    } else if (!value_is_true(member, "is_started")) {
-        state = "not started";
-        cell->tone = TONE_WARNING;
-    }
     if (alarm != NULL) {
-        state = alarm;
-        cell->tone = TONE_BAD;
+        struct cell cell = {.tone = TONE_BAD};
+        snprintf(cell.text, CELL_BYTES, "%.20s", alarm);
+        return cell;
     }
-    snprintf(cell->text, CELL_BYTES, "%.20s", state);
+    if (json_is_object(json_object_get(member, "learner")) && !json_is_true(is_healthy))
+        return (struct cell){"joining", TONE_WARNING}; /* its etcd is starting, or receiving the snapshot */
+    if (!value_is_true(member, "is_started"))
+        return (struct cell){"not started", TONE_WARNING};
+    if (json_is_true(is_healthy))
+        return (struct cell){"healthy", TONE_GOOD};
+    if (!json_is_false(is_healthy))
+        return (struct cell){"not checked", TONE_FAINT};
+    if (value_is_true(member, "has_no_quorum"))
+        return (struct cell){"no quorum", TONE_WARNING}; /* it is running, so it needs no restart */
+    return (struct cell){"no answer", TONE_BAD};
 }
 
 static void put_member(struct cell cells[COLUMNS], const json_t *member, const char *own_id)
@@ -88,7 +80,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
         snprintf(cells[COLUMN_IN_USE].text, CELL_BYTES, "%.0f %%", 100.0 * (double)in_use / (double)size);
     put_count(&cells[COLUMN_LAG], value_count(member, "entries_behind"));
     put_count(&cells[COLUMN_CLIENTS], value_count(member, "connections"));
-    put_state(&cells[COLUMN_STATE], member);
+    cells[COLUMN_STATE] = state_of(member);
 }
 
 /* Sorts by site and name; etcd lists members by ID. */
@@ -102,24 +94,36 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : strcmp(value_text(left->member, "id"), value_text(right->member, "id"));
 }
 
+static void find_sites(struct picture *picture)
+{
+    struct site_member members[MEMBERS_MAX];
+
+    for (size_t i = 0; i < picture->count; i++) {
+        const json_t *member = picture->rows[i].member;
+        members[i] = (struct site_member){.name = value_text(member, "name"),
+                                          .slot = value_text(member, "slot"),
+                                          .peer_url = value_text(member, "peer_url"),
+                                          .is_voter = value_is_voter(member)};
+    }
+    sites_find(members, picture->count, &picture->sites);
+    for (size_t i = 0; i < picture->count; i++)
+        picture->rows[i].site = picture->sites.of[i];
+}
+
 struct picture *picture_new(const json_t *status)
 {
-    const json_t *members = json_object_get(json_object_get(status, "cluster"), "members"), *member;
+    const json_t *members = json_object_get(json_object_get(status, "cluster"), "members");
     struct picture *picture = calloc(1, sizeof *picture);
-    size_t i;
 
     if (picture == NULL)
         return NULL;
-    json_array_foreach(members, i, member)
-    {
-        if (picture->count < MEMBERS_MAX)
-            picture->rows[picture->count++].member = member;
-    }
-    picture_find_sites(picture);
+    for (; picture->count < json_array_size(members) && picture->count < MEMBERS_MAX; picture->count++)
+        picture->rows[picture->count].member = json_array_get(members, picture->count);
+    find_sites(picture);
     qsort(picture->rows, picture->count, sizeof picture->rows[0], compare);
-    for (i = 0; i < picture->count; i++) {
+    for (size_t i = 0; i < picture->count; i++) {
         put_member(picture->rows[i].cells, picture->rows[i].member, value_text(status, "member_id"));
-        put_text(&picture->rows[i].cells[COLUMN_SITE], picture->sites[picture->rows[i].site]);
+        put_text(&picture->rows[i].cells[COLUMN_SITE], picture->sites.names[picture->rows[i].site]);
     }
     return picture;
 }
@@ -131,8 +135,8 @@ void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES
 
     for (size_t i = 0; i < picture->count; i++)
         alike += strcmp(picture->rows[i].cells[COLUMN_NAME].text, name) == 0 ? 1 : 0;
-    if (alike > 1 && picture->site_count > 1)
-        snprintf(out, CELL_BYTES, "%.100s (%s)", name, picture->sites[picture->rows[row].site]);
+    if (alike > 1 && picture->sites.count > 1)
+        snprintf(out, CELL_BYTES, "%.100s (%s)", name, picture->sites.names[picture->rows[row].site]);
     else
         snprintf(out, CELL_BYTES, "%.100s", name);
 }

@@ -84,9 +84,7 @@ void picture_summarize_network(const struct picture *picture, const struct liste
         reported |= alike;
     }
     if (names_may_be_stale(picture, denied))
-        listener->on_line(
-            listener->self, "next", TONE_STRONG,
-            "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster "
-            "are stale: run "
-            "`kubectl usher names` with the --from and --to of the migration");
+        summary_printf(listener, "next", TONE_STRONG,
+                       "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster "
+                       "are stale: run `kubectl usher names` with the --from and --to of the migration");
 }

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "sites.h"
+#include "usher/compiler.h"
 
 enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_WARNING, TONE_STRONG, TONE_FAINT };
 
@@ -42,16 +43,12 @@ struct picture_row {
 
 struct picture {
     size_t count;
-    struct picture_row rows[MEMBERS_MAX];   /* by site, then by name in natural order: etcd-2 before etcd-10 */
-    size_t site_count;                      /* 1, except in a migration or across several Kubernetes clusters */
-    char sites[SITES_MAX][SITE_NAME_BYTES]; /* their names; "" if there is only one */
-    size_t site_with_quorum;                /* site_count = no single site holds a quorum */
+    struct picture_row rows[MEMBERS_MAX]; /* by site, then by name in natural order: etcd-2 before etcd-10 */
+    struct sites sites;                   /* its `of` is in the order of the document; use each row's `site` */
 };
 
 /* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
 struct picture *picture_new(const json_t *status);
-/* status_sites.c, for picture_new(): sets each row's site, and the names of the sites. */
-void picture_find_sites(struct picture *picture);
 /* Writes a member's display name, which includes its site if another member has the same name. */
 void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES]);
 
@@ -65,6 +62,8 @@ struct listener {
 };
 
 void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener);
+void summary_printf(const struct listener *listener, const char *label, enum tone tone, const char *format, ...)
+    USHER_PRINTF(4, 5);
 /* Parts of picture_summarize(): the sites (status_sites.c), and unreachable members (status_network.c). */
 void picture_summarize_sites(const struct picture *picture, const json_t *status, const struct listener *listener);
 void picture_summarize_network(const struct picture *picture, const struct listener *listener);

@@ -5,46 +5,26 @@
 
 enum { TEXT_BYTES = 1000 };
 
-void picture_find_sites(struct picture *picture)
-{
-    struct site_member members[MEMBERS_MAX];
-    struct sites sites;
-
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member;
-        members[i] = (struct site_member){.name = value_text(member, "name"),
-                                          .slot = value_text(member, "slot"),
-                                          .peer_url = value_text(member, "peer_url"),
-                                          .is_voter = strcmp(value_text(member, "role"), "learner") != 0};
-    }
-    sites_find(members, picture->count, &sites);
-    for (size_t i = 0; i < picture->count; i++)
-        picture->rows[i].site = sites.of[i];
-    picture->site_count = sites.count;
-    memcpy(picture->sites, sites.names, sizeof sites.names);
-    picture->site_with_quorum = sites_find_majority(&sites);
-}
-
 struct site_count {
     size_t voters, learners, healthy;
 };
 
 static bool count_sites(const struct picture *picture, struct site_count sites[SITES_MAX])
 {
-    bool are_all_asked = true;
+    bool are_all_checked = true;
 
     for (size_t i = 0; i < picture->count; i++) {
         const json_t *member = picture->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
         struct site_count *site = &sites[picture->rows[i].site];
-        if (strcmp(value_text(member, "role"), "learner") == 0) {
+        if (!value_is_voter(member)) {
             site->learners++;
             continue;
         }
         site->voters++;
         site->healthy += json_is_true(is_healthy) ? 1 : 0;
-        are_all_asked &= json_is_boolean(is_healthy);
+        are_all_checked &= json_is_boolean(is_healthy);
     }
-    return are_all_asked;
+    return are_all_checked;
 }
 
 static void add_count(struct bounded_text *text, const char *before, size_t count, const char *what)
@@ -58,32 +38,33 @@ void picture_summarize_sites(const struct picture *picture, const json_t *status
     const json_t *cluster = json_object_get(status, "cluster");
     json_int_t healthy = value_count(cluster, "healthy_voters"), quorum = value_count(cluster, "quorum");
     struct site_count sites[SITES_MAX] = {{0}};
-    struct bounded_text text, spared;
-    size_t with_voters = 0;
-    bool are_all_asked, has_quorum = picture->site_with_quorum < picture->site_count;
+    struct bounded_text text, expendable;
+    size_t with_voters = 0, majority = sites_find_majority(&picture->sites);
+    bool are_all_checked, has_quorum = majority < picture->sites.count;
 
-    if (picture->site_count < 2)
+    if (picture->sites.count < 2)
         return;
     bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_init(&spared, TEXT_BYTES);
-    are_all_asked = count_sites(picture, sites);
-    for (size_t i = 0; i < picture->site_count; i++) {
+    bounded_text_init(&expendable, TEXT_BYTES);
+    are_all_checked = count_sites(picture, sites);
+    for (size_t i = 0; i < picture->sites.count; i++) {
         const struct site_count *site = &sites[i];
-        (void)bounded_text_printf(&text, "%s%s has ", i > 0 ? ", " : "", picture->sites[i]);
+        (void)bounded_text_printf(&text, "%s%s has ", i > 0 ? ", " : "", picture->sites.names[i]);
         add_count(&text, "", site->voters, "voter");
         add_count(&text, site->voters > 0 ? " and " : "", site->learners, "learner");
         with_voters += site->voters > 0 ? 1 : 0;
         if (site->voters > 0 && healthy - (json_int_t)site->healthy >= quorum)
-            (void)bounded_text_printf(&spared, "%s%s", spared.length_bytes > 0 ? " or " : "", picture->sites[i]);
+            (void)bounded_text_printf(&expendable, "%s%s", expendable.length_bytes > 0 ? " or " : "",
+                                      picture->sites.names[i]);
     }
-    if (are_all_asked && with_voters > 1)
+    if (are_all_checked && with_voters > 1)
         (void)bounded_text_printf(&text, ": quorum survives the loss of %s",
-                                  spared.length_bytes > 0 ? bounded_text_c(&spared)
-                                  : with_voters > 2       ? "no site"
-                                                          : "neither site");
+                                  expendable.length_bytes > 0 ? bounded_text_c(&expendable)
+                                  : with_voters > 2           ? "no site"
+                                                              : "neither site");
     if (has_quorum)
-        (void)bounded_text_printf(&text, "; losing %s stops all writes", picture->sites[picture->site_with_quorum]);
+        (void)bounded_text_printf(&text, "; losing %s stops all writes", picture->sites.names[majority]);
     listener->on_line(listener->self, "sites", has_quorum ? TONE_WARNING : TONE_PLAIN, bounded_text_c(&text));
     bounded_text_done(&text);
-    bounded_text_done(&spared);
+    bounded_text_done(&expendable);
 }

@@ -1,5 +1,6 @@
 /* The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
  * come from the reasons. */
+#include <stdarg.h>
 #include <stdio.h>
 
 #include "status_picture.h"
@@ -8,18 +9,21 @@
 
 enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
-static void print_line(const struct listener *listener, const char *label, enum tone tone, const char *text)
+void summary_printf(const struct listener *listener, const char *label, enum tone tone, const char *format, ...)
 {
+    char text[TEXT_BYTES];
+    va_list values;
+
+    va_start(values, format);
+    (void)vsnprintf(text, sizeof text, format, values);
+    va_end(values);
     listener->on_line(listener->self, label, tone, text);
 }
 
 static void print_part(const struct listener *listener, const char *label, enum tone tone, struct text_part part)
 {
-    char text[TEXT_BYTES];
-
-    snprintf(text, sizeof text, "%.*s", (int)part.bytes, part.at);
     if (part.bytes > 0)
-        print_line(listener, label, tone, text);
+        summary_printf(listener, label, tone, "%.*s", (int)part.bytes, part.at);
 }
 
 /* Prints a message in the same three parts as the log: headline, evidence and remedy. */
@@ -45,55 +49,44 @@ static bool check_passes(const json_t *status, const char *name)
     return false;
 }
 
-static json_int_t voters_not_asked(const json_t *members)
+static json_int_t count_unchecked_voters(const struct picture *picture)
 {
-    const json_t *member;
     json_int_t count = 0;
-    size_t i;
 
-    json_array_foreach(members, i, member)
-    {
-        if (strcmp(value_text(member, "role"), "learner") != 0 &&
-            !json_is_boolean(json_object_get(member, "is_healthy")))
-            count++;
+    for (size_t i = 0; i < picture->count; i++) {
+        const json_t *member = picture->rows[i].member;
+        count += value_is_voter(member) && !json_is_boolean(json_object_get(member, "is_healthy")) ? 1 : 0;
     }
     return count;
 }
 
-static void print_quorum(const json_t *status, const struct listener *listener)
+static void print_quorum(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *cluster = json_object_get(status, "cluster");
     json_int_t voters = value_count(cluster, "voters"), healthy = value_count(cluster, "healthy_voters"),
-               quorum = value_count(cluster, "quorum"), unknown = voters_not_asked(json_object_get(cluster, "members"));
+               quorum = value_count(cluster, "quorum"), unknown = count_unchecked_voters(picture);
     double list_age = value_seconds(json_object_get(status, "age_seconds"), "member_list_read");
-    enum tone tone = TONE_GOOD;
-    char text[256], left[64] = "";
+    const char *plural = voters == 1 ? "" : "s";
+    char unchecked[64] = "";
 
     if (unknown > 0)
-        snprintf(left, sizeof left, ", %lld not checked", (long long)unknown);
-    if (voters <= 0 || quorum <= 0) {
-        snprintf(text, sizeof text, "the member list has not been read yet");
-        tone = TONE_WARNING;
-    } else if (healthy >= quorum && healthy > quorum) {
-        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %lld may fail", (long long)voters,
-                 voters == 1 ? "" : "s", (long long)healthy, left, (long long)(healthy - quorum));
-    } else if (healthy == quorum) {
-        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %s", (long long)voters, voters == 1 ? "" : "s",
-                 (long long)healthy, left, unknown > 0 ? "failure tolerance is unknown" : "none may fail");
-        tone = TONE_WARNING;
-    } else if (check_passes(status, "quorum-read")) {
-        snprintf(text, sizeof text, "%lld voters, quorum is available%s: failure tolerance is unknown",
-                 (long long)voters, left);
-    } else {
-        snprintf(text, sizeof text, "LOST: %lld of %lld voters healthy%s, %lld needed", (long long)healthy,
-                 (long long)voters, left, (long long)quorum);
-        tone = TONE_BAD;
-    }
-    print_line(listener, "quorum", tone, text);
-    if (voters > 0 && list_age > (double)LIST_OLD_SECONDS) {
-        snprintf(text, sizeof text, "the member list was last read %.0f s ago", list_age);
-        print_line(listener, "stale", TONE_WARNING, text);
-    }
+        snprintf(unchecked, sizeof unchecked, ", %lld not checked", unknown);
+    if (voters <= 0 || quorum <= 0)
+        summary_printf(listener, "quorum", TONE_WARNING, "the member list has not been read yet");
+    else if (healthy > quorum)
+        summary_printf(listener, "quorum", TONE_GOOD, "%lld voter%s, %lld healthy%s: %lld may fail", voters, plural,
+                       healthy, unchecked, healthy - quorum);
+    else if (healthy == quorum)
+        summary_printf(listener, "quorum", TONE_WARNING, "%lld voter%s, %lld healthy%s: %s", voters, plural, healthy,
+                       unchecked, unknown > 0 ? "failure tolerance is unknown" : "none may fail");
+    else if (check_passes(status, "quorum-read"))
+        summary_printf(listener, "quorum", TONE_GOOD,
+                       "%lld voters, quorum is available%s: failure tolerance is unknown", voters, unchecked);
+    else
+        summary_printf(listener, "quorum", TONE_BAD, "LOST: %lld of %lld voters healthy%s, %lld needed", healthy,
+                       voters, unchecked, quorum);
+    if (voters > 0 && list_age > (double)LIST_OLD_SECONDS)
+        summary_printf(listener, "stale", TONE_WARNING, "the member list was last read %.0f s ago", list_age);
 }
 
 /* Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
@@ -101,13 +94,13 @@ static void print_quorum(const json_t *status, const struct listener *listener)
 static bool print_missing_voters(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
-    char names[TEXT_BYTES / 2] = "", text[TEXT_BYTES];
+    char names[TEXT_BYTES / 2] = "";
     size_t used = 0;
 
     for (size_t i = 0; i < picture->count; i++) {
         const json_t *member = picture->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
         char name[CELL_BYTES];
-        if (strcmp(value_text(member, "role"), "learner") == 0)
+        if (!value_is_voter(member))
             continue;
         if (json_is_true(is_healthy) || value_is_true(member, "has_no_quorum")) {
             needed--;
@@ -119,10 +112,9 @@ static bool print_missing_voters(const struct picture *picture, const json_t *st
     if (needed <= 0 || down < needed || check_passes(status, "quorum-read"))
         return false;
     if (needed == down)
-        snprintf(text, sizeof text, "bring back %s", names);
+        summary_printf(listener, "next", TONE_STRONG, "bring back %s", names);
     else
-        snprintf(text, sizeof text, "bring back %lld of %s", (long long)needed, names);
-    print_line(listener, "next", TONE_STRONG, text);
+        summary_printf(listener, "next", TONE_STRONG, "bring back %lld of %s", needed, names);
     return true;
 }
 
@@ -132,41 +124,39 @@ static void print_learner(const json_t *learner, const char *name, const struct 
     double percent = value_seconds(learner, "percent"), to_go = value_seconds(learner, "seconds_to_go"),
            idle = value_seconds(learner, "seconds_without_progress");
     json_int_t entries = value_count(learner, "entries_to_go");
-    char text[256], when[64] = "";
+    const char *colon = name[0] != '\0' ? ": " : "";
+    char when[64] = "";
 
     if (!json_is_object(learner))
         return;
     if (to_go >= 1)
         snprintf(when, sizeof when, ", about %.0f s", to_go);
     if (percent < 0 || entries < 0)
-        snprintf(text, sizeof text, "%.100s%scatching up with the leader", name, name[0] != '\0' ? ": " : "");
+        summary_printf(listener, "learner", TONE_WARNING, "%.100s%scatching up with the leader", name, colon);
     else
-        snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name,
-                 name[0] != '\0' ? ": " : "", percent, (long long)entries, entries == 1 ? "entry" : "entries", when);
-    print_line(listener, "learner", TONE_WARNING, text);
-    if (value_is_true(learner, "is_stalled")) {
-        snprintf(text, sizeof text, "no progress for %.0f s: check the etcd logs of the learner and of the leader",
-                 idle);
-        print_line(listener, "stalled", TONE_BAD, text);
-    } else {
-        print_line(listener, "next", TONE_STRONG,
-                   "the learner is promoted to voter automatically once it has caught up");
-    }
+        summary_printf(listener, "learner", TONE_WARNING,
+                       "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name, colon, percent, entries,
+                       entries == 1 ? "entry" : "entries", when);
+    if (value_is_true(learner, "is_stalled"))
+        summary_printf(listener, "stalled", TONE_BAD,
+                       "no progress for %.0f s: check the etcd logs of the learner and of the leader", idle);
+    else
+        summary_printf(listener, "next", TONE_STRONG,
+                       "the learner is promoted to voter automatically once it has caught up");
 }
 
 static void print_wait(const json_t *status, const json_t *waiting, const struct listener *listener)
 {
     const json_t *last = json_object_get(status, "last_decision");
     const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
-    char label[32];
+    double seconds = value_seconds(waiting, "seconds");
 
     if (strcmp(reason, value_text(last, "reason")) == 0 &&
         value_text(last, "text")[0] != '\0') /* the same text, but not truncated */
         text = value_text(last, "text");
     print_message(listener, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
-    snprintf(label, sizeof label, "%.0f s", value_seconds(waiting, "seconds"));
-    if (value_seconds(waiting, "seconds") >= 0)
-        print_line(listener, "since", TONE_PLAIN, label);
+    if (seconds >= 0)
+        summary_printf(listener, "since", TONE_PLAIN, "%.0f s", seconds);
 }
 
 static bool is_held(const json_t *status)
@@ -193,12 +183,14 @@ static void print_pod(const struct picture *picture, const json_t *status, bool 
     const json_t *waiting = json_object_get(status, "waiting"), *last = json_object_get(status, "last_decision"),
                  *leave = json_object_get(status, "leave");
     bool is_ready = value_is_true(status, "ready");
-    char text[TEXT_BYTES], name[CELL_BYTES];
+    char name[CELL_BYTES];
 
     own_name(picture, status, name);
-    snprintf(text, sizeof text, "%s%s%s", name,
-             is_ready ? " is ready" : " is not ready: ", is_ready ? "" : value_text(status, "ready_sentence"));
-    print_line(listener, "this pod", is_ready ? TONE_GOOD : TONE_BAD, text);
+    if (is_ready)
+        summary_printf(listener, "this pod", TONE_GOOD, "%s is ready", name);
+    else
+        summary_printf(listener, "this pod", TONE_BAD, "%s is not ready: %s", name,
+                       value_text(status, "ready_sentence"));
     if (json_is_object(waiting))
         print_wait(status, waiting, listener);
     else if (is_held(status) && value_text(last, "text")[0] != '\0')
@@ -211,7 +203,7 @@ static void print_pod(const struct picture *picture, const json_t *status, bool 
         print_learner(json_object_get(status, "learner"), "", listener);
     else if (!is_ready && !next_is_printed && value_text(status, "ready_remedy")[0] != '\0' &&
              strcmp(value_text(status, "ready_remedy"), "nothing") != 0)
-        print_line(listener, "next", TONE_STRONG, value_text(status, "ready_remedy"));
+        summary_printf(listener, "next", TONE_STRONG, "%s", value_text(status, "ready_remedy"));
 }
 
 static void print_clients(const json_t *status, const struct listener *listener)
@@ -227,12 +219,12 @@ static void print_clients(const json_t *status, const struct listener *listener)
     {
         if (i < CLIENTS_SHOWN)
             used += (size_t)snprintf(text + used, sizeof text - used, "%s%.64s (%lld)", i > 0 ? ", " : "",
-                                     value_text(client, "address"), (long long)value_count(client, "connections"));
+                                     value_text(client, "address"), value_count(client, "connections"));
     }
     if (json_array_size(addresses) > CLIENTS_SHOWN)
         snprintf(text + used, sizeof text - used, " and %zu more addresses",
                  json_array_size(addresses) - CLIENTS_SHOWN);
-    print_line(listener, "clients", TONE_PLAIN, text);
+    summary_printf(listener, "clients", TONE_PLAIN, "%s", text);
 }
 
 /* Formats an age as "40 s", "12 min", "3 h" or "5 days". -1 means unknown. */
@@ -250,7 +242,7 @@ static void write_age(json_int_t seconds, char out[32])
     }
     while (seconds < units[unit].seconds)
         unit++;
-    snprintf(out, 32, "%lld %s", (long long)(units[unit].seconds > 0 ? seconds / (units[unit].seconds / 2) : seconds),
+    snprintf(out, 32, "%lld %s", (units[unit].seconds > 0 ? seconds / (units[unit].seconds / 2) : seconds),
              units[unit].name);
 }
 
@@ -276,20 +268,20 @@ static void print_snapshot_failures(const struct picture *picture, const json_t 
 static void print_snapshots(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *snapshots = json_object_get(status, "snapshots"), *last = json_object_get(snapshots, "last");
-    char text[TEXT_BYTES], age[32], size[CELL_BYTES];
+    enum tone tone = value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN;
+    char age[32], size[CELL_BYTES];
 
     if (!json_is_object(snapshots))
         return;
     if (json_is_object(last)) {
         write_age(value_count(last, "age_seconds"), age);
         picture_write_size(value_count(last, "bytes"), size);
-        snprintf(text, sizeof text, "%s ago, %s, revision %lld: %.2000s", age, size,
-                 (long long)value_count(last, "revision"), value_text(last, "place"));
+        summary_printf(listener, "snapshot", tone, "%s ago, %s, revision %lld: %.2000s", age, size,
+                       value_count(last, "revision"), value_text(last, "place"));
     } else {
-        snprintf(text, sizeof text, "none yet%s",
-                 value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
+        summary_printf(listener, "snapshot", tone, "none yet%s",
+                       value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
-    print_line(listener, "snapshot", value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN, text);
     print_snapshot_failures(picture, status, listener);
 }
 
@@ -298,15 +290,14 @@ static void print_archives(const json_t *status, const struct listener *listener
 {
     const json_t *archives = json_object_get(status, "archives");
     json_int_t count = value_count(archives, "replaced_count");
-    char text[TEXT_BYTES], size[CELL_BYTES];
+    char size[CELL_BYTES];
 
     if (count <= 0)
         return;
     picture_write_size(value_count(archives, "replaced_bytes"), size);
-    snprintf(text, sizeof text,
-             "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it", size,
-             (long long)count, count == 1 ? "" : "s");
-    print_line(listener, "old data", TONE_PLAIN, text);
+    summary_printf(listener, "old data", TONE_PLAIN,
+                   "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it",
+                   size, count, count == 1 ? "" : "s");
 }
 
 /* Prints the learners of other pods, as their own sidecars report them, or else as ours sees them. */
@@ -326,14 +317,11 @@ static void print_other_learners(const struct picture *picture, const json_t *st
     }
     if (!json_is_object(other) || is_printed)
         return;
-    print_line(listener, "joining", TONE_WARNING, value_text(other, "text"));
-    if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS) {
-        char next[128];
-        snprintf(next, sizeof next,
-                 "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
-                 value_text(other, "id"));
-        print_line(listener, "next", TONE_STRONG, next);
-    }
+    summary_printf(listener, "joining", TONE_WARNING, "%s", value_text(other, "text"));
+    if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS)
+        summary_printf(listener, "next", TONE_STRONG,
+                       "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
+                       value_text(other, "id"));
 }
 
 void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener)
@@ -343,9 +331,9 @@ void picture_summarize(const struct picture *picture, const json_t *status, cons
     size_t i;
 
     if (value_is_true(status, "split_brain"))
-        print_line(listener, "cluster", TONE_BAD,
-                   "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
-    print_quorum(status, listener);
+        summary_printf(listener, "cluster", TONE_BAD,
+                       "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
+    print_quorum(picture, status, listener);
     next_is_printed = print_missing_voters(picture, status, listener);
     picture_summarize_sites(picture, status, listener);
     picture_summarize_network(picture, listener);

@@ -18,6 +18,8 @@ static inline bool value_is_true(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
+static inline bool value_is_voter(const json_t *member) { return strcmp(value_text(member, "role"), "learner") != 0; }
+
 /* -1 = unknown. */
 static inline json_int_t value_count(const json_t *object, const char *key)
 {
