@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "control_address.h"
+#include "usher/serve/serve.h"
 #include "usher/serve/status_json.h"
 #include "usher/util/net_clients.h"
 
@@ -24,13 +25,13 @@ struct client {
     struct deadline deadline;
     size_t line_bytes;
     char line[CONTROL_REQUEST_BYTES];
-    uint64_t ticket, progress_sent; /* said: number of the last progress line sent */
+    uint64_t ticket, progress_sent; /* the latter: the number of the last progress line */
     struct bounded_text out;
     size_t sent_bytes;
 };
 
 struct control {
-    struct control_parts parts;
+    struct serve_parts parts;
     struct sockaddr_un address;
     int listen_fd;
     struct client clients[CONTROL_CLIENTS_MAX];
@@ -225,34 +226,38 @@ static bool has_listener(const struct sockaddr_un *address)
     return is_taken;
 }
 
-bool control_new(const struct control_parts *parts, const char *plan_dir, struct control **out_control,
-                 struct usher_error *err)
+/* Returns the socket, or -1. */
+static int open_listener(const struct sockaddr_un *address, struct usher_error *err)
 {
+    const char *path = address->sun_path;
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd >= 0 && (unlink(path) == 0 || errno == ENOENT) &&
+        bind(fd, (const struct sockaddr *)address, sizeof *address) == 0 && chmod(path, 0660) == 0 &&
+        listen(fd, CONTROL_CLIENTS_MAX) == 0)
+        return fd;
+    usher_error_errno(err, errno, "cannot open the control socket %s (--plan-dir)", path);
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
+bool control_new(const struct serve_parts *parts, struct control **out_control, struct usher_error *err)
+{
+    struct sockaddr_un address;
+    if (!control_address_of(parts->plan_dir, &address, err))
+        return false;
+    if (has_listener(&address))
+        return usher_error_set(
+            err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory",
+            address.sun_path);
     struct control *control = calloc(1, sizeof *control);
     if (!control)
         return usher_error_errno(err, ENOMEM, "cannot allocate the control socket");
     control->parts = *parts;
-    if (!control_address_of(plan_dir, &control->address, err)) {
-        free(control);
-        return false;
-    }
-    const char *path = control->address.sun_path;
-    if (has_listener(&control->address)) {
-        usher_error_set(
-            err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory",
-            path);
-        free(control);
-        return false;
-    }
-    control->listen_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    bool is_open = control->listen_fd >= 0 && (unlink(path) == 0 || errno == ENOENT) &&
-                   bind(control->listen_fd, (const struct sockaddr *)&control->address, sizeof control->address) == 0 &&
-                   chmod(path, 0660) == 0 && listen(control->listen_fd, CONTROL_CLIENTS_MAX) == 0;
-    if (!is_open) {
-        int number = errno;
-        if (control->listen_fd >= 0)
-            close(control->listen_fd);
-        usher_error_errno(err, number, "cannot open the control socket %s (--plan-dir)", path);
+    control->address = address;
+    control->listen_fd = open_listener(&address, err);
+    if (control->listen_fd < 0) {
         free(control);
         return false;
     }

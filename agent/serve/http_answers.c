@@ -1,3 +1,5 @@
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "http_parts.h"
@@ -6,7 +8,7 @@
 #include "usher/util/deadline.h"
 #include "usher/util/net_clients.h"
 
-enum { ANSWER_MAX_BYTES = 256 * 1024 };
+enum { ANSWER_MAX_BYTES = 256 * 1024, SHORT_ANSWER_BYTES = 2 * LEAVE_TEXT_BYTES };
 
 enum content { CONTENT_TEXT, CONTENT_JSON, CONTENT_METRICS, CONTENT_HTML, CONTENTS };
 static const char *const content_types[CONTENTS] = {
@@ -15,14 +17,6 @@ static const char *const content_types[CONTENTS] = {
     "text/plain; version=0.0.4; charset=utf-8",
     "text/html; charset=utf-8",
 };
-
-static void refresh(struct http_server *server)
-{
-    uint64_t version = status_board_version(server->parts.board);
-    if (version == server->seen_version)
-        return;
-    server->seen_version = status_board_read(server->parts.board, &server->seen);
-}
 
 static struct MHD_Response *response_of(const char *body, size_t length_bytes, enum content content)
 {
@@ -49,10 +43,28 @@ static enum MHD_Result send_once(struct MHD_Connection *connection, unsigned sta
     return result;
 }
 
-static enum MHD_Result send_text(struct MHD_Connection *connection, unsigned status, const struct bounded_text *text,
+/* Sends the text if it is complete, and closes the connection otherwise. Releases the text. */
+static enum MHD_Result send_text(struct MHD_Connection *connection, bool is_complete, struct bounded_text *text,
                                  enum content content)
 {
-    return send_once(connection, status, response_of(bounded_text_c(text), text->length_bytes, content));
+    struct MHD_Response *response = is_complete ? response_of(bounded_text_c(text), text->length_bytes, content) : NULL;
+
+    bounded_text_done(text);
+    return send_once(connection, MHD_HTTP_OK, response);
+}
+
+/* Sends a body of at most SHORT_ANSWER_BYTES. */
+USHER_PRINTF(4, 5)
+static enum MHD_Result send_printf(struct MHD_Connection *connection, unsigned status, enum content content,
+                                   const char *format, ...)
+{
+    char body[SHORT_ANSWER_BYTES];
+    va_list values;
+
+    va_start(values, format);
+    (void)vsnprintf(body, sizeof body, format, values);
+    va_end(values);
+    return send_once(connection, status, response_of(body, strlen(body), content));
 }
 
 /* -- responses -- */
@@ -97,41 +109,25 @@ static void read_clients(struct http_server *server)
 static enum MHD_Result answer_status(struct http_server *server, struct MHD_Connection *connection)
 {
     struct bounded_text text;
-    struct usher_error err = {.exit = USHER_EXIT_FAILED};
     bounded_text_init(&text, ANSWER_MAX_BYTES);
-    enum MHD_Result result = MHD_NO;
     /* ?own comes from another sidecar's round, which needs only this pod's data. */
     if (!has_argument(connection, "own"))
         status_board_request_round(server->parts.board);
     if (has_argument(connection, "reread"))
         status_board_prompt(server->parts.board);
     read_clients(server);
-    if (status_json_write(&server->seen, server->parts.version, monotonic_ms(), true, &text, &err))
-        result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_JSON);
-    bounded_text_done(&text);
-    return result;
+    bool is_complete = status_json_write(&server->seen, server->parts.version, monotonic_ms(), true, &text, NULL);
+    return send_text(connection, is_complete, &text, CONTENT_JSON);
 }
 
 static enum MHD_Result answer_metrics(struct http_server *server, struct MHD_Connection *connection)
 {
     struct bounded_text text;
     bounded_text_init(&text, ANSWER_MAX_BYTES);
-    enum MHD_Result result = MHD_NO;
     read_clients(server);
-    if (metrics_text_write(&server->seen, &server->counters, server->parts.version, monotonic_ms(), &text))
-        result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_METRICS);
-    bounded_text_done(&text);
-    return result;
-}
-
-static enum MHD_Result answer_version(struct http_server *server, struct MHD_Connection *connection)
-{
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
-    (void)bounded_text_printf(&text, "{\"etcd-usher\":\"%s\"}\n", server->parts.version);
-    enum MHD_Result result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_JSON);
-    bounded_text_done(&text);
-    return result;
+    bool is_complete =
+        metrics_text_write(&server->seen, &server->counters, server->parts.version, monotonic_ms(), &text);
+    return send_text(connection, is_complete, &text, CONTENT_METRICS);
 }
 
 #define PATHS_TEXT                                                                                                     \
@@ -156,30 +152,12 @@ static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connec
 {
     struct bounded_text text;
     bounded_text_init(&text, ANSWER_MAX_BYTES);
-    enum MHD_Result result = MHD_NO;
     status_board_request_round(server->parts.board);
     read_clients(server);
     json_t *status = status_json_new(&server->seen, server->parts.version, monotonic_ms());
-    if (status && page_html_write(status, &text))
-        result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_HTML);
+    bool is_complete = status && page_html_write(status, &text);
     json_decref(status);
-    bounded_text_done(&text);
-    return result;
-}
-
-static enum MHD_Result answer_index(struct http_server *server, struct MHD_Connection *connection, bool is_found)
-{
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
-    if (!is_found)
-        server->counters.not_found++;
-    (void)bounded_text_printf(&text, "%s\n\n%s",
-                              is_found ? "etcd-usher: manages the membership of this etcd member"
-                                       : "path not found; available paths:",
-                              PATHS_TEXT);
-    enum MHD_Result result = send_text(connection, is_found ? MHD_HTTP_OK : MHD_HTTP_NOT_FOUND, &text, CONTENT_TEXT);
-    bounded_text_done(&text);
-    return result;
+    return send_text(connection, is_complete, &text, CONTENT_HTML);
 }
 
 enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
@@ -197,28 +175,16 @@ enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Co
 
 static unsigned status_of(enum usher_exit exit)
 {
-    switch (exit) {
-    case USHER_EXIT_DONE:
+    if (exit == USHER_EXIT_DONE)
         return MHD_HTTP_OK;
-    case USHER_EXIT_REFUSED:
-        return MHD_HTTP_CONFLICT;
-    case USHER_EXIT_FAILED:
-    case USHER_EXIT_USAGE:
-    case USHER_EXIT_TIMEOUT:
-        break;
-    }
-    return MHD_HTTP_SERVICE_UNAVAILABLE;
+    return exit == USHER_EXIT_REFUSED ? MHD_HTTP_CONFLICT : MHD_HTTP_SERVICE_UNAVAILABLE;
 }
 
 static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const char *why)
 {
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
-    (void)bounded_text_printf(
-        &text, "the leave request has no result: %s\ncheck /status to see whether the member was removed\n", why);
-    enum MHD_Result result = send_text(connection, MHD_HTTP_SERVICE_UNAVAILABLE, &text, CONTENT_TEXT);
-    bounded_text_done(&text);
-    return result;
+    return send_printf(connection, MHD_HTTP_SERVICE_UNAVAILABLE, CONTENT_TEXT,
+                       "the leave request has no result: %s\ncheck /status to see whether the member was removed\n",
+                       why);
 }
 
 /* Called again by the library after the connection was resumed. */
@@ -227,27 +193,21 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
 {
     if (!entry)
         return send_no_verdict(connection, "the agent has too many open connections");
-    if (entry->ticket == 0 && !entry->has_answer) {
+    if (!entry->has_ticket) {
         if (server->waiting >= HTTP_PRESTOPS_MAX)
             return send_no_verdict(connection,
                                    "too many requests to /prestop are already waiting; those are still being handled");
         entry->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
         entry->since_ms = monotonic_ms();
-        entry->has_answer = true; /* needed because the ticket can be 0 if a result already existed */
+        entry->has_ticket = true; /* needed because the ticket can be 0 if a result already existed */
     }
     struct leave_verdict verdict;
-    if (leave_request_verdict(server->parts.leave, entry->ticket, &verdict)) {
-        struct bounded_text text;
-        bounded_text_init(&text, ANSWER_MAX_BYTES);
-        (void)bounded_text_printf(&text, "%s\nreason: %s (%d)\n", verdict.text, reason_name(verdict.reason),
-                                  (int)verdict.reason);
-        enum MHD_Result result = send_text(connection, status_of(verdict.exit), &text, CONTENT_TEXT);
-        bounded_text_done(&text);
-        return result;
-    }
+    if (leave_request_verdict(server->parts.leave, entry->ticket, &verdict))
+        return send_printf(connection, status_of(verdict.exit), CONTENT_TEXT, "%s\nreason: %s (%d)\n", verdict.text,
+                           reason_name(verdict.reason), (int)verdict.reason);
     if (server->is_ending)
         return send_no_verdict(connection, "the sidecar is exiting");
-    if (monotonic_ms() - entry->since_ms >= server->parts.prestop_limit_ms)
+    if (monotonic_ms() - entry->since_ms >= server->parts.leave_limit_ms)
         return send_no_verdict(connection, "it timed out");
     entry->waits = true;
     server->waiting++;
@@ -273,7 +233,8 @@ enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *c
         {"/readyz", PROBE_READY},     {"/livez", PROBE_LIVE},           {"/healthz", PROBE_READY},
         {"/startupz", PROBE_STARTUP}, {"/etcd/livez", PROBE_ETCD_LIVE},
     };
-    refresh(server);
+    if (status_board_version(server->parts.board) != server->seen_version)
+        server->seen_version = status_board_read(server->parts.board, &server->seen);
     for (size_t i = 0; i < sizeof probes / sizeof probes[0]; i++)
         if (strcmp(url, probes[i].path) == 0)
             return answer_probe(server, connection, probes[i].probe);
@@ -282,11 +243,17 @@ enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *c
     if (strcmp(url, "/metrics") == 0)
         return answer_metrics(server, connection);
     if (strcmp(url, "/version") == 0)
-        return answer_version(server, connection);
+        return send_printf(connection, MHD_HTTP_OK, CONTENT_JSON, "{\"etcd-usher\":\"%s\"}\n", server->parts.version);
     if (strcmp(url, "/prestop") == 0)
         return is_head ? http_answer_bad_method(server, connection, "GET")
                        : answer_prestop(server, connection, http_entry_of(connection));
-    if (strcmp(url, "/") == 0 && wants_html(connection))
+    if (strcmp(url, "/") != 0) {
+        server->counters.not_found++;
+        return send_printf(connection, MHD_HTTP_NOT_FOUND, CONTENT_TEXT,
+                           "path not found; available paths:\n\n" PATHS_TEXT);
+    }
+    if (wants_html(connection))
         return answer_page(server, connection);
-    return answer_index(server, connection, strcmp(url, "/") == 0);
+    return send_printf(connection, MHD_HTTP_OK, CONTENT_TEXT,
+                       "etcd-usher: manages the membership of this etcd member\n\n" PATHS_TEXT);
 }

@@ -5,8 +5,8 @@
 
 #include <microhttpd.h>
 
-#include "usher/serve/http_server.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/serve/serve.h"
 #include "usher/util/net_clients.h"
 
 struct connection_entry { /* one connection */
@@ -15,7 +15,7 @@ struct connection_entry { /* one connection */
     int64_t since_ms;
     bool is_cut;
     /* -- /prestop -- */
-    bool waits, has_answer;
+    bool waits, has_ticket;
     uint64_t ticket;
 };
 
@@ -27,7 +27,7 @@ struct cached_response {
 };
 
 struct http_server {
-    struct http_server_parts parts;
+    struct serve_parts parts;
     struct MHD_Daemon *daemon;
     int epoll_fd;
     struct MHD_Response *ok;

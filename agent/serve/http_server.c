@@ -68,7 +68,7 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
         server->waiting--;
     }
     entry->ticket = 0;
-    entry->has_answer = false;
+    entry->has_ticket = false;
     entry->since_ms = monotonic_ms();
 }
 
@@ -128,7 +128,7 @@ static void sweep(struct http_server *server, int64_t now_ms)
         if (entry->fd < 0 || entry->is_cut)
             continue;
         if (entry->waits) {
-            if (now_ms - entry->since_ms >= server->parts.prestop_limit_ms)
+            if (now_ms - entry->since_ms >= server->parts.leave_limit_ms)
                 resume(server, entry);
         } else if (now_ms - entry->since_ms >= HTTP_REQUEST_MS) {
             cut(server, entry);
@@ -178,7 +178,7 @@ static void server_release(struct http_server *server)
     free(server);
 }
 
-bool http_server_new(const struct http_server_parts *parts, int listen_socket, struct http_server **out_server,
+bool http_server_new(const struct serve_parts *parts, int listen_socket, struct http_server **out_server,
                      struct usher_error *err)
 {
     struct http_server *server = calloc(1, sizeof *server);

@@ -45,12 +45,7 @@ bool leave_request_new(struct wake *wake_or_null, struct leave_request **out_req
         free(request);
         return usher_error_errno(err, number, "cannot create the eventfd for leave requests");
     }
-    int number = pthread_mutex_init(&request->lock, NULL);
-    if (number != 0) {
-        close(request->notice_fd);
-        free(request);
-        return usher_error_errno(err, number, "cannot create the mutex for leave requests");
-    }
+    request->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     *out_request = request;
     return true;
 }
@@ -64,21 +59,15 @@ void leave_request_free(struct leave_request *request)
     free(request);
 }
 
-static void give_notice(struct leave_request *request)
-{
-    const uint64_t one = 1;
-    /* A full counter is readable already. */
-    if (write(request->notice_fd, &one, sizeof one) < 0)
-        return;
-}
+/* This fails only if the counter is full, and then the descriptor is readable already. */
+static void give_notice(struct leave_request *request) { (void)eventfd_write(request->notice_fd, 1); }
 
 int leave_request_notice_fd(const struct leave_request *request) { return request->notice_fd; }
 
 void leave_request_clear_notice(struct leave_request *request)
 {
-    uint64_t count;
-    if (read(request->notice_fd, &count, sizeof count) < 0)
-        return; /* no notification was pending */
+    eventfd_t count;
+    (void)eventfd_read(request->notice_fd, &count); /* fails if no notification was pending */
 }
 
 uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how)

@@ -76,14 +76,11 @@ static int open_ipv4(const struct listen_address *address)
 
 static bool port_of(int fd, uint16_t *out_port)
 {
-    struct sockaddr_storage where;
+    struct sockaddr_in6 where = {0}; /* a sockaddr_in fits too, and has its port at the same offset */
     socklen_t where_bytes = sizeof where;
     if (getsockname(fd, (struct sockaddr *)&where, &where_bytes) != 0)
         return false;
-    /* The port has the same offset in sockaddr_in and sockaddr_in6. */
-    struct sockaddr_in as_ipv4;
-    memcpy(&as_ipv4, &where, sizeof as_ipv4);
-    *out_port = ntohs(as_ipv4.sin_port);
+    *out_port = ntohs(where.sin6_port);
     return true;
 }
 
@@ -105,13 +102,11 @@ bool listen_address_open(const struct listen_address *address, int *out_socket, 
         return usher_error_errno(err, errno, "cannot listen on %s%s%s:%u for probes and metrics (--listen)",
                                  address->is_ipv6 ? "[" : "", address->host, address->is_ipv6 ? "]" : "",
                                  (unsigned)address->port);
-    uint16_t port;
-    if (!port_of(fd, &port)) {
+    if (!port_of(fd, out_port)) {
         int number = errno;
         close(fd);
         return usher_error_errno(err, number, "cannot determine the port that was bound for --listen");
     }
     *out_socket = fd;
-    *out_port = port;
     return true;
 }

@@ -83,14 +83,10 @@ bool status_board_new(struct status_board **out_board, struct usher_error *err)
     struct status_board *board = calloc(1, sizeof *board);
     if (!board)
         return usher_error_errno(err, ENOMEM, "cannot allocate the agent's status");
-    int number = pthread_mutex_init(&board->lock, NULL);
-    if (number != 0) {
-        free(board);
-        return usher_error_errno(err, number, "cannot create the mutex for the agent's status");
-    }
+    board->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     board->round_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (board->round_fd < 0) {
-        number = errno;
+        int number = errno;
         status_board_free(board);
         return usher_error_errno(err, number, "cannot create an eventfd");
     }
@@ -180,19 +176,18 @@ static void warn_of_version(struct published_status *out, size_t first)
 {
     const char *version = out->members[first].version, *fault = known_bad_etcd(version);
     char names[512] = "";
-    size_t used = 0;
 
-    for (size_t i = 0; i < out->member_count && fault != NULL; i++) {
+    if (fault == NULL)
+        return;
+    for (size_t i = 0; i < out->member_count; i++) {
+        size_t used = strlen(names);
         if (strcmp(out->members[i].version, version) != 0)
             continue;
         if (i < first)
             return;
-        if (used < sizeof names)
-            used +=
-                (size_t)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
+        snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
     }
-    if (fault != NULL)
-        published_status_add_warning(out, "etcd %s (%s): %s", version, names, fault);
+    published_status_add_warning(out, "etcd %s (%s): %s", version, names, fault);
 }
 
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published)
@@ -213,13 +208,11 @@ bool status_board_take_prompt(struct status_board *board) { return atomic_exchan
 
 void status_board_request_round(struct status_board *board)
 {
-    const uint64_t one = 1;
     int64_t now_ms = monotonic_ms(), due_ms = atomic_load(&board->next_round_at_ms);
     if (now_ms < due_ms || !atomic_compare_exchange_strong(&board->next_round_at_ms, &due_ms, now_ms + ROUND_EVERY_MS))
         return;
     /* The counter fills up only if there is no reader, in which case there are no rounds. */
-    if (write(board->round_fd, &one, sizeof one) != (ssize_t)sizeof one)
-        return;
+    (void)eventfd_write(board->round_fd, 1);
 }
 
 int status_board_round_fd(const struct status_board *board) { return board->round_fd; }

@@ -81,22 +81,7 @@ static bool open_http(const struct serve_parts *parts, struct serve *serve, stru
     if (!listen_address_parse(parts->listen, &address, err) ||
         !listen_address_open(&address, &listen_socket, &serve->port, err))
         return false;
-    struct http_server_parts http = {.board = parts->board,
-                                     .leave = parts->leave,
-                                     .version = parts->version,
-                                     .prestop_limit_ms = parts->leave_limit_ms};
-    return http_server_new(&http, listen_socket, &serve->http, err);
-}
-
-static bool open_control(const struct serve_parts *parts, struct serve *serve, struct usher_error *err)
-{
-    if (!parts->plan_dir[0])
-        return true;
-    struct control_parts control = {.board = parts->board,
-                                    .leave = parts->leave,
-                                    .version = parts->version,
-                                    .leave_limit_ms = parts->leave_limit_ms};
-    return control_new(&control, parts->plan_dir, &serve->control, err);
+    return http_server_new(parts, listen_socket, &serve->http, err);
 }
 
 static bool start_thread(struct serve *serve, struct usher_error *err)
@@ -135,8 +120,8 @@ bool serve_start(const struct serve_parts *parts, struct serve **out_serve, stru
     serve->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (serve->stop_fd < 0)
         usher_error_errno(err, errno, "cannot create an eventfd");
-    if (serve->stop_fd < 0 || !open_http(parts, serve, err) || !open_control(parts, serve, err) ||
-        !start_thread(serve, err)) {
+    if (serve->stop_fd < 0 || !open_http(parts, serve, err) ||
+        (parts->plan_dir[0] != '\0' && !control_new(parts, &serve->control, err)) || !start_thread(serve, err)) {
         serve_release(serve);
         return false;
     }
@@ -150,9 +135,8 @@ void serve_stop(struct serve *serve)
 {
     if (!serve)
         return;
-    const uint64_t one = 1;
     /* The eventfd cannot be full: it is written only once. */
-    if (write(serve->stop_fd, &one, sizeof one) == (ssize_t)sizeof one)
+    if (eventfd_write(serve->stop_fd, 1) == 0)
         (void)pthread_join(serve->thread, NULL);
     serve_release(serve);
 }

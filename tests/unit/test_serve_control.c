@@ -155,7 +155,7 @@ static void a_living_sidecars_socket_is_not_taken(void **state)
     struct control *second = NULL;
     struct asking asking;
 
-    assert_false(control_new(&(struct control_parts){.version = "second"}, bench->plan_dir, &second, &err));
+    assert_false(control_new(&(struct serve_parts){.version = "second", .plan_dir = bench->plan_dir}, &second, &err));
     assert_non_null(strstr(err.text, "another etcd-usher is using this --plan-dir"));
     serve_bench_publish_well(bench);
     ask_now(&asking, bench->plan_dir, CONTROL_STATUS);

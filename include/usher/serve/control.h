@@ -19,16 +19,11 @@ enum {
 };
 
 struct control;
+struct serve_parts;
 
-struct control_parts { /* borrowed */
-    struct status_board *board;
-    struct leave_request *leave;
-    const char *version;
-    int64_t leave_limit_ms; /* as http_server's prestop_limit_ms */
-};
-
-/* Opens the control socket in `plan_dir`, replacing a stale socket file. Fails if another process listens on it. */
-USHER_MUST_CHECK bool control_new(const struct control_parts *parts, const char *plan_dir, struct control **out_control,
+/* Opens the control socket in parts->plan_dir, replacing a stale socket file. Fails if another process listens on it.
+ */
+USHER_MUST_CHECK bool control_new(const struct serve_parts *parts, struct control **out_control,
                                   struct usher_error *err);
 /* Tells waiting clients that there is no result, removes the socket file, and frees the server. Accepts NULL. */
 void control_free(struct control *control);

@@ -25,16 +25,10 @@ enum {
 };
 
 struct http_server;
-
-struct http_server_parts { /* all borrowed; they must outlive the server */
-    struct status_board *board;
-    struct leave_request *leave;
-    const char *version;
-    int64_t prestop_limit_ms; /* /prestop is answered after this time even without a result from the loop */
-};
+struct serve_parts;
 
 /* Creates the server. Takes ownership of `listen_socket`, even on failure. */
-USHER_MUST_CHECK bool http_server_new(const struct http_server_parts *parts, int listen_socket,
+USHER_MUST_CHECK bool http_server_new(const struct serve_parts *parts, int listen_socket,
                                       struct http_server **out_server, struct usher_error *err);
 /* Tells waiting /prestop callers that the sidecar is exiting, and frees the server. The membership does not change. */
 void http_server_free(struct http_server *server); /* accepts NULL */
