@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "status_picture.h"
-#include "status_value.h"
 
 static const char style[] =
     ":root{color-scheme:light "

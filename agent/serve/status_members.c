@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "status_picture.h"
-#include "status_value.h"
 
 static const char *name_of(const json_t *member)
 {

@@ -5,9 +5,38 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <string.h>
 
 #include "sites.h"
 #include "usher/compiler.h"
+
+/* -- accessors for the status document: a missing, null or mistyped value is unknown -- */
+static inline const char *value_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static inline bool value_is_true(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+static inline bool value_is_voter(const json_t *member) { return strcmp(value_text(member, "role"), "learner") != 0; }
+
+/* -1 = unknown. */
+static inline json_int_t value_count(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_integer(value) && json_integer_value(value) >= 0 ? json_integer_value(value) : -1;
+}
+
+/* -1 = unknown. */
+static inline double value_seconds(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_number(value) ? json_number_value(value) : -1;
+}
 
 enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_WARNING, TONE_STRONG, TONE_FAINT };
 
@@ -64,7 +93,7 @@ struct listener {
 void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener);
 void summary_printf(const struct listener *listener, const char *label, enum tone tone, const char *format, ...)
     USHER_PRINTF(4, 5);
-/* Parts of picture_summarize(): the sites (status_sites.c), and unreachable members (status_network.c). */
+/* Parts of picture_summarize(): the sites, and unreachable members (status_topology.c). */
 void picture_summarize_sites(const struct picture *picture, const json_t *status, const struct listener *listener);
 void picture_summarize_network(const struct picture *picture, const struct listener *listener);
 

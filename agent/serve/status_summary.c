@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "status_picture.h"
-#include "status_value.h"
 #include "usher/util/text_parts.h"
 
 enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
