@@ -38,7 +38,7 @@ struct control {
     struct sockaddr_un address;
     int listen_fd;
     struct client clients[CONTROL_CLIENTS_MAX];
-    struct published_status seen; /* for `status` */
+    struct published_status status; /* for `status` */
 };
 
 /* Fails if the path exceeds the limit for a UNIX socket (107 bytes). */
@@ -90,9 +90,9 @@ static void answer_status(struct control *control, struct client *client)
     struct usher_error err = {.exit = USHER_EXIT_FAILED};
     bounded_text_init(&json, CONTROL_ANSWER_BYTES - 256);
     status_board_request_round(control->parts.board);
-    (void)status_board_read(control->parts.board, &control->seen);
-    net_clients_read("/proc/net", &control->seen.ports, &control->seen.clients);
-    if (status_json_write(&control->seen, control->parts.version, monotonic_ms(), false, &json, &err))
+    (void)status_board_read(control->parts.board, &control->status);
+    net_clients_read("/proc/net", &control->status.ports, &control->status.clients);
+    if (status_json_write(&control->status, control->parts.version, monotonic_ms(), false, &json, &err))
         finish(client, USHER_EXIT_DONE, "status", bounded_text_c(&json));
     else
         finish(client, USHER_EXIT_FAILED, "status", err.text);
@@ -304,31 +304,31 @@ void control_free(struct control *control)
 }
 
 /* --- client ------------------------------------------------------------------------------------------------------- */
-struct asking {
+struct connection {
     int fd;
     struct deadline deadline;
     struct bounded_text line;
 };
 
-static void asking_done(struct asking *asking)
+static void connection_done(struct connection *connection)
 {
-    if (asking->fd >= 0)
-        close(asking->fd);
-    bounded_text_done(&asking->line);
+    if (connection->fd >= 0)
+        close(connection->fd);
+    bounded_text_done(&connection->line);
 }
 
-static bool wait_for(struct asking *asking, short events, struct usher_error *err)
+static bool wait_for(struct connection *connection, short events, struct usher_error *err)
 {
-    struct pollfd one = {.fd = asking->fd, .events = events};
+    struct pollfd one = {.fd = connection->fd, .events = events};
     for (;;) {
-        if (deadline_is_over(asking->deadline)) {
+        if (deadline_is_over(connection->deadline)) {
             usher_error_set(
                 err, "timed out waiting for the sidecar; it may still carry out the request, so check the member list");
             if (err)
                 err->exit = USHER_EXIT_TIMEOUT;
             return false;
         }
-        int ready = poll(&one, 1, (int)deadline_left_ms(asking->deadline));
+        int ready = poll(&one, 1, (int)deadline_left_ms(connection->deadline));
         if (ready > 0)
             return true;
         if (ready < 0 && errno != EINTR)
@@ -349,19 +349,20 @@ static bool explain_connect_error(const char *path, int reason, struct usher_err
                            path, strerror(reason));
 }
 
-static bool ask(struct asking *asking, const struct sockaddr_un *address, const char *line, struct usher_error *err)
+static bool send_request(struct connection *connection, const struct sockaddr_un *address, const char *line,
+                         struct usher_error *err)
 {
-    asking->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (asking->fd < 0)
+    connection->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (connection->fd < 0)
         return usher_error_errno(err, errno, "cannot create a socket");
-    if (connect(asking->fd, (const struct sockaddr *)address, sizeof *address) != 0)
+    if (connect(connection->fd, (const struct sockaddr *)address, sizeof *address) != 0)
         return explain_connect_error(address->sun_path, errno, err);
     char request[CONTROL_REQUEST_BYTES];
     int length = snprintf(request, sizeof request, "%s\n", line);
     if (length < 0 || (size_t)length >= sizeof request)
         return usher_error_set(err, "the request is too long");
     /* One short line always fits into the buffer of a new socket. */
-    if (send(asking->fd, request, (size_t)length, MSG_NOSIGNAL) != length)
+    if (send(connection->fd, request, (size_t)length, MSG_NOSIGNAL) != length)
         return usher_error_errno(err, errno, "cannot send the request to the sidecar at %s", address->sun_path);
     return true;
 }
@@ -387,27 +388,27 @@ static bool read_done(char *rest, struct control_verdict *out_verdict, struct bo
 }
 
 /* Reads one line, without its newline. Peeks first, so that nothing past the line is consumed. */
-static bool read_line(struct asking *asking, struct usher_error *err)
+static bool read_line(struct connection *connection, struct usher_error *err)
 {
-    bounded_text_reset(&asking->line);
+    bounded_text_reset(&connection->line);
     for (;;) {
         char block[4096];
-        ssize_t got = recv(asking->fd, block, sizeof block, MSG_PEEK);
+        ssize_t got = recv(connection->fd, block, sizeof block, MSG_PEEK);
         if (got == 0)
             return usher_error_set(err, "the sidecar closed the connection without a result; check the member list to "
                                         "see whether it carried out the request");
         if (got < 0 && errno != EAGAIN && errno != EINTR)
             return usher_error_errno(err, errno, "cannot read the sidecar's response");
         if (got < 0) {
-            if (!wait_for(asking, POLLIN, err))
+            if (!wait_for(connection, POLLIN, err))
                 return false;
             continue;
         }
         const char *end = memchr(block, '\n', (size_t)got);
         size_t taken = end ? (size_t)(end - block) : (size_t)got;
-        if (!bounded_text_add(&asking->line, block, taken))
+        if (!bounded_text_add(&connection->line, block, taken))
             return usher_error_set(err, "the sidecar's response is longer than %d bytes", CONTROL_ANSWER_BYTES);
-        if (recv(asking->fd, block, taken + (end ? 1 : 0), 0) < 0)
+        if (recv(connection->fd, block, taken + (end ? 1 : 0), 0) < 0)
             return usher_error_errno(err, errno, "cannot read the sidecar's response");
         if (end)
             return true;
@@ -421,14 +422,14 @@ bool control_ask(const char *plan_dir, const char *line, struct deadline deadlin
     struct sockaddr_un address;
     if (!control_address_of(plan_dir, &address, err))
         return false;
-    struct asking asking USHER_CLEANUP(asking_done) = {.fd = -1, .deadline = deadline};
-    bounded_text_init(&asking.line, CONTROL_ANSWER_BYTES);
-    if (!ask(&asking, &address, line, err))
+    struct connection connection USHER_CLEANUP(connection_done) = {.fd = -1, .deadline = deadline};
+    bounded_text_init(&connection.line, CONTROL_ANSWER_BYTES);
+    if (!send_request(&connection, &address, line, err))
         return false;
     for (;;) {
-        if (!read_line(&asking, err))
+        if (!read_line(&connection, err))
             return false;
-        char *text = asking.line.data;
+        char *text = connection.line.data;
         if (text && strncmp(text, CONTROL_DONE, strlen(CONTROL_DONE)) == 0)
             return read_done(text + strlen(CONTROL_DONE), out_verdict, out_text_or_null, err);
         if (text && strncmp(text, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0 && on_progress_or_null)

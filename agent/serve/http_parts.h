@@ -13,9 +13,9 @@ struct connection_entry { /* one connection */
     struct MHD_Connection *connection;
     int fd; /* -1 = free */
     int64_t since_ms;
-    bool is_cut;
+    bool is_shut_down;
     /* -- /prestop -- */
-    bool waits, has_ticket;
+    bool is_suspended, has_ticket;
     uint64_t ticket;
 };
 
@@ -32,8 +32,8 @@ struct http_server {
     int epoll_fd;
     struct MHD_Response *ok;
     struct cached_response cached[PROBES][2]; /* [verbose] */
-    uint64_t seen_version;
-    struct published_status seen;
+    uint64_t status_version;
+    struct published_status status;
     struct net_clients_cache connected;
     struct http_counters counters;
     unsigned waiting;

@@ -9,11 +9,11 @@
 #include "http_parts.h"
 #include "usher/util/deadline.h"
 
-enum { MEMORY_A_CONNECTION_BYTES = 8 * 1024, SWEEP_MS = 500, LIBRARY_IDLE_SECONDS = 15 };
+enum { CONNECTION_MEMORY_BYTES = 8 * 1024, SWEEP_MS = 500, LIBRARY_IDLE_SECONDS = 15 };
 
 static void resume(struct http_server *server, struct connection_entry *entry)
 {
-    entry->waits = false;
+    entry->is_suspended = false;
     server->waiting--;
     MHD_resume_connection(entry->connection);
 }
@@ -23,7 +23,8 @@ void http_server_notify_leave(struct http_server *server)
     struct leave_verdict verdict;
     for (size_t i = 0; server->waiting > 0 && i < HTTP_CONNECTIONS_MAX; i++) {
         struct connection_entry *entry = &server->entries[i];
-        if (entry->waits && (server->is_ending || leave_request_verdict(server->parts.leave, entry->ticket, &verdict)))
+        if (entry->is_suspended &&
+            (server->is_ending || leave_request_verdict(server->parts.leave, entry->ticket, &verdict)))
             resume(server, entry);
     }
 }
@@ -63,8 +64,8 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
     struct connection_entry *entry = http_entry_of(connection);
     if (!entry)
         return;
-    if (entry->waits) { /* the client disconnected while waiting */
-        entry->waits = false;
+    if (entry->is_suspended) { /* the client disconnected while waiting */
+        entry->is_suspended = false;
         server->waiting--;
     }
     entry->ticket = 0;
@@ -72,10 +73,10 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
     entry->since_ms = monotonic_ms();
 }
 
-static void cut(struct http_server *server, struct connection_entry *entry)
+static void shut_down(struct http_server *server, struct connection_entry *entry)
 {
     /* The library owns the socket, so shut it down instead of closing it. The library then sees EOF. */
-    entry->is_cut = true;
+    entry->is_shut_down = true;
     server->counters.cut_off++;
     (void)shutdown(entry->fd, SHUT_RDWR);
 }
@@ -86,11 +87,12 @@ static void evict_oldest(struct http_server *server)
     struct connection_entry *oldest = NULL;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
         struct connection_entry *entry = &server->entries[i];
-        if (entry->fd >= 0 && !entry->is_cut && !entry->waits && (!oldest || entry->since_ms < oldest->since_ms))
+        if (entry->fd >= 0 && !entry->is_shut_down && !entry->is_suspended &&
+            (!oldest || entry->since_ms < oldest->since_ms))
             oldest = entry;
     }
     if (oldest)
-        cut(server, oldest);
+        shut_down(server, oldest);
 }
 
 static void on_connection(void *self, struct MHD_Connection *connection, void **socket_context,
@@ -125,13 +127,13 @@ static void sweep(struct http_server *server, int64_t now_ms)
 {
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
         struct connection_entry *entry = &server->entries[i];
-        if (entry->fd < 0 || entry->is_cut)
+        if (entry->fd < 0 || entry->is_shut_down)
             continue;
-        if (entry->waits) {
+        if (entry->is_suspended) {
             if (now_ms - entry->since_ms >= server->parts.leave_limit_ms)
                 resume(server, entry);
         } else if (now_ms - entry->since_ms >= HTTP_REQUEST_MS) {
-            cut(server, entry);
+            shut_down(server, entry);
         }
     }
 }
@@ -189,7 +191,7 @@ bool http_server_new(const struct serve_parts *parts, int listen_socket, struct 
     server->parts = *parts;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
         server->entries[i].fd = -1;
-    server->seen_version = status_board_read(parts->board, &server->seen);
+    server->status_version = status_board_read(parts->board, &server->status);
     server->ok = http_ok_response();
     unsigned flags =
         MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_SUPPRESS_DATE_NO_CLOCK | MHD_USE_ITC;
@@ -198,7 +200,7 @@ bool http_server_new(const struct serve_parts *parts, int listen_socket, struct 
             flags, 0, NULL, NULL, on_request, server, MHD_OPTION_LISTEN_SOCKET, listen_socket,
             MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
             (unsigned)HTTP_PER_ADDRESS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)LIBRARY_IDLE_SECONDS,
-            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_A_CONNECTION_BYTES, MHD_OPTION_NOTIFY_COMPLETED,
+            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_MEMORY_BYTES, MHD_OPTION_NOTIFY_COMPLETED,
             on_completed, (void *)server, MHD_OPTION_NOTIFY_CONNECTION, on_connection, (void *)server, MHD_OPTION_END);
     if (!server->daemon) {
         close(listen_socket);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "status_picture.h"
+#include "status_display.h"
 
 static const char style[] =
     ":root{color-scheme:light "
@@ -69,7 +69,7 @@ static void add_cell(struct bounded_text *text, const struct cell *cell, const c
     add(text, "</span> ");
 }
 
-static void add_member(struct bounded_text *text, const struct picture_row *row)
+static void add_member(struct bounded_text *text, const struct display_row *row)
 {
     const struct cell *cells = row->cells;
     const json_t *learner = json_object_get(row->member, "learner");
@@ -97,22 +97,22 @@ static void add_member(struct bounded_text *text, const struct picture_row *row)
     add(text, "</code></li>\n");
 }
 
-static void add_members(struct bounded_text *text, const struct picture *picture)
+static void add_members(struct bounded_text *text, const struct display *display)
 {
-    for (size_t i = 0; i < picture->count; i++) {
-        bool is_first = i == 0 || picture->rows[i].site != picture->rows[i - 1].site;
+    for (size_t i = 0; i < display->count; i++) {
+        bool is_first = i == 0 || display->rows[i].site != display->rows[i - 1].site;
         if (is_first && i > 0)
             add(text, "</ul>\n");
-        if (is_first && picture->sites.count > 1) {
+        if (is_first && display->sites.count > 1) {
             add(text, "<h2>");
-            add_escaped(text, picture->sites.names[picture->rows[i].site]);
+            add_escaped(text, display->sites.names[display->rows[i].site]);
             add(text, "</h2>\n");
         }
         if (is_first)
             add(text, "<ul>\n");
-        add_member(text, &picture->rows[i]);
+        add_member(text, &display->rows[i]);
     }
-    if (picture->count > 0)
+    if (display->count > 0)
         add(text, "</ul>\n");
 }
 
@@ -125,7 +125,7 @@ static void on_summary(void *self, const char *label, enum tone tone, const char
     add(text, "</dd>\n");
 }
 
-static void add_page(struct bounded_text *text, const json_t *status, const struct picture *picture)
+static void add_page(struct bounded_text *text, const json_t *status, const struct display *display)
 {
     add(text, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
               "content=\"width=device-width\"><title>");
@@ -136,9 +136,9 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
     add(text, "</style></head>\n<body><main>\n<h1>etcd cluster <code>");
     add_escaped(text, value_text(status, "cluster_id"));
     add(text, "</code></h1>\n<dl>\n");
-    picture_summarize(picture, status, &(struct listener){text, on_summary});
+    display_summarize(display, status, &(struct summary_sink){text, on_summary});
     add(text, "</dl>\n");
-    add_members(text, picture);
+    add_members(text, display);
     add(text, "<footer><a href=\"status\">status</a> <a href=\"metrics\">metrics</a> <a "
               "href=\"readyz?verbose\">readyz</a> etcd-usher ");
     add_escaped(text, value_text(status, "version"));
@@ -149,11 +149,11 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
 
 bool page_html_write(const json_t *status, struct bounded_text *out_text)
 {
-    struct picture *picture = picture_new(status);
+    struct display *display = display_new(status);
 
-    if (picture == NULL)
+    if (display == NULL)
         return false;
-    add_page(out_text, status, picture);
-    free(picture);
+    add_page(out_text, status, display);
+    free(display);
     return !out_text->overflowed;
 }

@@ -23,7 +23,7 @@ struct port_holder {
     char callers[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
 };
 
-static void note_caller(struct port_holder *holder, const struct sockaddr *address)
+static void record_caller(struct port_holder *holder, const struct sockaddr *address)
 {
     socklen_t bytes = address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
     char host[NI_MAXHOST];
@@ -59,16 +59,16 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 
     (void)state;
     if (code == MHD_CONNECTION_NOTIFY_STARTED && info != NULL && info->client_addr != NULL)
-        note_caller(self, info->client_addr);
+        record_caller(self, info->client_addr);
 }
 
 /* Returns the socket, or -1 with errno set. */
-static int bind_at(const char *url, const struct resolved_url *place)
+static int bind_at(const char *url, const struct resolved_url *resolved)
 {
     struct listen_address address;
     char port[16];
 
-    if (place->count == 1 && listen_address_parse(place->address[0], &address, NULL)) {
+    if (resolved->count == 1 && listen_address_parse(resolved->address[0], &address, NULL)) {
         int fd = listen_address_bind(&address);
         if (fd >= 0 || errno != EADDRNOTAVAIL)
             return fd;
@@ -78,9 +78,9 @@ static int bind_at(const char *url, const struct resolved_url *place)
     return listen_address_parse(port, &address, NULL) ? listen_address_bind(&address) : -1;
 }
 
-enum tri port_holder_await_connection(const char *url, const struct resolved_url *place, int wait_ms)
+enum tri port_holder_await_connection(const char *url, const struct resolved_url *resolved, int wait_ms)
 {
-    struct pollfd port = {.fd = bind_at(url, place), .events = POLLIN};
+    struct pollfd port = {.fd = bind_at(url, resolved), .events = POLLIN};
     enum tri is_called;
 
     if (port.fd < 0)
@@ -90,10 +90,10 @@ enum tri port_holder_await_connection(const char *url, const struct resolved_url
     return is_called;
 }
 
-bool port_holder_new(const char *url, const struct resolved_url *place, const char *answer,
+bool port_holder_new(const char *url, const struct resolved_url *resolved, const char *answer,
                      struct port_holder **out_holder, bool *out_is_taken, struct usher_error *err)
 {
-    int fd = bind_at(url, place);
+    int fd = bind_at(url, resolved);
     struct port_holder *holder;
 
     *out_is_taken = fd < 0 && errno == EADDRINUSE;

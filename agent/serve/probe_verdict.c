@@ -55,45 +55,45 @@ static struct health_facts all_healthy(int64_t now_ms)
 }
 
 /* Evaluates one check in isolation, by setting all other facts to healthy. */
-static struct health_verdict judge_part(const struct health_facts *seen, enum part part, int64_t now_ms)
+static struct health_verdict judge_part(const struct health_facts *actual, enum part part, int64_t now_ms)
 {
     struct health_facts facts = all_healthy(now_ms);
     switch (part) {
     case PART_LOOP:
-        facts.last_iteration_at_ms = seen->last_iteration_at_ms;
+        facts.last_iteration_at_ms = actual->last_iteration_at_ms;
         break;
     case PART_MEMBERSHIP:
-        facts.has_left = seen->has_left;
-        facts.was_removed = seen->was_removed;
+        facts.has_left = actual->has_left;
+        facts.was_removed = actual->was_removed;
         break;
     case PART_VOTER:
-        facts.is_voter = seen->is_voter;
-        facts.no_quorum_for = seen->no_quorum_for;
-        facts.is_learner = seen->is_learner;
+        facts.is_voter = actual->is_voter;
+        facts.no_quorum_for = actual->no_quorum_for;
+        facts.is_learner = actual->is_learner;
         break;
     case PART_RECORD:
-        facts.bootstrap_is_recorded = seen->bootstrap_is_recorded;
+        facts.bootstrap_is_recorded = actual->bootstrap_is_recorded;
         break;
     case PART_QUORUM:
-        facts.quorum_read_at_ms = seen->quorum_read_at_ms;
-        facts.no_quorum_for = seen->no_quorum_for;
+        facts.quorum_read_at_ms = actual->quorum_read_at_ms;
+        facts.no_quorum_for = actual->no_quorum_for;
         break;
     case PART_DATA:
-        facts.is_corrupt = seen->is_corrupt;
+        facts.is_corrupt = actual->is_corrupt;
         break;
     case PART_HELD:
-        facts.held_for = seen->held_for;
+        facts.held_for = actual->held_for;
         break;
     case PART_REACHED:
-        facts.is_reached = seen->is_reached;
+        facts.is_reached = actual->is_reached;
         break;
     case PART_PLAN:
-        facts.plan_was_written = seen->plan_was_written;
+        facts.plan_was_written = actual->plan_was_written;
         break;
     case PART_PORT:
-        facts.etcd_expected_since_ms = seen->etcd_expected_since_ms;
-        facts.port_accepted_at_ms = seen->port_accepted_at_ms;
-        facts.runs_though_held = seen->runs_though_held;
+        facts.etcd_expected_since_ms = actual->etcd_expected_since_ms;
+        facts.port_accepted_at_ms = actual->port_accepted_at_ms;
+        facts.runs_though_held = actual->runs_though_held;
         break;
     case PART_UNKNOWN:
         return (struct health_verdict){.ready_reason = REASON_UNKNOWN};

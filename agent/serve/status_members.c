@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "status_picture.h"
+#include "status_display.h"
 
 static const char *name_of(const json_t *member)
 {
@@ -10,7 +10,7 @@ static const char *name_of(const json_t *member)
     return name[0] != '\0' ? name : value_text(member, "slot"); /* etcd has a name only once the member has started */
 }
 
-void picture_write_size(json_int_t bytes, char out[CELL_BYTES])
+void display_write_size(json_int_t bytes, char out[CELL_BYTES])
 {
     static const char *const units[] = {"kB", "MB", "GB", "TB"};
     double size = (double)bytes / 1000;
@@ -74,7 +74,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
     if (value_text(member, "version")[0] != '\0')
         snprintf(cells[COLUMN_VERSION].text, CELL_BYTES, "%.16s", value_text(member, "version"));
     if (size >= 0)
-        picture_write_size(size, cells[COLUMN_SIZE].text);
+        display_write_size(size, cells[COLUMN_SIZE].text);
     if (size > 0 && in_use >= 0 && in_use <= size)
         snprintf(cells[COLUMN_IN_USE].text, CELL_BYTES, "%.0f %%", 100.0 * (double)in_use / (double)size);
     put_count(&cells[COLUMN_LAG], value_count(member, "entries_behind"));
@@ -85,7 +85,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
 /* Sorts by site and name; etcd lists members by ID. */
 static int compare(const void *a, const void *b)
 {
-    const struct picture_row *left = a, *right = b;
+    const struct display_row *left = a, *right = b;
     int order = left->site < right->site ? -1 : left->site > right->site ? 1 : 0;
 
     if (order == 0)
@@ -93,49 +93,49 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : strcmp(value_text(left->member, "id"), value_text(right->member, "id"));
 }
 
-static void find_sites(struct picture *picture)
+static void find_sites(struct display *display)
 {
     struct site_member members[MEMBERS_MAX];
 
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member;
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member;
         members[i] = (struct site_member){.name = value_text(member, "name"),
                                           .slot = value_text(member, "slot"),
                                           .peer_url = value_text(member, "peer_url"),
                                           .is_voter = value_is_voter(member)};
     }
-    sites_find(members, picture->count, &picture->sites);
-    for (size_t i = 0; i < picture->count; i++)
-        picture->rows[i].site = picture->sites.of[i];
+    sites_find(members, display->count, &display->sites);
+    for (size_t i = 0; i < display->count; i++)
+        display->rows[i].site = display->sites.of[i];
 }
 
-struct picture *picture_new(const json_t *status)
+struct display *display_new(const json_t *status)
 {
     const json_t *members = json_object_get(json_object_get(status, "cluster"), "members");
-    struct picture *picture = calloc(1, sizeof *picture);
+    struct display *display = calloc(1, sizeof *display);
 
-    if (picture == NULL)
+    if (display == NULL)
         return NULL;
-    for (; picture->count < json_array_size(members) && picture->count < MEMBERS_MAX; picture->count++)
-        picture->rows[picture->count].member = json_array_get(members, picture->count);
-    find_sites(picture);
-    qsort(picture->rows, picture->count, sizeof picture->rows[0], compare);
-    for (size_t i = 0; i < picture->count; i++) {
-        put_member(picture->rows[i].cells, picture->rows[i].member, value_text(status, "member_id"));
-        put_text(&picture->rows[i].cells[COLUMN_SITE], picture->sites.names[picture->rows[i].site]);
+    for (; display->count < json_array_size(members) && display->count < MEMBERS_MAX; display->count++)
+        display->rows[display->count].member = json_array_get(members, display->count);
+    find_sites(display);
+    qsort(display->rows, display->count, sizeof display->rows[0], compare);
+    for (size_t i = 0; i < display->count; i++) {
+        put_member(display->rows[i].cells, display->rows[i].member, value_text(status, "member_id"));
+        put_text(&display->rows[i].cells[COLUMN_SITE], display->sites.names[display->rows[i].site]);
     }
-    return picture;
+    return display;
 }
 
-void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES])
+void display_name(const struct display *display, size_t row, char out[CELL_BYTES])
 {
-    const char *name = picture->rows[row].cells[COLUMN_NAME].text;
+    const char *name = display->rows[row].cells[COLUMN_NAME].text;
     size_t alike = 0;
 
-    for (size_t i = 0; i < picture->count; i++)
-        alike += strcmp(picture->rows[i].cells[COLUMN_NAME].text, name) == 0 ? 1 : 0;
-    if (alike > 1 && picture->sites.count > 1)
-        snprintf(out, CELL_BYTES, "%.100s (%s)", name, picture->sites.names[picture->rows[row].site]);
+    for (size_t i = 0; i < display->count; i++)
+        alike += strcmp(display->rows[i].cells[COLUMN_NAME].text, name) == 0 ? 1 : 0;
+    if (alike > 1 && display->sites.count > 1)
+        snprintf(out, CELL_BYTES, "%.100s (%s)", name, display->sites.names[display->rows[row].site]);
     else
         snprintf(out, CELL_BYTES, "%.100s", name);
 }

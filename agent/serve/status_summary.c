@@ -3,12 +3,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "status_picture.h"
+#include "status_display.h"
 #include "usher/util/text_parts.h"
 
 enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
-void summary_printf(const struct listener *listener, const char *label, enum tone tone, const char *format, ...)
+void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
 {
     char text[TEXT_BYTES];
     va_list values;
@@ -16,23 +16,23 @@ void summary_printf(const struct listener *listener, const char *label, enum ton
     va_start(values, format);
     (void)vsnprintf(text, sizeof text, format, values);
     va_end(values);
-    listener->on_line(listener->self, label, tone, text);
+    sink->on_line(sink->self, label, tone, text);
 }
 
-static void print_part(const struct listener *listener, const char *label, enum tone tone, struct text_part part)
+static void print_part(const struct summary_sink *sink, const char *label, enum tone tone, struct text_part part)
 {
     if (part.bytes > 0)
-        summary_printf(listener, label, tone, "%.*s", (int)part.bytes, part.at);
+        summary_printf(sink, label, tone, "%.*s", (int)part.bytes, part.at);
 }
 
 /* Prints a message in the same three parts as the log: headline, evidence and remedy. */
-static void print_message(const struct listener *listener, const char *label, enum tone tone, const char *text)
+static void print_message(const struct summary_sink *sink, const char *label, enum tone tone, const char *text)
 {
     struct text_parts parts = text_parts_read(text);
 
-    print_part(listener, label, tone, parts.headline);
-    print_part(listener, "seen", TONE_FAINT, parts.seen);
-    print_part(listener, "next", TONE_STRONG, parts.next);
+    print_part(sink, label, tone, parts.headline);
+    print_part(sink, "seen", TONE_FAINT, parts.seen);
+    print_part(sink, "next", TONE_STRONG, parts.next);
 }
 
 static bool check_passes(const json_t *status, const char *name)
@@ -48,22 +48,22 @@ static bool check_passes(const json_t *status, const char *name)
     return false;
 }
 
-static json_int_t count_unchecked_voters(const struct picture *picture)
+static json_int_t count_unchecked_voters(const struct display *display)
 {
     json_int_t count = 0;
 
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member;
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member;
         count += value_is_voter(member) && !json_is_boolean(json_object_get(member, "is_healthy")) ? 1 : 0;
     }
     return count;
 }
 
-static void print_quorum(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_quorum(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *cluster = json_object_get(status, "cluster");
     json_int_t voters = value_count(cluster, "voters"), healthy = value_count(cluster, "healthy_voters"),
-               quorum = value_count(cluster, "quorum"), unknown = count_unchecked_voters(picture);
+               quorum = value_count(cluster, "quorum"), unknown = count_unchecked_voters(display);
     double list_age = value_seconds(json_object_get(status, "age_seconds"), "member_list_read");
     const char *plural = voters == 1 ? "" : "s";
     char unchecked[64] = "";
@@ -71,54 +71,54 @@ static void print_quorum(const struct picture *picture, const json_t *status, co
     if (unknown > 0)
         snprintf(unchecked, sizeof unchecked, ", %lld not checked", unknown);
     if (voters <= 0 || quorum <= 0)
-        summary_printf(listener, "quorum", TONE_WARNING, "the member list has not been read yet");
+        summary_printf(sink, "quorum", TONE_WARNING, "the member list has not been read yet");
     else if (healthy > quorum)
-        summary_printf(listener, "quorum", TONE_GOOD, "%lld voter%s, %lld healthy%s: %lld may fail", voters, plural,
+        summary_printf(sink, "quorum", TONE_GOOD, "%lld voter%s, %lld healthy%s: %lld may fail", voters, plural,
                        healthy, unchecked, healthy - quorum);
     else if (healthy == quorum)
-        summary_printf(listener, "quorum", TONE_WARNING, "%lld voter%s, %lld healthy%s: %s", voters, plural, healthy,
+        summary_printf(sink, "quorum", TONE_WARNING, "%lld voter%s, %lld healthy%s: %s", voters, plural, healthy,
                        unchecked, unknown > 0 ? "failure tolerance is unknown" : "none may fail");
     else if (check_passes(status, "quorum-read"))
-        summary_printf(listener, "quorum", TONE_GOOD,
-                       "%lld voters, quorum is available%s: failure tolerance is unknown", voters, unchecked);
+        summary_printf(sink, "quorum", TONE_GOOD, "%lld voters, quorum is available%s: failure tolerance is unknown",
+                       voters, unchecked);
     else
-        summary_printf(listener, "quorum", TONE_BAD, "LOST: %lld of %lld voters healthy%s, %lld needed", healthy,
-                       voters, unchecked, quorum);
+        summary_printf(sink, "quorum", TONE_BAD, "LOST: %lld of %lld voters healthy%s, %lld needed", healthy, voters,
+                       unchecked, quorum);
     if (voters > 0 && list_age > (double)LIST_OLD_SECONDS)
-        summary_printf(listener, "stale", TONE_WARNING, "the member list was last read %.0f s ago", list_age);
+        summary_printf(sink, "stale", TONE_WARNING, "the member list was last read %.0f s ago", list_age);
 }
 
 /* Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
  * determined. */
-static bool print_missing_voters(const struct picture *picture, const json_t *status, const struct listener *listener)
+static bool print_missing_voters(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
     char names[TEXT_BYTES / 2] = "";
     size_t used = 0;
 
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
         char name[CELL_BYTES];
         if (!value_is_voter(member))
             continue;
         if (json_is_true(is_healthy) || value_is_true(member, "has_no_quorum")) {
             needed--;
         } else if (json_is_false(is_healthy) && used < sizeof names) {
-            picture_name(picture, i, name);
+            display_name(display, i, name);
             used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", down++ > 0 ? ", " : "", name);
         }
     }
     if (needed <= 0 || down < needed || check_passes(status, "quorum-read"))
         return false;
     if (needed == down)
-        summary_printf(listener, "next", TONE_STRONG, "bring back %s", names);
+        summary_printf(sink, "next", TONE_STRONG, "bring back %s", names);
     else
-        summary_printf(listener, "next", TONE_STRONG, "bring back %lld of %s", needed, names);
+        summary_printf(sink, "next", TONE_STRONG, "bring back %lld of %s", needed, names);
     return true;
 }
 
 /* `name` is empty for our own learner. */
-static void print_learner(const json_t *learner, const char *name, const struct listener *listener)
+static void print_learner(const json_t *learner, const char *name, const struct summary_sink *sink)
 {
     double percent = value_seconds(learner, "percent"), to_go = value_seconds(learner, "seconds_to_go"),
            idle = value_seconds(learner, "seconds_without_progress");
@@ -131,20 +131,19 @@ static void print_learner(const json_t *learner, const char *name, const struct 
     if (to_go >= 1)
         snprintf(when, sizeof when, ", about %.0f s", to_go);
     if (percent < 0 || entries < 0)
-        summary_printf(listener, "learner", TONE_WARNING, "%.100s%scatching up with the leader", name, colon);
+        summary_printf(sink, "learner", TONE_WARNING, "%.100s%scatching up with the leader", name, colon);
     else
-        summary_printf(listener, "learner", TONE_WARNING,
-                       "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name, colon, percent, entries,
-                       entries == 1 ? "entry" : "entries", when);
+        summary_printf(sink, "learner", TONE_WARNING, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s",
+                       name, colon, percent, entries, entries == 1 ? "entry" : "entries", when);
     if (value_is_true(learner, "is_stalled"))
-        summary_printf(listener, "stalled", TONE_BAD,
+        summary_printf(sink, "stalled", TONE_BAD,
                        "no progress for %.0f s: check the etcd logs of the learner and of the leader", idle);
     else
-        summary_printf(listener, "next", TONE_STRONG,
+        summary_printf(sink, "next", TONE_STRONG,
                        "the learner is promoted to voter automatically once it has caught up");
 }
 
-static void print_wait(const json_t *status, const json_t *waiting, const struct listener *listener)
+static void print_wait(const json_t *status, const json_t *waiting, const struct summary_sink *sink)
 {
     const json_t *last = json_object_get(status, "last_decision");
     const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
@@ -153,9 +152,9 @@ static void print_wait(const json_t *status, const json_t *waiting, const struct
     if (strcmp(reason, value_text(last, "reason")) == 0 &&
         value_text(last, "text")[0] != '\0') /* the same text, but not truncated */
         text = value_text(last, "text");
-    print_message(listener, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
+    print_message(sink, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     if (seconds >= 0)
-        summary_printf(listener, "since", TONE_PLAIN, "%.0f s", seconds);
+        summary_printf(sink, "since", TONE_PLAIN, "%.0f s", seconds);
 }
 
 static bool is_held(const json_t *status)
@@ -165,47 +164,46 @@ static bool is_held(const json_t *status)
 }
 
 /* Uses our name in the member list, with its site if needed, or else the configured name. */
-static void own_name(const struct picture *picture, const json_t *status, char out[CELL_BYTES])
+static void own_name(const struct display *display, const json_t *status, char out[CELL_BYTES])
 {
     const char *name = value_text(status, "name");
 
     snprintf(out, CELL_BYTES, "%s", name[0] != '\0' ? name : "the member");
-    for (size_t i = 0; i < picture->count; i++)
-        if (picture->rows[i].cells[COLUMN_HERE].text[0] != '\0' &&
-            strcmp(picture->rows[i].cells[COLUMN_NAME].text, "-") != 0)
-            picture_name(picture, i, out);
+    for (size_t i = 0; i < display->count; i++)
+        if (display->rows[i].cells[COLUMN_HERE].text[0] != '\0' &&
+            strcmp(display->rows[i].cells[COLUMN_NAME].text, "-") != 0)
+            display_name(display, i, out);
 }
 
-static void print_pod(const struct picture *picture, const json_t *status, bool next_is_printed,
-                      const struct listener *listener)
+static void print_pod(const struct display *display, const json_t *status, bool next_is_printed,
+                      const struct summary_sink *sink)
 {
     const json_t *waiting = json_object_get(status, "waiting"), *last = json_object_get(status, "last_decision"),
                  *leave = json_object_get(status, "leave");
     bool is_ready = value_is_true(status, "ready");
     char name[CELL_BYTES];
 
-    own_name(picture, status, name);
+    own_name(display, status, name);
     if (is_ready)
-        summary_printf(listener, "this pod", TONE_GOOD, "%s is ready", name);
+        summary_printf(sink, "this pod", TONE_GOOD, "%s is ready", name);
     else
-        summary_printf(listener, "this pod", TONE_BAD, "%s is not ready: %s", name,
-                       value_text(status, "ready_sentence"));
+        summary_printf(sink, "this pod", TONE_BAD, "%s is not ready: %s", name, value_text(status, "ready_sentence"));
     if (json_is_object(waiting))
-        print_wait(status, waiting, listener);
+        print_wait(status, waiting, sink);
     else if (is_held(status) && value_text(last, "text")[0] != '\0')
-        print_message(listener, "on hold", TONE_BAD, value_text(last, "text"));
+        print_message(sink, "on hold", TONE_BAD, value_text(last, "text"));
     else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* etcd fails to start */
-        print_message(listener, "error", TONE_BAD, value_text(last, "text"));
+        print_message(sink, "error", TONE_BAD, value_text(last, "text"));
     else if (value_is_true(leave, "is_leaving"))
-        print_message(listener, "leaving", TONE_WARNING, value_text(leave, "text"));
+        print_message(sink, "leaving", TONE_WARNING, value_text(leave, "text"));
     else if (json_is_object(json_object_get(status, "learner")))
-        print_learner(json_object_get(status, "learner"), "", listener);
+        print_learner(json_object_get(status, "learner"), "", sink);
     else if (!is_ready && !next_is_printed && value_text(status, "ready_remedy")[0] != '\0' &&
              strcmp(value_text(status, "ready_remedy"), "nothing") != 0)
-        summary_printf(listener, "next", TONE_STRONG, "%s", value_text(status, "ready_remedy"));
+        summary_printf(sink, "next", TONE_STRONG, "%s", value_text(status, "ready_remedy"));
 }
 
-static void print_clients(const json_t *status, const struct listener *listener)
+static void print_clients(const json_t *status, const struct summary_sink *sink)
 {
     const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
                  *client;
@@ -223,7 +221,7 @@ static void print_clients(const json_t *status, const struct listener *listener)
     if (json_array_size(addresses) > CLIENTS_SHOWN)
         snprintf(text + used, sizeof text - used, " and %zu more addresses",
                  json_array_size(addresses) - CLIENTS_SHOWN);
-    summary_printf(listener, "clients", TONE_PLAIN, "%s", text);
+    summary_printf(sink, "clients", TONE_PLAIN, "%s", text);
 }
 
 /* Formats an age as "40 s", "12 min", "3 h" or "5 days". -1 means unknown. */
@@ -246,25 +244,25 @@ static void write_age(json_int_t seconds, char out[32])
 }
 
 /* Skips our own member, whose failure is among the warnings. */
-static void print_snapshot_failures(const struct picture *picture, const json_t *status,
-                                    const struct listener *listener)
+static void print_snapshot_failures(const struct display *display, const json_t *status,
+                                    const struct summary_sink *sink)
 {
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member;
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member;
         char name[CELL_BYTES], text[TEXT_BYTES];
         if (!value_is_true(member, "snapshot_failed") ||
             strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
-        picture_name(picture, i, name);
+        display_name(display, i, name);
         snprintf(text, sizeof text,
                  "%s failed to take the last scheduled snapshot" TEXT_NEXT
                  "run `etcd-usher status` on that member to see the error",
                  name);
-        print_message(listener, "warning", TONE_WARNING, text);
+        print_message(sink, "warning", TONE_WARNING, text);
     }
 }
 
-static void print_snapshots(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_snapshots(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *snapshots = json_object_get(status, "snapshots"), *last = json_object_get(snapshots, "last");
     enum tone tone = value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN;
@@ -274,18 +272,18 @@ static void print_snapshots(const struct picture *picture, const json_t *status,
         return;
     if (json_is_object(last)) {
         write_age(value_count(last, "age_seconds"), age);
-        picture_write_size(value_count(last, "bytes"), size);
-        summary_printf(listener, "snapshot", tone, "%s ago, %s, revision %lld: %.2000s", age, size,
+        display_write_size(value_count(last, "bytes"), size);
+        summary_printf(sink, "snapshot", tone, "%s ago, %s, revision %lld: %.2000s", age, size,
                        value_count(last, "revision"), value_text(last, "place"));
     } else {
-        summary_printf(listener, "snapshot", tone, "none yet%s",
+        summary_printf(sink, "snapshot", tone, "none yet%s",
                        value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
-    print_snapshot_failures(picture, status, listener);
+    print_snapshot_failures(display, status, sink);
 }
 
 /* Other archives are deleted automatically, so they need no attention. */
-static void print_archives(const json_t *status, const struct listener *listener)
+static void print_archives(const json_t *status, const struct summary_sink *sink)
 {
     const json_t *archives = json_object_get(status, "archives");
     json_int_t count = value_count(archives, "replaced_count");
@@ -293,57 +291,57 @@ static void print_archives(const json_t *status, const struct listener *listener
 
     if (count <= 0)
         return;
-    picture_write_size(value_count(archives, "replaced_bytes"), size);
-    summary_printf(listener, "old data", TONE_PLAIN,
+    display_write_size(value_count(archives, "replaced_bytes"), size);
+    summary_printf(sink, "old data", TONE_PLAIN,
                    "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it",
                    size, count, count == 1 ? "" : "s");
 }
 
 /* Prints the learners of other pods, as their own sidecars report them, or else as ours sees them. */
-static void print_other_learners(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_other_learners(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *other = json_object_get(status, "other_learner");
     bool is_printed = false;
 
-    for (size_t i = 0; i < picture->count; i++) {
-        const json_t *member = picture->rows[i].member, *learner = json_object_get(member, "learner");
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member, *learner = json_object_get(member, "learner");
         char name[CELL_BYTES];
         if (!json_is_object(learner) || strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
         is_printed = true;
-        picture_name(picture, i, name);
-        print_learner(learner, name, listener);
+        display_name(display, i, name);
+        print_learner(learner, name, sink);
     }
     if (!json_is_object(other) || is_printed)
         return;
-    summary_printf(listener, "joining", TONE_WARNING, "%s", value_text(other, "text"));
+    summary_printf(sink, "joining", TONE_WARNING, "%s", value_text(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS)
-        summary_printf(listener, "next", TONE_STRONG,
+        summary_printf(sink, "next", TONE_STRONG,
                        "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
                        value_text(other, "id"));
 }
 
-void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener)
+void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *warning;
     bool next_is_printed;
     size_t i;
 
     if (value_is_true(status, "split_brain"))
-        summary_printf(listener, "cluster", TONE_BAD,
+        summary_printf(sink, "cluster", TONE_BAD,
                        "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
-    print_quorum(picture, status, listener);
-    next_is_printed = print_missing_voters(picture, status, listener);
-    picture_summarize_sites(picture, status, listener);
-    picture_summarize_network(picture, listener);
-    print_other_learners(picture, status, listener);
-    print_pod(picture, status, next_is_printed, listener);
-    print_clients(status, listener);
-    print_snapshots(picture, status, listener);
-    print_archives(status, listener);
+    print_quorum(display, status, sink);
+    next_is_printed = print_missing_voters(display, status, sink);
+    display_summarize_sites(display, status, sink);
+    display_summarize_network(display, sink);
+    print_other_learners(display, status, sink);
+    print_pod(display, status, next_is_printed, sink);
+    print_clients(status, sink);
+    print_snapshots(display, status, sink);
+    print_archives(status, sink);
     json_array_foreach(json_object_get(status, "warnings"), i, warning)
     {
         if (json_is_string(warning))
-            print_message(listener, "warning", TONE_WARNING, json_string_value(warning));
+            print_message(sink, "warning", TONE_WARNING, json_string_value(warning));
     }
 }

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "status_picture.h"
+#include "status_display.h"
 
-enum { INDENT = 10, TEXT_BYTES = 4096, GAP = 2, NAME_GOOD = 16, NAME_LEAST = 6 };
+enum { INDENT = 10, TEXT_BYTES = 4096, GAP = 2, NAME_PREFERRED = 16, NAME_MIN = 6 };
 
 static const struct {
     const char *title;
@@ -16,8 +16,8 @@ static const struct {
                      {"IN USE", true}, {"LAG", true},   {"CLIENTS", true},  {"STATE", false}};
 
 /* The columns to drop on a narrow terminal, in this order. */
-static const enum column spared[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
-                                     COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
+static const enum column droppable[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
+                                        COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
 
 static const char *const colours[] = {[TONE_PLAIN] = NULL,   [TONE_GOOD] = "32",  [TONE_BAD] = "31",
                                       [TONE_WARNING] = "33", [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
@@ -85,11 +85,11 @@ static size_t width_of(const struct grid *grid)
 
 static void narrow(struct grid *grid, enum column column, size_t least)
 {
-    size_t width = width_of(grid), columns = grid->terminal->columns, too_much = width > columns ? width - columns : 0;
+    size_t width = width_of(grid), columns = grid->terminal->columns, excess = width > columns ? width - columns : 0;
     size_t *own = &grid->widths[column];
 
     if (*own > least)
-        *own = *own - least > too_much ? *own - too_much : least;
+        *own = *own - least > excess ? *own - excess : least;
 }
 
 static void fit(struct grid *grid)
@@ -98,14 +98,14 @@ static void fit(struct grid *grid)
         grid->widths[COLUMN_SLOT] = 0;
     if (!needs_site_column(grid))
         grid->widths[COLUMN_SITE] = 0;
-    narrow(grid, COLUMN_SITE, NAME_GOOD);
-    narrow(grid, COLUMN_SLOT, NAME_GOOD);
-    narrow(grid, COLUMN_NAME, NAME_GOOD);
-    for (size_t i = 0; i < sizeof spared / sizeof spared[0] && width_of(grid) > grid->terminal->columns; i++) {
-        narrow(grid, COLUMN_NAME, NAME_LEAST);
-        narrow(grid, COLUMN_SITE, NAME_LEAST);
+    narrow(grid, COLUMN_SITE, NAME_PREFERRED);
+    narrow(grid, COLUMN_SLOT, NAME_PREFERRED);
+    narrow(grid, COLUMN_NAME, NAME_PREFERRED);
+    for (size_t i = 0; i < sizeof droppable / sizeof droppable[0] && width_of(grid) > grid->terminal->columns; i++) {
+        narrow(grid, COLUMN_NAME, NAME_MIN);
+        narrow(grid, COLUMN_SITE, NAME_MIN);
         if (width_of(grid) > grid->terminal->columns)
-            grid->widths[spared[i]] = 0;
+            grid->widths[droppable[i]] = 0;
     }
 }
 
@@ -132,15 +132,15 @@ static void write_row(struct grid *grid, size_t row, struct bounded_text *out)
     (void)bounded_text_add_c(out, "\n");
 }
 
-static void write_rows(const struct picture *picture, struct grid *grid, struct bounded_text *out)
+static void write_rows(const struct display *display, struct grid *grid, struct bounded_text *out)
 {
-    grid->rows = picture->count + 1;
+    grid->rows = display->count + 1;
     for (size_t i = 0; i < COLUMNS; i++) {
         snprintf(grid->cells[0][i].text, CELL_BYTES, "%s", titles[i].title);
         grid->cells[0][i].tone = TONE_FAINT;
     }
-    for (size_t i = 0; i < picture->count; i++)
-        memcpy(grid->cells[i + 1], picture->rows[i].cells, sizeof grid->cells[i + 1]);
+    for (size_t i = 0; i < display->count; i++)
+        memcpy(grid->cells[i + 1], display->rows[i].cells, sizeof grid->cells[i + 1]);
     measure(grid);
     fit(grid);
     for (size_t i = 0; i < grid->rows; i++)
@@ -148,36 +148,36 @@ static void write_rows(const struct picture *picture, struct grid *grid, struct 
     (void)bounded_text_add_c(out, "\n");
 }
 
-struct below {
+struct summary_output {
     const struct terminal *terminal;
     struct bounded_text *out;
 };
 
 static void on_summary(void *self, const char *label, enum tone tone, const char *text)
 {
-    const struct below *below = self;
+    const struct summary_output *output = self;
     char padded[INDENT + 1], clean[TEXT_BYTES];
 
     snprintf(padded, sizeof padded, "%-*s", INDENT, label);
-    terminal_text_clean(below->terminal, text, clean, sizeof clean);
-    add_coloured(below->terminal, tone, padded, below->out);
-    terminal_text_wrap(below->terminal, clean, INDENT, below->out);
+    terminal_text_clean(output->terminal, text, clean, sizeof clean);
+    add_coloured(output->terminal, tone, padded, output->out);
+    terminal_text_wrap(output->terminal, clean, INDENT, output->out);
 }
 
 bool status_table_write(const json_t *status, const struct terminal *terminal, struct bounded_text *out)
 {
-    struct below below = {terminal, out};
-    struct picture *picture = picture_new(status);
+    struct summary_output output = {terminal, out};
+    struct display *display = display_new(status);
     struct grid *grid = calloc(1, sizeof *grid);
 
-    if (picture != NULL && grid != NULL) {
+    if (display != NULL && grid != NULL) {
         grid->terminal = terminal;
-        if (picture->count > 0)
-            write_rows(picture, grid, out);
-        picture_summarize(picture, status, &(struct listener){&below, on_summary});
+        if (display->count > 0)
+            write_rows(display, grid, out);
+        display_summarize(display, status, &(struct summary_sink){&output, on_summary});
     }
-    out->overflowed |= picture == NULL || grid == NULL;
+    out->overflowed |= display == NULL || grid == NULL;
     free(grid);
-    free(picture);
+    free(display);
     return !out->overflowed;
 }

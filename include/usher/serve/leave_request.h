@@ -35,7 +35,7 @@ USHER_MUST_CHECK bool leave_request_new(struct wake *wake_or_null, struct leave_
                                         struct usher_error *err);
 void leave_request_free(struct leave_request *request); /* accepts NULL */
 
-/* -- the callers' side -- */
+/* -- for the callers -- */
 /* Submits a request, and returns a ticket for fetching its result. Tickets need not be released. */
 uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how);
 /* Returns true, and fills *out_verdict, if the ticket's result is available. */
@@ -47,7 +47,7 @@ uint64_t leave_request_progress(struct leave_request *request, char *out_text, s
 int leave_request_notice_fd(const struct leave_request *request);
 void leave_request_clear_notice(struct leave_request *request);
 
-/* -- the loop's side -- */
+/* -- for the main loop -- */
 /* Returns true if a request is pending, and sets *out_how to the strongest kind. The next leave_request_done() answers
  * the requests that are pending now. */
 bool leave_request_pending(struct leave_request *request, enum leave_asked *out_how);

@@ -161,7 +161,7 @@ struct published_status {
     struct last_data last_data; /* of our volume, while there is no quorum */
 
     struct other_cluster other_cluster;
-    struct former_clusters former_clusters; /* the other side of a split brain asks for them */
+    struct former_clusters former_clusters; /* in a split brain, the other cluster asks for them */
     enum tri auth_is_enabled;               /* checked only with --user */
     struct archive_usage archives;
     struct alarm_list alarms; /* including those that name no current member */

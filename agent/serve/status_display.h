@@ -1,7 +1,7 @@
 /* The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
  * colours, built from the status document. Private to the files that implement those two. */
-#ifndef USHER_SERVE_STATUS_PICTURE_H
-#define USHER_SERVE_STATUS_PICTURE_H
+#ifndef USHER_SERVE_STATUS_DISPLAY_H
+#define USHER_SERVE_STATUS_DISPLAY_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -64,37 +64,37 @@ struct cell {
     enum tone tone;
 };
 
-struct picture_row {
+struct display_row {
     const json_t *member; /* borrowed from the document */
     size_t site;
     struct cell cells[COLUMNS];
 };
 
-struct picture {
+struct display {
     size_t count;
-    struct picture_row rows[MEMBERS_MAX]; /* by site, then by name in natural order: etcd-2 before etcd-10 */
+    struct display_row rows[MEMBERS_MAX]; /* by site, then by name in natural order: etcd-2 before etcd-10 */
     struct sites sites;                   /* its `of` is in the order of the document; use each row's `site` */
 };
 
 /* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
-struct picture *picture_new(const json_t *status);
+struct display *display_new(const json_t *status);
 /* Writes a member's display name, which includes its site if another member has the same name. */
-void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES]);
+void display_name(const struct display *display, size_t row, char out[CELL_BYTES]);
 
 /* Formats a size, such as "8.1 MB". */
-void picture_write_size(json_int_t bytes, char out[CELL_BYTES]);
+void display_write_size(json_int_t bytes, char out[CELL_BYTES]);
 
 /* -- the summary: fault tolerance, this pod's state, what it waits for, and the next step -- */
-struct listener {
+struct summary_sink {
     void *self;
     void (*on_line)(void *self, const char *label, enum tone tone, const char *text);
 };
 
-void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener);
-void summary_printf(const struct listener *listener, const char *label, enum tone tone, const char *format, ...)
+void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink);
+void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
     USHER_PRINTF(4, 5);
-/* Parts of picture_summarize(): the sites, and unreachable members (status_topology.c). */
-void picture_summarize_sites(const struct picture *picture, const json_t *status, const struct listener *listener);
-void picture_summarize_network(const struct picture *picture, const struct listener *listener);
+/* Parts of display_summarize(): the sites, and unreachable members (status_topology.c). */
+void display_summarize_sites(const struct display *display, const json_t *status, const struct summary_sink *sink);
+void display_summarize_network(const struct display *display, const struct summary_sink *sink);
 
 #endif
