@@ -38,7 +38,7 @@ static int set_up(void **state)
     fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster.value = OLD, .slot_count = 1};
     fake.record.slots[0] = (struct record_slot){.name = "etcd-0", .id.value = OLD_MEMBER};
     permit("restore=beb09e27c6e55810");
-    fake.world.kube.read_set = stub_world(NULL).kube.read_set;
+    fake.world.has_kubernetes = false;
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.join.restores = true;
     scratch_lay_member(fake.settings.data_dir);
@@ -238,6 +238,7 @@ static void the_restored_cluster_is_not_recorded_yet(void **state)
 static void whose_pod_has_not_ended_may_run(void **state)
 {
     (void)state;
+    fake.world.has_kubernetes = true;
     fake.record.slots[fake.record.slot_count++] = (struct record_slot){.name = "etcd-1", .id.value = OLD_MEMBER + 1};
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
     assert_int_equal(turn(), REASON_RESTORE_HELD_UP);

@@ -47,7 +47,7 @@ static int set_up(void **state)
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = fake.view.list.count = 0;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
-    fake.world.kube.read_set = stub_world(NULL).kube.read_set;
+    fake.world.has_kubernetes = false;
     fake.world.host.fetch_snapshot = fetch;
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.join.restores = true;
@@ -217,6 +217,7 @@ static void nothing_is_given_up_while_a_pod_may_run(void **state)
                 {API_NOT_FOUND, false, REASON_RESTORE_BEGINS}};
 
     (void)state;
+    fake.world.has_kubernetes = true;
     lay_snapshot();
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         give_up_cluster();
@@ -232,6 +233,7 @@ static void nothing_is_given_up_while_a_pod_may_run(void **state)
 static void whoever_held_it_up_hides_nobody(void **state)
 {
     (void)state;
+    fake.world.has_kubernetes = true;
     lay_snapshot();
     lay_machine_beside_us();
     give_up_cluster();
