@@ -13,7 +13,6 @@
 #include "usher/serve/serve.h"
 #include "usher/serve/status_json.h"
 #include "usher/util/net_clients.h"
-#include "usher/util/text_parts.h"
 
 enum client_state {
     CLIENT_FREE = 0,
@@ -86,9 +85,8 @@ static bool flush(struct client *client)
 
 static void answer_status(struct control *control, struct client *client)
 {
-    struct bounded_text json;
+    struct bounded_text json = {.max_bytes = CONTROL_ANSWER_BYTES - 256};
     struct usher_error err = {.exit = USHER_EXIT_FAILED};
-    bounded_text_init(&json, CONTROL_ANSWER_BYTES - 256);
     status_board_request_round(control->parts.board);
     (void)status_board_read(control->parts.board, &control->status);
     net_clients_read("/proc/net", &control->status.ports, &control->status.clients);
@@ -338,15 +336,13 @@ static bool wait_for(struct connection *connection, short events, struct usher_e
 
 static bool explain_connect_error(const char *path, int reason, struct usher_error *err)
 {
-    if (reason == EACCES || reason == EPERM)
-        return usher_error_set(err,
-                               "permission denied on the sidecar's control socket %s" TEXT_NEXT
-                               "run the command as root, or as the user that runs the sidecar",
-                               path);
-    return usher_error_set(err,
-                           "cannot connect to the sidecar at %s" TEXT_SEEN "%s" TEXT_NEXT
-                           "start the sidecar on this host, or pass the --plan-dir that it uses",
-                           path, strerror(reason));
+    if (reason == EACCES || reason == EPERM) {
+        usher_error_set(err, "permission denied on the sidecar's control socket %s", path);
+        return usher_error_next(err, "run the command as root, or as the user that runs the sidecar");
+    }
+    usher_error_set(err, "cannot connect to the sidecar at %s", path);
+    usher_error_seen(err, "%s", strerror(reason));
+    return usher_error_next(err, "start the sidecar on this host, or pass the --plan-dir that it uses");
 }
 
 static bool send_request(struct connection *connection, const struct sockaddr_un *address, const char *line,

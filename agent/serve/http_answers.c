@@ -84,8 +84,7 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
         return MHD_queue_response(connection, status, server->ok);
     struct cached_response *cached = &server->cached[probe][verbose];
     if (!cached->response || cached->version != server->status_version || cached->failed != failed) {
-        struct bounded_text text;
-        bounded_text_init(&text, ANSWER_MAX_BYTES);
+        struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
         probe_text(&server->status, probe, failed, verbose, &text);
         struct MHD_Response *fresh = response_of(bounded_text_c(&text), text.length_bytes, CONTENT_TEXT);
         bounded_text_done(&text);
@@ -108,8 +107,7 @@ static void read_clients(struct http_server *server)
 
 static enum MHD_Result answer_status(struct http_server *server, struct MHD_Connection *connection)
 {
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
     /* ?own comes from another sidecar's round, which needs only this pod's data. */
     if (!has_argument(connection, "own"))
         status_board_request_round(server->parts.board);
@@ -122,8 +120,7 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
 
 static enum MHD_Result answer_metrics(struct http_server *server, struct MHD_Connection *connection)
 {
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
     read_clients(server);
     bool is_complete =
         metrics_text_write(&server->status, &server->counters, server->parts.version, monotonic_ms(), &text);
@@ -150,8 +147,7 @@ static bool wants_html(struct MHD_Connection *connection)
 
 static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connection *connection)
 {
-    struct bounded_text text;
-    bounded_text_init(&text, ANSWER_MAX_BYTES);
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
     status_board_request_round(server->parts.board);
     read_clients(server);
     json_t *status = status_json_new(&server->status, server->parts.version, monotonic_ms());

@@ -4,7 +4,8 @@
 #include <stdio.h>
 
 #include "status_display.h"
-#include "usher/util/text_parts.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/message.h"
 
 enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
@@ -19,17 +20,20 @@ void summary_printf(const struct summary_sink *sink, const char *label, enum ton
     sink->on_line(sink->self, label, tone, text);
 }
 
-static void print_part(const struct summary_sink *sink, const char *label, enum tone tone, struct text_part part)
+static void print_part(const struct summary_sink *sink, const char *label, enum tone tone, struct message_part part)
 {
     if (part.bytes > 0)
         summary_printf(sink, label, tone, "%.*s", (int)part.bytes, part.at);
 }
 
 /* Prints a message in the same three parts as the log: headline, evidence and remedy. */
-static void print_message(const struct summary_sink *sink, const char *label, enum tone tone, const char *text)
+static void print_message(const struct summary_sink *sink, const char *label, enum tone tone, const char *line)
 {
-    struct text_parts parts = text_parts_read(text);
+    struct message message;
+    struct message_parts parts;
 
+    message_parse_line(&message, line);
+    parts = message_parts(&message);
     print_part(sink, label, tone, parts.headline);
     print_part(sink, "seen", TONE_FAINT, parts.seen);
     print_part(sink, "next", TONE_STRONG, parts.next);
@@ -94,7 +98,6 @@ static bool print_missing_voters(const struct display *display, const json_t *st
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
     char names[TEXT_BYTES / 2] = "";
-    size_t used = 0;
 
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
@@ -103,9 +106,10 @@ static bool print_missing_voters(const struct display *display, const json_t *st
             continue;
         if (json_is_true(is_healthy) || value_is_true(member, "has_no_quorum")) {
             needed--;
-        } else if (json_is_false(is_healthy) && used < sizeof names) {
+        } else if (json_is_false(is_healthy)) {
             display_name(display, i, name);
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", down++ > 0 ? ", " : "", name);
+            text_append(names, sizeof names, ", ", "%s", name);
+            down++;
         }
     }
     if (needed <= 0 || down < needed || check_passes(status, "quorum-read"))
@@ -208,19 +212,18 @@ static void print_clients(const json_t *status, const struct summary_sink *sink)
     const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
                  *client;
     char text[TEXT_BYTES] = "";
-    size_t i, used = 0;
+    size_t i;
 
     if (json_array_size(addresses) == 0) /* the table has the counts; addresses are not served over HTTP */
         return;
     json_array_foreach(addresses, i, client)
     {
         if (i < CLIENTS_SHOWN)
-            used += (size_t)snprintf(text + used, sizeof text - used, "%s%.64s (%lld)", i > 0 ? ", " : "",
-                                     value_text(client, "address"), value_count(client, "connections"));
+            text_append(text, sizeof text, ", ", "%.64s (%lld)", value_text(client, "address"),
+                        value_count(client, "connections"));
     }
     if (json_array_size(addresses) > CLIENTS_SHOWN)
-        snprintf(text + used, sizeof text - used, " and %zu more addresses",
-                 json_array_size(addresses) - CLIENTS_SHOWN);
+        text_append(text, sizeof text, " ", "and %zu more addresses", json_array_size(addresses) - CLIENTS_SHOWN);
     summary_printf(sink, "clients", TONE_PLAIN, "%s", text);
 }
 
@@ -249,16 +252,15 @@ static void print_snapshot_failures(const struct display *display, const json_t 
 {
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member;
-        char name[CELL_BYTES], text[TEXT_BYTES];
+        struct message message;
+        char name[CELL_BYTES];
         if (!value_is_true(member, "snapshot_failed") ||
             strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
         display_name(display, i, name);
-        snprintf(text, sizeof text,
-                 "%s failed to take the last scheduled snapshot" TEXT_NEXT
-                 "run `etcd-usher status` on that member to see the error",
-                 name);
-        print_message(sink, "warning", TONE_WARNING, text);
+        message_set(&message, "%s failed to take the last scheduled snapshot", name);
+        message_next(&message, "run `etcd-usher status` on that member to see the error");
+        print_message(sink, "warning", TONE_WARNING, message.text);
     }
 }
 

@@ -93,9 +93,8 @@ static void add_names(const struct display *display, members set, struct bounded
 static void print_line(const struct display *display, members sources, const char *verb, members targets,
                        const struct summary_sink *sink)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = NETWORK_BYTES};
 
-    bounded_text_init(&text, NETWORK_BYTES);
     add_names(display, sources, &text);
     (void)bounded_text_add_c(&text, verb);
     add_names(display, targets, &text);

@@ -7,8 +7,6 @@
 #include <strings.h>
 #include <time.h>
 
-#include "usher/util/text_parts.h"
-
 #define FORMS "s3://BUCKET/PREFIX or file:DIR; append /NAME.db for a single snapshot"
 
 static bool starts_with(const char *text, const char *prefix) { return strncasecmp(text, prefix, strlen(prefix)) == 0; }
@@ -23,8 +21,9 @@ bool store_location_is_intended(const char *text)
 
 static bool refuse(const char *text, const char *cause, struct usher_error *err)
 {
-    usher_error_set(err, "\"%.200s\" is not a valid backup location" TEXT_SEEN "%s" TEXT_NEXT "use %s", text, cause,
-                    FORMS);
+    usher_error_set(err, "\"%.200s\" is not a valid backup location", text);
+    usher_error_seen(err, "%s", cause);
+    usher_error_next(err, "use %s", FORMS);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;

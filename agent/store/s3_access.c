@@ -250,10 +250,9 @@ static bool refuse_empty_profile(const char *path, const char *profile, struct u
 
 static bool read_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CREDENTIALS_BYTES};
     bool is_read = false;
 
-    bounded_text_init(&text, CREDENTIALS_BYTES);
     switch (text_file_read(path, CREDENTIALS_BYTES, &text, err)) {
     case TEXT_FILE_READ:
         is_read = parse_profile(bounded_text_c(&text), profile, out, err) &&
@@ -287,12 +286,11 @@ static bool read_mounted_file(const char *directory, const char *name, char *out
                               struct usher_error *err)
 {
     char path[PATH_BYTES + 64];
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CREDENTIALS_BYTES};
     enum text_file_state state;
     bool is_read;
 
     snprintf(path, sizeof path, "%s/%s", directory, name);
-    bounded_text_init(&text, CREDENTIALS_BYTES);
     state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
     is_read = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
               copy_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);

@@ -9,7 +9,6 @@
 
 #include "store_parts.h"
 #include "usher/store/result_json.h"
-#include "usher/util/text_parts.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
 
@@ -48,19 +47,17 @@ static bool hash_canonical_request(const struct s3_signed_request *request, char
                                    char out_hash[STORE_SUM_TEXT_BYTES])
 {
     unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CANONICAL_BYTES};
     bool is_done;
 
     out_names[0] = '\0';
-    bounded_text_init(&text, CANONICAL_BYTES);
     (void)bounded_text_printf(&text, "%s\n%s\n%s\n", request->method, request->path, request->query);
     for (size_t i = 0; i < request->header_count; i++) {
         const struct s3_header *header = &request->headers[i];
-        size_t used = strlen(out_names);
         if (header->value == NULL)
             continue;
         (void)bounded_text_printf(&text, "%s:%s\n", header->name, header->value);
-        snprintf(out_names + used, NAMES_BYTES - used, "%s%s", used > 0 ? ";" : "", header->name);
+        text_append(out_names, NAMES_BYTES, ";", "%s", header->name);
     }
     is_done = bounded_text_printf(&text, "\n%s\n" S3_UNSIGNED_PAYLOAD, out_names) && /* fails if any addition did */
               EVP_Digest(text.data, text.length_bytes, digest, NULL, EVP_sha256(), NULL) == 1;
@@ -230,10 +227,9 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
 
 static bool set_url_and_headers(struct s3_call *call)
 {
-    struct bounded_text url;
+    struct bounded_text url = {.max_bytes = 32 * 1024};
     bool is_set;
 
-    bounded_text_init(&url, 32 * 1024);
     (void)bounded_text_printf(&url, "%s/", call->access->base);
     s3_encode(call->request.key, "/", &url);
     is_set = !url.overflowed &&
@@ -340,15 +336,6 @@ static void record_completion(struct s3_call *call)
         }
 }
 
-static void append_progress(struct usher_error *err, const char *host, double megabytes)
-{
-    size_t length = err != NULL ? strlen(err->text) : 0;
-
-    if (err != NULL)
-        snprintf(err->text + length, sizeof err->text - length, TEXT_SEEN "it was waiting for %s, after %.1f MB", host,
-                 megabytes);
-}
-
 /* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
  * handed over: libcurl and the kernel still have to flush their buffers, and the server may be assembling large
  * parts. */
@@ -360,14 +347,13 @@ static bool may_continue(struct s3_call *call)
     if (strcmp(call->request.method, "GET") != 0 && call->piece_bytes == 0)
         silence_ms *= RESPONSE_TIMEOUT_FACTOR;
     if (store_should_abort(call->limits, call->err)) {
-        append_progress(call->err, call->access->host, megabytes);
+        usher_error_seen(call->err, "it was waiting for %s, after %.1f MB", call->access->host, megabytes);
         call->has_local_error = true;
     } else if (monotonic_ms() - call->last_progress_ms >= silence_ms) {
-        usher_error_set(call->err,
-                        "%s has stopped %s" TEXT_SEEN "no progress for %lld s, after %.1f MB" TEXT_NEXT
-                        "try again; if it recurs, check that server and the network",
-                        call->access->host, call->piece_bytes > 0 ? "reading" : "responding",
-                        (long long)silence_ms / 1000, megabytes);
+        usher_error_set(call->err, "%s has stopped %s", call->access->host,
+                        call->piece_bytes > 0 ? "reading" : "responding");
+        usher_error_seen(call->err, "no progress for %lld s, after %.1f MB", (long long)silence_ms / 1000, megabytes);
+        usher_error_next(call->err, "try again; if it recurs, check that server and the network");
         call->has_local_error = call->has_stalled = true;
     }
     return !call->has_local_error;

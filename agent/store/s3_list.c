@@ -7,7 +7,6 @@
 
 #include "s3.h"
 #include "s3_xml.h"
-#include "usher/util/text_parts.h"
 
 enum {
     PAGE_BYTES = 4 * 1024 * 1024, /* 1,000 of the longest keys */
@@ -72,10 +71,10 @@ static bool visit_all(struct listing *listing, const char *page, bool are_folder
 
 static bool incomplete(const struct listing *listing, const char *seen, struct usher_error *err)
 {
-    return usher_error_set(err,
-                           "%s returned an incomplete listing, so the newest snapshot is unknown" TEXT_SEEN
-                           "%s" TEXT_NEXT "give the full name of the snapshot to use",
-                           listing->s3->access.host, seen);
+    usher_error_set(err, "%s returned an incomplete listing, so the newest snapshot is unknown",
+                    listing->s3->access.host);
+    usher_error_seen(err, "%s", seen);
+    return usher_error_next(err, "give the full name of the snapshot to use");
 }
 
 static bool find_next_page(struct listing *listing, const char *page, struct usher_error *err)
@@ -119,12 +118,11 @@ static bool list_page(struct listing *listing, struct usher_error *err)
 {
     struct s3_request request = {
         .method = "GET", .key = "", .result = "</ListBucketResult>", .max_reply_bytes = PAGE_BYTES};
-    struct bounded_text query;
+    struct bounded_text query = {.max_bytes = QUERY_BYTES};
     struct s3_call call;
     const char *page;
     bool is_done;
 
-    bounded_text_init(&query, QUERY_BYTES);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
     is_done = s3_execute(listing->s3, &request, listing->folder, listing->limits, &call, err);

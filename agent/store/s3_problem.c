@@ -7,7 +7,6 @@
 #include "s3_call.h"
 #include "s3_xml.h"
 #include "usher/core/net/url.h"
-#include "usher/util/text_parts.h"
 
 enum { S3_MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
@@ -123,7 +122,9 @@ static bool report(const struct response *response, const char *headline, const 
 
     expand_placeholders(response, headline, first);
     expand_placeholders(response, next, last);
-    return usher_error_set(err, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", first, seen, last);
+    usher_error_set(err, "%s", first);
+    usher_error_seen(err, "%s", seen);
+    return usher_error_next(err, "%s", last);
 }
 
 static bool report_clock_skew(const struct response *response, const char *seen, struct usher_error *err)

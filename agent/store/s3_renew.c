@@ -9,7 +9,6 @@
 #include "store_parts.h"
 #include "usher/core/net/url.h"
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 enum {
     IDENTITY_TOKEN_BYTES = 20 * 1000 + 1, /* the most that STS accepts */
@@ -67,9 +66,10 @@ static bool fail(const struct attempt *attempt, const char *seen, const char *ne
     const struct s3_identity *identity = &attempt->access->identity;
     const char *host = url_split(identity->url).authority.start;
 
-    return usher_error_set(err, "cannot get credentials for %.200s from %s at %.*s" TEXT_SEEN "%s" TEXT_NEXT "%s",
-                           s3_identity_name(identity), services[identity->kind].name, (int)strcspn(host, "/?#"), host,
-                           seen, next);
+    usher_error_set(err, "cannot get credentials for %.200s from %s at %.*s", s3_identity_name(identity),
+                    services[identity->kind].name, (int)strcspn(host, "/?#"), host);
+    usher_error_seen(err, "%s", seen);
+    return usher_error_next(err, "%s", next);
 }
 
 /* STS reports throttling and an unreachable identity provider with status 400. The SDKs retry InvalidIdentityToken too.
@@ -202,10 +202,10 @@ static bool set_token(struct attempt *attempt, const char *source, const char *t
     is_valid = length > 0 && length < sizeof attempt->token;
     for (size_t i = 0; i < length && is_valid; i++)
         is_valid = (unsigned char)text[i] >= ' ' && (unsigned char)text[i] <= '~';
-    if (!is_valid)
-        return usher_error_set(
-            err, "%.1000s does not contain a valid token" TEXT_NEXT "it must be one line of at most 20,000 characters",
-            source);
+    if (!is_valid) {
+        usher_error_set(err, "%.1000s does not contain a valid token", source);
+        return usher_error_next(err, "it must be one line of at most 20,000 characters");
+    }
     memcpy(attempt->token, text, length);
     attempt->token[length] = '\0';
     return true;
@@ -215,16 +215,15 @@ static bool set_token(struct attempt *attempt, const char *source, const char *t
 static bool read_token_file(struct attempt *attempt, struct usher_error *err)
 {
     const char *path = attempt->access->identity.token_file;
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = RESPONSE_BYTES};
     enum text_file_state state;
     bool is_read;
 
-    bounded_text_init(&text, RESPONSE_BYTES);
     state = text_file_read(path, RESPONSE_BYTES, &text, err);
-    if (state == TEXT_FILE_ABSENT)
-        usher_error_set(
-            err, "the token file %.1000s does not exist" TEXT_NEXT "mount the projected ServiceAccount token there",
-            path);
+    if (state == TEXT_FILE_ABSENT) {
+        usher_error_set(err, "the token file %.1000s does not exist", path);
+        usher_error_next(err, "mount the projected ServiceAccount token there");
+    }
     is_read = state == TEXT_FILE_READ && set_token(attempt, path, bounded_text_c(&text), text.length_bytes, err);
     s3_secret_text_done(&text);
     return is_read;
@@ -233,12 +232,11 @@ static bool read_token_file(struct attempt *attempt, struct usher_error *err)
 static bool request_web(struct attempt *attempt, struct usher_error *err)
 {
     const struct s3_identity *identity = &attempt->access->identity;
-    struct bounded_text form;
+    struct bounded_text form = {.max_bytes = FORM_BYTES};
     bool is_done;
 
     if (!read_token_file(attempt, err))
         return false;
-    bounded_text_init(&form, FORM_BYTES);
     (void)bounded_text_add_c(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
     s3_encode(identity->role_arn, "", &form);
     (void)bounded_text_add_c(&form, "&RoleSessionName=");

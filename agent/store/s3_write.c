@@ -11,7 +11,6 @@
 
 #include "s3.h"
 #include "s3_xml.h"
-#include "usher/util/text_parts.h"
 
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 
@@ -38,14 +37,14 @@ static bool exists_already(const struct s3 *s3, struct usher_error *err)
     char location[STORE_TEXT_BYTES];
 
     store_location_format(s3->write.target, location);
-    if (s3->mode.may_be_stored)
-        return usher_error_set(err,
-                               "the upload of %s was not confirmed" TEXT_SEEN
-                               "an attempt got no response, and now an object with this name exists" TEXT_NEXT
-                               "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name",
-                               location, location);
-    return usher_error_set(
-        err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", location);
+    if (s3->mode.may_be_stored) {
+        usher_error_set(err, "the upload of %s was not confirmed", location);
+        usher_error_seen(err, "an attempt got no response, and now an object with this name exists");
+        return usher_error_next(
+            err, "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name", location);
+    }
+    usher_error_set(err, "%s already exists, and was not overwritten", location);
+    return usher_error_next(err, "give the new snapshot another name");
 }
 
 /* Records whether a restart can help after a call failed permanently. err already describes the failure. */
@@ -89,12 +88,12 @@ static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_err
     char key[STORE_BUCKET_BYTES + STORE_PATH_BYTES], misplaced[sizeof key];
 
     snprintf(misplaced, sizeof misplaced, "%s/%s", s3->write.target->bucket, s3->write.target->path);
-    return !s3_element(reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
-           usher_error_set(err,
-                           "the S3 endpoint also contains the bucket name" TEXT_SEEN
-                           "%s would store the key %s" TEXT_NEXT
-                           "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
-                           s3->access.host, key, s3->write.target->bucket);
+    if (!s3_element(reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0)
+        return true;
+    usher_error_set(err, "the S3 endpoint also contains the bucket name");
+    usher_error_seen(err, "%s would store the key %s", s3->access.host, key);
+    return usher_error_next(err, "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
+                            s3->write.target->bucket);
 }
 
 static bool begin_parts(struct s3 *s3, struct usher_error *err)
@@ -104,13 +103,12 @@ static bool begin_parts(struct s3 *s3, struct usher_error *err)
                                  .body = "",
                                  .result = "</InitiateMultipartUploadResult>",
                                  .sets_encryption = true};
-    struct bounded_text upload;
+    struct bounded_text upload = {.max_bytes = sizeof s3->write.upload - 1};
     struct s3_call call;
     char id[sizeof s3->write.upload / 3] = "";
     bool is_done = send_request(s3, &request, &call, err);
     const char *reply = bounded_text_c(&call.reply);
 
-    bounded_text_init(&upload, sizeof s3->write.upload - 1);
     if (is_done && s3_element(reply, "UploadId", id, sizeof id))
         s3_encode(id, "", &upload);
     snprintf(s3->write.upload, sizeof s3->write.upload, "%s", bounded_text_c(&upload));
@@ -319,13 +317,12 @@ bool s3_write_commit(struct s3 *s3, struct usher_error *err)
                               : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
         return false;
     s3->mode = (struct s3_write_mode){0};
+    if (s3->access.encryption == NULL || write->is_encrypted)
+        return true;
     store_location_format(write->target, location);
-    return s3->access.encryption == NULL || write->is_encrypted ||
-           usher_error_set(err,
-                           "%s was stored, but may be unencrypted" TEXT_SEEN
-                           "%s did not confirm x-amz-server-side-encryption" TEXT_NEXT
-                           "enable server-side encryption on that server, or remove --s3-sse",
-                           location, s3->access.host);
+    usher_error_set(err, "%s was stored, but may be unencrypted", location);
+    usher_error_seen(err, "%s did not confirm x-amz-server-side-encryption", s3->access.host);
+    return usher_error_next(err, "enable server-side encryption on that server, or remove --s3-sse");
 }
 
 bool s3_write_may_restart(struct s3 *s3)

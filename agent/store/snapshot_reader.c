@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/util/text_parts.h"
-
 /* The unpacked size is not known in advance, and an etcd on the same volume must keep its free space. */
 enum { RESERVE_BYTES = 1024 * 1024 };
 
@@ -71,11 +69,12 @@ static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *
         reader->result.bytes = reader->sum.bytes;
         return true;
     }
-    usher_error_set(err,
-                    "%s is no whole snapshot (it is truncated or corrupt)" TEXT_SEEN
-                    "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of "
-                    "member/snap/db" TEXT_NEXT "transfer it again, or use another snapshot",
-                    reader->name, (unsigned long long)reader->sum.bytes);
+    usher_error_set(err, "%s is no whole snapshot (it is truncated or corrupt)", reader->name);
+    usher_error_seen(
+        err,
+        "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of member/snap/db",
+        (unsigned long long)reader->sum.bytes);
+    usher_error_next(err, "transfer it again, or use another snapshot");
     return fail(reader, REASON_STORE_INCOMPLETE);
 }
 
@@ -96,9 +95,11 @@ static bool verify_structure(struct snapshot_reader *reader, struct usher_error 
     enum data_health health = bolt_stream_end(reader->structure, &problem);
 
     if (health == DATA_DAMAGED) {
-        usher_error_set(err, "%s cannot be restored" TEXT_SEEN "%s" TEXT_NEXT "%s", reader->name, problem.text,
-                        reader->result.is_bare ? "copy the file again while etcd is stopped, or use another member's"
-                                               : reason_remedy(REASON_STORE_DAMAGED));
+        usher_error_set(err, "%s cannot be restored", reader->name);
+        usher_error_seen(err, "%s", problem.text);
+        usher_error_next(err, "%s",
+                         reader->result.is_bare ? "copy the file again while etcd is stopped, or use another member's"
+                                                : reason_remedy(REASON_STORE_DAMAGED));
         return fail(reader, REASON_STORE_DAMAGED);
     }
     reader->result.reason = health == DATA_INTACT ? REASON_STORE_VERIFIED : REASON_STORE_UNVERIFIED;

@@ -8,7 +8,6 @@
 
 #include "s3.h"
 #include "usher/disk/restore_space.h"
-#include "usher/util/text_parts.h"
 
 bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
 {
@@ -24,7 +23,8 @@ bool store_should_abort(const struct store_limits *limits, struct usher_error *e
 
 bool store_refuse(struct usher_error *err, const char *what, const char *next)
 {
-    usher_error_set(err, "%s" TEXT_NEXT "%s", what, next);
+    usher_error_set(err, "%s", what);
+    usher_error_next(err, "%s", next);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;

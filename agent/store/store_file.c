@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "store_parts.h"
-#include "usher/util/text_parts.h"
 
 enum { PIECE_BYTES = 64 * 1024, POLL_MS = 200 };
 
@@ -22,10 +21,11 @@ static void directory_of(const char *path, char out[STORE_PATH_BYTES])
 
 static bool directory_error(const char *directory, int number, struct usher_error *err)
 {
-    return usher_error_set(err, "%s cannot be used as a directory" TEXT_SEEN "%s" TEXT_NEXT "%s", directory,
-                           strerror(number),
-                           number == ENOENT || number == ENOTDIR ? "mount or create the directory"
-                                                                 : "give this user read and write permission on it");
+    usher_error_set(err, "%s cannot be used as a directory", directory);
+    usher_error_seen(err, "%s", strerror(number));
+    return usher_error_next(err, "%s",
+                            number == ENOENT || number == ENOTDIR ? "mount or create the directory"
+                                                                  : "give this user read and write permission on it");
 }
 
 /* A missing directory is not created: it usually means that a volume is not mounted, and the snapshot would end up on
@@ -39,9 +39,10 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     directory_of(path, directory);
     if (access(directory, W_OK | X_OK) != 0)
         return directory_error(directory, errno, err);
-    if (lstat(path, &entry) == 0)
-        return usher_error_set(
-            err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
+    if (lstat(path, &entry) == 0) {
+        usher_error_set(err, "%s already exists, and was not overwritten", path);
+        return usher_error_next(err, "give the new snapshot another name");
+    }
     return atomic_file_begin(&store->file, path, err) && atomic_file_has_space(&store->file, bytes, err);
 }
 
@@ -103,10 +104,11 @@ static bool wait_for_input(int fd, const char *label, const struct store_limits 
             return true;
         if (ready < 0 && errno != EINTR)
             return usher_error_errno(err, errno, "cannot read %s", label);
-        if (deadline_is_over(silence))
-            return usher_error_set(
-                err, "cannot read %s" TEXT_SEEN "no data arrived for %lld s" TEXT_NEXT "send the snapshot again", label,
-                (long long)silence_ms / 1000);
+        if (deadline_is_over(silence)) {
+            usher_error_set(err, "cannot read %s", label);
+            usher_error_seen(err, "no data arrived for %lld s", (long long)silence_ms / 1000);
+            return usher_error_next(err, "send the snapshot again");
+        }
     }
     return false;
 }

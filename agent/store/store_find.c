@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "s3.h"
-#include "usher/util/text_parts.h"
+#include "usher/util/bounded_text.h"
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200, NAME_LIST_MAX = 1000 * 1000 };
 
@@ -100,19 +100,21 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
         return false;
     store_location_format(&store->location, location);
     store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
-    if (sample.count == 0)
-        return usher_error_set(
-            err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s",
-            location,
+    if (sample.count == 0) {
+        usher_error_set(err, "there is no snapshot in %s", location);
+        usher_error_seen(err, "the location is empty");
+        return usher_error_next(
+            err, "check it for typos%s",
             is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");
+    }
     for (size_t i = 0; i < sample.shown_count; i++)
-        snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
-    return usher_error_set(
-        err,
-        "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates" TEXT_SEEN
-        "newest first (%zu of %zu): %s" TEXT_NEXT
-        "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
-        location, sample.shown_count, sample.count, names, location, sample.items[0].name, location);
+        text_append(names, sizeof names, ", ", "%s", sample.items[i].name);
+    usher_error_set(err, "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates",
+                    location);
+    usher_error_seen(err, "newest first (%zu of %zu): %s", sample.shown_count, sample.count, names);
+    return usher_error_next(
+        err, "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
+        location, sample.items[0].name, location);
 }
 
 /* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
@@ -175,18 +177,18 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
     store_location_format(&found, location);
     store_location_format(&another, other_location);
     store->result.reason = REASON_STORE_AMBIGUOUS;
-    if (are_two_clusters)
-        usher_error_set(err,
-                        "two clusters write their snapshots to the same backup location" TEXT_SEEN
-                        "the newest of each are %s and %s" TEXT_NEXT
-                        "specify the snapshot to use, and give each cluster its own backup location",
-                        location, other_location);
-    else
-        usher_error_set(err,
-                        "the latest snapshot has a lower revision than an earlier one" TEXT_SEEN
-                        "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
-                        "data, or a clock was wrong" TEXT_NEXT "specify the snapshot to use",
-                        other_location, location);
+    if (are_two_clusters) {
+        usher_error_set(err, "two clusters write their snapshots to the same backup location");
+        usher_error_seen(err, "the newest of each are %s and %s", location, other_location);
+        usher_error_next(err, "specify the snapshot to use, and give each cluster its own backup location");
+    } else {
+        usher_error_set(err, "the latest snapshot has a lower revision than an earlier one");
+        usher_error_seen(err,
+                         "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
+                         "data, or a clock was wrong",
+                         other_location, location);
+        usher_error_next(err, "specify the snapshot to use");
+    }
     if (err != NULL)
         err->exit = USHER_EXIT_REFUSED;
     return false;

@@ -7,7 +7,6 @@
 
 #include "snapshot_format.h"
 #include "store_parts.h"
-#include "usher/util/text_parts.h"
 
 enum { UNPACK_WINDOW_BYTES = 192 * 1024 /* holds the longest zip header */, UNPACK_OUTPUT_BYTES = 64 * 1024 };
 
@@ -51,19 +50,17 @@ struct unpack {
 static bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_INCOMPLETE;
-    return usher_error_set(err,
-                           "%s is no whole snapshot (it is truncated or corrupt)" TEXT_SEEN "%s data: %s" TEXT_NEXT
-                           "transfer it again, or use another snapshot",
-                           unpack->label, unpack->format->name, seen);
+    usher_error_set(err, "%s is no whole snapshot (it is truncated or corrupt)", unpack->label);
+    usher_error_seen(err, "%s data: %s", unpack->format->name, seen);
+    return usher_error_next(err, "transfer it again, or use another snapshot");
 }
 
 static bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_UNSUPPORTED;
-    return usher_error_set(err,
-                           "%s is in a format that etcd-usher does not read" TEXT_SEEN "%s" TEXT_NEXT
-                           "unpack it with `%s`, and use the snapshot in it",
-                           unpack->label, what, command);
+    usher_error_set(err, "%s is in a format that etcd-usher does not read", unpack->label);
+    usher_error_seen(err, "%s", what);
+    return usher_error_next(err, "unpack it with `%s`, and use the snapshot in it", command);
 }
 
 /* --- members ------------------------------------------------------------------------------------------------------ */
