@@ -29,10 +29,10 @@ confirmed() { # PHRASE COMMAND [FLAGS...]
         esac
     done < <(usher "$@" --output=json 2>&1 | plain)
     [ "$status" = old ] || return "$status"
-    line=$(told "$@")
+    line=$(usher_indented "$@")
     say "$line"
     grep -qE "$phrase" <<<"$line"
 }
 
 # Runs a command of the agent, and indents its text below the step that it belongs to.
-told() { usher "$@" 2>&1 | plain | without_retire_advice | sed 's/^/    /'; }
+usher_indented() { usher "$@" 2>&1 | plain | without_retire_advice | sed 's/^/    /'; }

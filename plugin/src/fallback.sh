@@ -9,14 +9,14 @@ first_pod() {
 # Copies the snapshot to the volume of the bootstrap pod, and prints the location that the agent reports. If `kubectl
 # exec` truncates the input, the agent stores nothing.
 send() { # FILE
-    local try name said cause=''
+    local try name response cause=''
     [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "$to_set has no persistent volumes to hold the snapshot. Upload it to S3, and restore from there" 3
     name=$(first_pod)
     for try in 1 2 3 4 5; do
         for container in usher usher-init; do
-            said=$(new exec -i "$name" -c "$container" -- etcd-usher receive <"$1" 2>&1 | plain)
-            case $'\n'$said in *$'\n'file:/*) sed -n '/^file:/p' <<<"$said"; return ;; esac
-            case $said in *'etcd-usher receive: '*) cause=$said ;; esac
+            response=$(new exec -i "$name" -c "$container" -- etcd-usher receive <"$1" 2>&1 | plain)
+            case $'\n'$response in *$'\n'file:/*) sed -n '/^file:/p' <<<"$response"; return ;; esac
+            case $response in *'etcd-usher receive: '*) cause=$response ;; esac
         done
         case $cause in '' | *'is no whole snapshot'*) sleep "$try" ;; *) break ;; esac
     done
@@ -30,7 +30,7 @@ $cause"
 # Verifies that the pods can read the snapshot and that it is intact, before any pod is stopped. The restore then uses
 # exactly that snapshot, because a newer one may appear later.
 try_to_read() {
-    local keys said found='' try status hint=''
+    local keys response found='' try status hint=''
     enter "$(first_pod)" || { [ "${what#s3:}" != "$what" ] && find_member_pod; } || {
         say "$what was not checked, because no pod that can read it is running. A problem will show only when the new pods start."
         return
@@ -38,22 +38,22 @@ try_to_read() {
     say "Checking that $pod can read $what."
     keys=$(keys_of_today) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
     for try in 1 2 3; do
-        said=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
+        response=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
         status=$?
-        said=$(plain <<<"$said")
-        found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$said")
+        response=$(plain <<<"$response")
+        found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$response")
         [ "$status/$found" = 0/ ] || break # no result and no error: the connection was lost
     done
-    case $said in *'--check: no such flag'*)
+    case $response in *'--check: no such flag'*)
         say "$what was not checked, because etcd-usher in $pod is too old. A problem will show only when the new pods start."
         return
         ;;
     esac
-    case $pod/$said in "$(first_pod)/"*'warning: there is no room to restore it here'*) found='' ;; esac
-    case $said in *AWS_* | *' keys '* | *credentials*) ;; *) hint='' ;; esac
+    case $pod/$response in "$(first_pod)/"*'warning: there is no room to restore it here'*) found='' ;; esac
+    case $response in *AWS_* | *' keys '* | *credentials*) ;; *) hint='' ;; esac
     [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || hint="To restore the local file of that name, omit \"file:\"."
     [ -n "$found" ] || fail "$pod cannot restore $what. Nothing was changed. The agent reported:
-$said${hint:+
+$response${hint:+
 $hint}" 3
     what=$found
 }
@@ -68,11 +68,11 @@ has_pods() {
 
 # A pod on a failed node never finishes terminating, and one on a partitioned node may still be running.
 until_all_ended() {
-    local since=$SECONDS was_told=''
+    local since=$SECONDS has_warned=''
     progress "waiting for all pods of $to_set to terminate"
     while has_pods; do
-        [ -n "$was_told" ] || [ $((SECONDS - since)) -lt 60 ] || {
-            was_told=yes
+        [ -n "$has_warned" ] || [ $((SECONDS - since)) -lt 60 ] || {
+            has_warned=yes
             say "  still waiting for all pods of $to_set to terminate: $(line_of new get pods -o wide)"
             say "  If a pod's node is permanently shut down, delete the node: kubectl delete node NODE"
         }
@@ -110,17 +110,17 @@ await_new_cluster() { # OLD-ID REPLICAS
 
 stop_and_permit() { # OLD-ID REPLICAS LOCATION
     state="$to_set may be scaled to 0. To resume the restore: $(same_command)"
-    do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
-    do_it new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
+    run_kubectl new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
+    run_kubectl new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
     until_all_ended
     # Set this before the permit, or the pods could restore the snapshot that an earlier restore left in this variable.
-    do_it new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
-    do_it new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
-    do_it new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
+    run_kubectl new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
+    run_kubectl new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
+    run_kubectl new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
 }
 
 restore_old_pods() {
-    local record id begun replicas place
+    local record id begun replicas backup_url
     state='Nothing was changed.' answer=''
     progress "preparing the restore of $to_set"
     [ -z "$action" ] || fail "$action needs a newer etcd-usher in all pods of $to_set" 3
@@ -136,15 +136,15 @@ restore_old_pods() {
     [ "$command" = restore ] || download_newest_volume
     case $what in
         s3://* | file:/*) try_to_read ;;
-        *) is_whole "$what" || fail "$what is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest" 3 ;;
+        *) is_intact "$what" || fail "$what is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest" 3 ;;
     esac
     say "$to_set will be scaled to 0 and restored from $what. All writes made after the snapshot will be lost. etcd is unavailable until the new cluster is up."
     say "The old data stays on its volumes, in usher-archive-..., until the next restore."
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; return; }
     [ -n "$yes" ] || confirm_restore
-    place=$what
-    [ ! -f "$what" ] || place=$(send "$what") || exit
-    stop_and_permit "${id:-${begun:-0}}" "$replicas" "$place"
+    backup_url=$what
+    [ ! -f "$what" ] || backup_url=$(send "$what") || exit
+    stop_and_permit "${id:-${begun:-0}}" "$replicas" "$backup_url"
     await_new_cluster "${id:-${begun:-0}}" "$replicas"
 }
 
@@ -155,24 +155,24 @@ ask_for_newest() { usher rescue ${gone:+--gone="$gone"} 2>&1 </dev/null | plain;
 
 # In a network partition each side considers the other lost, so all reachable agents must name the same volume.
 all_agree() { # QUERIED-POD ITS-ANSWER
-    local name said
+    local name response
     for name in $(pods_of new); do
         { [ "$name" != "$1" ] && enter "$name"; } || continue
-        said=$(ask_for_newest)
-        [ "$(newest_in "$said")" = "$(newest_in "$2")" ] && continue
+        response=$(ask_for_newest)
+        [ "$(newest_in "$response")" = "$(newest_in "$2")" ] && continue
         say "But the agent in $name reports:"
-        say "$said"
+        say "$response"
         fail "the pods disagree about the newest volume, so the network between them may be partitioned. Nothing was changed" 3
     done
 }
 
 download_newest_volume() {
-    local said newest
-    said=$(ask_for_newest)
-    say "$said"
-    newest=$(newest_in "$said")
+    local response newest
+    response=$(ask_for_newest)
+    say "$response"
+    newest=$(newest_in "$response")
     [ -n "$newest" ] || exit 3
-    all_agree "$pod" "$said"
+    all_agree "$pod" "$response"
     enter "${newest% *}" || fail "the newest data is on ${newest% *}, which is not a running pod of $to_set. Run the same command with that pod's --context, --namespace and --set" 3
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
     what=$to_set-rescued-$(date +%Y%m%d-%H%M%S).db

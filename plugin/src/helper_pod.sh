@@ -1,5 +1,5 @@
 # A temporary pod that runs etcd-usher while the "new" StatefulSet has no pods.
-errand='' has_errand=''
+helper_pod='' has_helper_pod=''
 
 field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
 
@@ -16,7 +16,7 @@ with_etcd_secrets() { # MOUNTS, as a JSON array
 }
 
 # Prints a line "NAME VALUE" for each part of the StatefulSet that the pod is made from, with one request.
-errand_parts() {
+helper_parts() {
     local name pod=.spec.template.spec usher='[?(@.name=="usher")]' end='{"\n"}' paths
     paths="labels {.spec.template.metadata.labels}${end}service {.spec.serviceName}${end}claims {.spec.volumeClaimTemplates[*].metadata.name}$end"
     for name in volumes serviceAccountName dnsPolicy securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do
@@ -27,56 +27,56 @@ errand_parts() {
     done
     get new "$paths"
 }
-errand_part() { sed -n "s/^$1 //p" <<<"$parts"; }
+helper_part() { sed -n "s/^$1 //p" <<<"$parts"; }
 
 # The pod takes the place of the first member: it has the same DNS name in the headless Service, and the same settings.
-errand_pod() {
+helper_pod_manifest() {
     local parts volumes labels mounts name
-    parts=$(errand_parts) || return
-    volumes=$(errand_part volumes) labels=$(errand_part labels) mounts=$(errand_part usher.volumeMounts)
+    parts=$(helper_parts) || return
+    volumes=$(helper_part volumes) labels=$(helper_part labels) mounts=$(helper_part usher.volumeMounts)
     volumes=${volumes#[} volumes=${volumes%]}
-    for name in $(errand_part claims); do volumes="$volumes${volumes:+,}{\"name\":\"$name\",\"emptyDir\":{}}"; done
+    for name in $(helper_part claims); do volumes="$volumes${volumes:+,}{\"name\":\"$name\",\"emptyDir\":{}}"; done
     if [ "$command" = migrate ]; then
         labels="${labels%\}},\"statefulset.kubernetes.io/pod-name\":\"$to_set-0\"}" # for the load balancer of the first pod
         mounts=$(with_etcd_secrets "$mounts")
     fi
-    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$errand" "$labels"
-    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(errand_part service)"
+    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$helper_pod" "$labels"
+    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(helper_part service)"
     printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
     printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
-    for name in serviceAccountName dnsPolicy; do field $name "$(errand_part $name | sed 's/..*/"&"/')"; done
-    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(errand_part $name)"; done
-    printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(errand_part usher.image)"
-    field env "$(errand_part usher.env | sed 's/{"name":"POD_NAME","valueFrom":{"fieldRef":{[^}]*}}}/{"name":"POD_NAME","value":"'"$to_set"'-0"}/')"
+    for name in serviceAccountName dnsPolicy; do field $name "$(helper_part $name | sed 's/..*/"&"/')"; done
+    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done
+    printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(helper_part usher.image)"
+    field env "$(helper_part usher.env | sed 's/{"name":"POD_NAME","valueFrom":{"fieldRef":{[^}]*}}}/{"name":"POD_NAME","value":"'"$to_set"'-0"}/')"
     field volumeMounts "$mounts"
-    for name in securityContext resources; do field $name "$(errand_part "usher.$name")"; done
+    for name in securityContext resources; do field $name "$(helper_part "usher.$name")"; done
     printf '}]}}'
 }
 
-start_errand() {
+start_helper_pod() {
     local before=$activity
-    errand=$to_set-errand has_errand=yes
-    at_exit end_errand
-    case $(new get pod "$errand" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
+    helper_pod=$to_set-errand has_helper_pod=yes
+    at_exit delete_helper_pod
+    case $(new get pod "$helper_pod" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
         /Running) return ;;
         '' | / | /Pending) ;;
-        *) new delete pod "$errand" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
+        *) new delete pod "$helper_pod" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
     esac
-    progress "starting the temporary pod $errand"
-    { errand_pod | new apply -f - && new wait --for=condition=ContainersReady "pod/$errand" --timeout=2m; } >/dev/null ||
-        fail "the temporary pod $errand did not start.$(new get events --field-selector "involvedObject.name=$errand,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
+    progress "starting the temporary pod $helper_pod"
+    { helper_pod_manifest | new apply -f - && new wait --for=condition=ContainersReady "pod/$helper_pod" --timeout=2m; } >/dev/null ||
+        fail "the temporary pod $helper_pod did not start.$(new get events --field-selector "involvedObject.name=$helper_pod,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
     progress "$before"
 }
-end_errand() {
-    [ -z "$has_errand" ] || new delete pod "$errand" --ignore-not-found --wait=false >/dev/null 2>&1
-    has_errand=''
+delete_helper_pod() {
+    [ -z "$has_helper_pod" ] || new delete pod "$helper_pod" --ignore-not-found --wait=false >/dev/null 2>&1
+    has_helper_pod=''
 }
 
 # The temporary pod is used only if the StatefulSet has 0 replicas, because it takes the first member's DNS name.
 find_pod() {
     local since=$SECONDS
     until find_member_pod; do
-        [ "$(get new '{.spec.replicas}')" != 0 ] || { start_errand; container=usher pod=$errand; return; }
+        [ "$(get new '{.spec.replicas}')" != 0 ] || { start_helper_pod; container=usher pod=$helper_pod; return; }
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)" && since=$((SECONDS + 100))
         sleep 1
     done

@@ -22,24 +22,24 @@ hosts_unlisted_flags() { migrate_help; }
 hosts_flag() { migrate_flag "$@"; }
 
 # Prints the host names that members use for this pod: those its agent advertises, else those in its headless Service.
-names_of() { # SIDE POD
-    local side=$1 pod=$2 url service space
+names_of() { # SITE POD
+    local site=$1 pod=$2 url service space
     for where in initContainers containers; do
-        url=$(get "$side" "{.spec.template.spec.${where}[?(@.name==\"usher\")].env[?(@.name==\"USHER_PEER_URL\")].value}")
+        url=$(get "$site" "{.spec.template.spec.${where}[?(@.name==\"usher\")].env[?(@.name==\"USHER_PEER_URL\")].value}")
         [ -z "$url" ] || break
     done
     if [ -n "$url" ]; then
         url=${url#*://} url=${url%%:*}
-        space=$(get "$side" '{.metadata.namespace}')
+        space=$(get "$site" '{.metadata.namespace}')
         url=${url//\$(POD_NAMESPACE)/$space}
         say "${url//\$(POD_NAME)/$pod}"
         return
     fi
-    service=$(get "$side" '{.spec.serviceName}') space=$(get "$side" '{.metadata.namespace}')
+    service=$(get "$site" '{.spec.serviceName}') space=$(get "$site" '{.metadata.namespace}')
     say "$pod.$service $pod.$service.$space $pod.$service.$space.svc $pod.$service.$space.svc.cluster.local"
 }
 
-host_entries() { # SIDE REPLICAS ADDRESSES: prints "ADDRESS NAME..."
+host_entries() { # SITE REPLICAS ADDRESSES: prints "ADDRESS NAME..."
     local number name names address start
     start=$(get "$1" '{.spec.ordinals.start}')
     for ((number = ${start:-0}; number < ${start:-0} + $2; number++)); do
@@ -58,8 +58,8 @@ aliases_json() {
     printf '[%s]' "$list"
 }
 
-# With -o json, it sets `aliases` instead: an array, or null if the side is not installed.
-print_hosts() { # SIDE OTHER-SIDE
+# With -o json, it sets `aliases` instead: an array, or null if the site is not installed.
+print_hosts() { # SITE OTHER-SITE
     local replicas found entries address names
     aliases=null
     replicas=$(get "$1" '{.spec.replicas}') || fail "cannot read the $(role_of "$1") StatefulSet $(set_of "$1"); see kubectl's error above"

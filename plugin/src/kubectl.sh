@@ -38,7 +38,7 @@ printed_kubectl_flags() {
     done
 }
 
-# With two contexts, these would send the credentials of one cluster to the other, or make both sides the same.
+# With two contexts, these would send the credentials of one cluster to the other, or make both sites the same.
 refuse_single_cluster_flags() {
     local flag
     for flag in ${kubectl_flags[@]+"${kubectl_flags[@]}"}; do

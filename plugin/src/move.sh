@@ -1,18 +1,18 @@
 # `kubectl usher move` carries out the steps that `etcd-usher move` decides from the member list and the two StatefulSets. It keeps no state,
 # so it may be killed at any time, and the same command resumes.
-losing=old gaining=new both_sides_run=''
+losing=old gaining=new both_sites_run=''
 
-remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
-    local side=$1 replicas=$2 whole=$3 wanted=$4
-    [ -z "$wanted" ] || [ "$wanted" = "$whole" ] || whole=0
-    [ -n "$wanted" ] || [ "$replicas" -le "$whole" ] || whole=0 # it was scaled up since
-    if [ "$whole" -eq 0 ]; then
-        whole=${wanted:-$replicas}
-        [ -n "$dry" ] || [ "$whole" -eq 0 ] ||
-            "$side" annotate --overwrite statefulset "$(set_of "$side")" "etcd-usher.io/members=$whole" >/dev/null ||
-            fail "cannot annotate the StatefulSet $(set_of "$side"); see kubectl's error above"
+remember_full_size() { # SITE REPLICAS FULL-SIZE WANTED: prints the number
+    local site=$1 replicas=$2 full_size=$3 wanted=$4
+    [ -z "$wanted" ] || [ "$wanted" = "$full_size" ] || full_size=0
+    [ -n "$wanted" ] || [ "$replicas" -le "$full_size" ] || full_size=0 # it was scaled up since
+    if [ "$full_size" -eq 0 ]; then
+        full_size=${wanted:-$replicas}
+        [ -n "$dry" ] || [ "$full_size" -eq 0 ] ||
+            "$site" annotate --overwrite statefulset "$(set_of "$site")" "etcd-usher.io/members=$full_size" >/dev/null ||
+            fail "cannot annotate the StatefulSet $(set_of "$site"); see kubectl's error above"
     fi
-    printf %s "$whole"
+    printf %s "$full_size"
 }
 
 # Prints NAME/ADDRESS,... for the site that loses its members: the ready pods, and those within its replica count. A
@@ -76,30 +76,30 @@ until_it_goes() { # QUORUM
     done
 }
 
-scale_side() { do_it "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
+scale_site() { run_kubectl "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
 
 take_step() { # STEP NUMBER MEMBER QUORUM
     case $1 in
         prepare) prepare && prepared=prepared ;;
-        scale-target) [ "$gaining" = old ] || end_errand; both_sides_run=yes; scale_side "$gaining" "$2" ;;
-        scale-source) scale_side "$losing" "$2" ;;
-        handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 told handover "$3" ;;
-        retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 told retire "$3"; } ;;
+        scale-target) [ "$gaining" = old ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" ;;
+        scale-source) scale_site "$losing" "$2" ;;
+        handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 usher_indented handover "$3" ;;
+        retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
         clients) ask_for_clients; moved='clients-moved' ;;
         *) fail "etcd-usher in the pod $pod requested the step \"$1\", which this plugin does not support. Install the plugin version that matches the agent" 3 ;;
     esac
 }
 
 next() { # prints the current state of both sites, as arguments for the agent
-    local source target source_whole target_whole ready
-    source=$(side "$losing") && target=$(side "$gaining") || exit 3
-    source_whole=$(cut -d: -f2 <<<"$source")
-    [ "${target%%:*}" != 0 ] || [ "${source%%:*}" = 0 ] || source_whole=0 # not started yet: the annotation is from an earlier migration
-    source_whole=$(remember_whole "$losing" "${source%%:*}" "$source_whole" '') || exit 1
-    target_whole=$(remember_whole "$gaining" "${target%%:*}" "$(cut -d: -f2 <<<"$target")" "$([ -n "$back" ] || printf %s "${members:-$source_whole}")") || exit 1
+    local source target source_size target_size ready
+    source=$(replica_counts "$losing") && target=$(replica_counts "$gaining") || exit 3
+    source_size=$(cut -d: -f2 <<<"$source")
+    [ "${target%%:*}" != 0 ] || [ "${source%%:*}" = 0 ] || source_size=0 # not started yet: the annotation is from an earlier migration
+    source_size=$(remember_full_size "$losing" "${source%%:*}" "$source_size" '') || exit 1
+    target_size=$(remember_full_size "$gaining" "${target%%:*}" "$(cut -d: -f2 <<<"$target")" "$([ -n "$back" ] || printf %s "${members:-$source_size}")") || exit 1
     ready=$(kept_pods "${source%%:*}") || exit 1
-    printf 'source=%s:%s:%s ready=%s target=%s:%s:%s' "${source%%:*}" "$source_whole" "${source##*:}" "$ready" \
-        "${target%%:*}" "$target_whole" "${target##*:}"
+    printf 'source=%s:%s:%s ready=%s target=%s:%s:%s' "${source%%:*}" "$source_size" "${source##*:}" "$ready" \
+        "${target%%:*}" "$target_size" "${target##*:}"
 }
 
 # A refusal counts only the third time in a row: the agent also refuses while it cannot log in, as happens when members join or restart.
@@ -110,7 +110,7 @@ not_taken() { # EXIT-CODE of the step
     sleep 1
 }
 
-# Prints a command of this plugin with the flags that name both sides.
+# Prints a command of this plugin with the flags that name both sites.
 sides_command() { # COMMAND
     printf 'kubectl usher %s%s %s' "$1" "$(printed_kubectl_flags)" "$(shell_words --from "$from" --to "$to")"
     [ -z "$from_space" ] || printf ' --from-namespace %s' "$from_space"
@@ -162,7 +162,7 @@ migrate_command() {
     keep_names
     while :; do
         words=$(next) || exit
-        case " $words" in *' source=0:'* | *' target=0:'*) both_sides_run='' ;; *) both_sides_run=yes ;; esac
+        case " $words" in *' source=0:'* | *' target=0:'*) both_sites_run='' ;; *) both_sites_run=yes ;; esac
         # shellcheck disable=SC2086 # each of these expands to zero or more words
         ask_for_step $words $prepared $moved $back ${dry:+--dry-run}
         follow_answer

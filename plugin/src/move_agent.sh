@@ -20,7 +20,7 @@ within_seconds() ( # LIMIT COMMAND...
     wait "$child"
 )
 
-ready_pods() { # SIDE: prints NAME/ADDRESS
+ready_pods() { # SITE: prints NAME/ADDRESS
     "$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/{.metadata.name}/{.status.podIP}{"\n"}{end}' |
         sed -n "s|^$(set_of "$1")//True/||p"
 }

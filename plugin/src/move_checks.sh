@@ -43,16 +43,16 @@ knock_with_etcdctl() { # POD URL
 
 # Each source pod tries the peer port that preflight holds open. A new member that the source cannot reach would stay a learner.
 knock() { # URL
-    local name said
+    local name response
     for name in $(pods_of old); do
-        said=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
-        checked "$said"
-        case $?/$said in
+        response=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
+        checked "$response"
+        case $?/$response in
             0/*'"ignored": true'*) ;;
-            0/*) said='' ;;
-            1/*) said=$(knock_with_etcdctl "$name" "$1") ;;
+            0/*) response='' ;;
+            1/*) response=$(knock_with_etcdctl "$name" "$1") ;;
         esac
-        [ -z "$said" ] || printf 'From the source pod %s:\n%s\n' "$name" "$said"
+        [ -z "$response" ] || printf 'From the source pod %s:\n%s\n' "$name" "$response"
     done
 }
 
@@ -86,20 +86,20 @@ target_etcd_flags() {
 # Returns 0 if nothing stops the migration, 1 if the checks could not run, 2 for wrong flags, and 3 if a check failed.
 # It tries three times, because new DNS names take a moment to appear.
 check() {
-    local said try flags status
+    local response try flags status
     flags=$(target_etcd_flags)
     refresh_names
     for try in 1 2 3; do
-        said=$(usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>&1 | relay)
+        response=$(usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>&1 | relay)
         [ $? -ne 2 ] || { status=2; break; }
-        checked "$said"
+        checked "$response"
         status=$?
         [ "$status" -ne 0 ] || break
         [ "$status" -ne 3 ] || addresses_reach || break
         [ "$status" -eq 3 ] || find_pod # the pod has disappeared in the meantime
         [ "$try" = 3 ] || sleep 3
     done
-    say "$said" | show_findings | plain | sed 's/^/    /'
+    say "$response" | show_findings | plain | sed 's/^/    /'
     [ "$status" -ne 0 ] || say "    no preflight check blocks the migration"
     return "$status"
 }

@@ -1,9 +1,9 @@
-# Keeps the DNS names of both sides current while `move` runs, and warns when it exits in the middle of a migration.
+# Keeps the DNS names of both sites current while `move` runs, and warns when it exits in the middle of a migration.
 names_keeper='' # the PID of the background process that updates them
 
 keep_names() {
     [ "$from" != "$to" ] && [ -z "$dry" ] || return 0
-    { old_side=$(read_side old "$from_set") && new_side=$(read_side new "$to_set"); } 2>/dev/null || return 0 # the next step reports it
+    { source_service=$(read_service old "$from_set") && target_service=$(read_service new "$to_set"); } 2>/dev/null || return 0 # the next step reports it
     progress "publishing the DNS names of the source and the target"
     renew
     [ $? -ne 4 ] || return 0
@@ -25,7 +25,7 @@ forget_names() { # [--remove]: stops the updates; --remove also deletes the name
     [ "${1:-}" != --remove ] || { remove_names new "$from_set" && remove_names old "$to_set"; }
 }
 
-record_warning_event() { # SIDE MESSAGE
+record_warning_event() { # SITE MESSAGE
     local target now
     target=$(get "$1" 'name: "{.metadata.name}", namespace: "{.metadata.namespace}", uid: "{.metadata.uid}"') || return
     now=$(date -u +%Y-%m-%dT%H:%M:%SZ)
@@ -36,10 +36,10 @@ TEXT
 }
 
 leave_names() {
-    local warning side
+    local warning site
     [ -n "$names_keeper" ] || return 0
     forget_names
-    [ -n "$both_sides_run" ] || return 0
+    [ -n "$both_sites_run" ] || return 0
     progress "updating the DNS names before exiting"
     renew >/dev/null 2>&1
     warning=$({ unmaintained_names old; unmaintained_names new; } | sort -r | sed -n 1p)
@@ -47,8 +47,8 @@ leave_names() {
     say "WARNING: $warning" >&2
     say "  To keep them current, run this on a machine that stays on: $(sides_command names) --keep" >&2
     say "  To make them permanent, give each pod a load balancer: docs/migrate-between-clusters.md" >&2
-    for side in old new; do
-        record_warning_event "$side" "$warning" 2>/dev/null || warn "cannot record this warning as an event in context $(context_of "$side")"
+    for site in old new; do
+        record_warning_event "$site" "$warning" 2>/dev/null || warn "cannot record this warning as an event in context $(context_of "$site")"
     done
 }
 
@@ -56,7 +56,7 @@ leave_names() {
 addresses_reach() {
     local urls
     [ -n "$names_keeper" ] || return 0
-    urls=$(addresses old "${old_side#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
+    urls=$(addresses old "${source_service#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
     case $(usher preflight --reach="$urls" --output=json 2>/dev/null) in *'"name": "silent"'*) ;; *) return 0 ;; esac
     say "  The pods in context $to cannot reach the source at $urls."
     say "  Allow that traffic in your routes, firewalls and NetworkPolicies, or give each pod its own Service."

@@ -42,7 +42,7 @@ migrate_flag() { # FLAG VALUE
         --keep) keep=$2 ;;
         --ignore-checks) ignored_checks=$ignored_checks${ignored_checks:+,}$2 ;;
         --back) back=back ;;
-        *) side_flag "$@" ;;
+        *) site_flag "$@" ;;
     esac
 }
 

@@ -12,19 +12,19 @@ quorum_text() { # QUORUM of a step
 }
 
 # Deleting a volume is only advised while a quorum holds the data, and for a pod that can join again.
-explain_failed_node() { # SIDE POD NODE QUORUM
+explain_failed_node() { # SITE POD NODE QUORUM
     local claim
     say "The pod $2 in $(context_of "$1") is on the node $3, which is not ready. The migration continues when the node is back."
     case $4 in */*) ;; *) return ;; esac
     say "Only if the node is permanently shut down, run:"
-    if [ "$1" = "$gaining" ] && [[ $(side "$1") == *:agent ]]; then
+    if [ "$1" = "$gaining" ] && [[ $(replica_counts "$1") == *:agent ]]; then
         for claim in $(get "$1" '{.spec.volumeClaimTemplates[*].metadata.name}'); do say "  $(line_of "$1" delete pvc "$claim-$2" --wait=false)"; done
     fi
     say "  $(line_of "$1" delete node "$3")"
 }
 
 # Prints the status of the node's Ready condition, "deleted", or nothing if the node cannot be read.
-node_status() { # SIDE NODE
+node_status() { # SITE NODE
     local found
     found=$("$1" get node "$2" --ignore-not-found -o 'jsonpath={.metadata.name}/{.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null </dev/null) || return 0
     found=${found:-/deleted}
@@ -32,7 +32,7 @@ node_status() { # SIDE NODE
 }
 
 # Prints a line for each pod that is not ready. Fails if one does not run at all, which explains why its member is unreachable.
-explain_pods() { # SIDE QUORUM
+explain_pods() { # SITE QUORUM
     local owner name node ready ending cause status=0
     while IFS='|' read -r owner name node ready ending cause; do
         [[ $owner == "$(set_of "$1")" && $ready/$ending != True/ ]] || continue

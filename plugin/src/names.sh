@@ -38,7 +38,7 @@ names_flag() { # FLAG VALUE
         --keep | --remove | --sets | --addresses) choose_names_action "${1#--}" ;;
         --services) choose_names_action "$2-services" ;;
         --while) owner=$2 ;;
-        *) side_flag "$@" ;;
+        *) site_flag "$@" ;;
     esac
 }
 
@@ -53,7 +53,7 @@ check_names_flags() {
 
 print_source_addresses() {
     local found name address list=''
-    found=$(addresses old "${old_side#*/}" "$from_set") || exit
+    found=$(addresses old "${source_service#*/}" "$from_set") || exit
     while read -r name address _; do
         [ -n "$name" ] || continue
         [ "$output" = json ] || say "$name $address"
@@ -90,9 +90,9 @@ names_command() {
         [ "$output" = json ] || say "$from_set $to_set"
         return
     fi
-    old_side=$(read_side old "$from_set") || exit
+    source_service=$(read_service old "$from_set") || exit
     [ "$names_action" != addresses ] || { print_source_addresses; return; }
-    new_side=$(read_side new "$to_set") || exit
+    target_service=$(read_service new "$to_set") || exit
     case $names_action in
         source-services) pod_services old ;;
         target-services) pod_services new ;;

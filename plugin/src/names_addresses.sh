@@ -13,7 +13,7 @@ resolve_host() { # HOST
 
 # Prints "POD ADDRESS KIND", sorted. A load balancer with the name of a pod is preferred: KIND is "fixed" for its IP address, and "hostname" for
 # each address of its host name. Otherwise KIND is "pod". A terminating pod is listed until its successor has an address.
-addresses() { # SIDE SERVICE SET
+addresses() { # SITE SERVICE SET
     local found name address kind resolved
     found=$("$1" get pods,services -o 'jsonpath={range .items[*]}{.kind}|{.metadata.name}|{.spec.subdomain}|{.spec.hostname}|{.status.phase}|{.status.podIP}|{.metadata.deletionTimestamp}|{.status.loadBalancer.ingress[0].ip}|{.status.loadBalancer.ingress[0].hostname}{"\n"}{end}') || return
     awk -F'|' -v service="$2" -v set="$3" '
@@ -28,8 +28,8 @@ addresses() { # SIDE SERVICE SET
         done
 }
 
-# Prints a warning if names that this plugin published on SIDE can become stale.
-unmaintained_names() { # SIDE
+# Prints a warning if names that this plugin published on SITE can become stale.
+unmaintained_names() { # SITE
     local kind refresh
     read -r kind refresh <<<"$("$1" get services -l "$label" --request-timeout=10s \
         -o 'jsonpath={range .items[*]}{.metadata.annotations.etcd-usher\.io/addresses} {.metadata.annotations.etcd-usher\.io/refresh}{"\n"}{end}' 2>/dev/null </dev/null | sort -r | plain)"
@@ -41,8 +41,8 @@ unmaintained_names() { # SIDE
     esac
 }
 
-# Prints a load balancer for each pod of a side. The target gets as many as the source has, unless it is larger.
-pod_services() { # SIDE
+# Prints a load balancer for each pod of a site. The target gets as many as the source has, unless it is larger.
+pod_services() { # SITE
     local set count number start
     set=$(set_of "$1")
     { count=$({ get old '{.spec.replicas}{"\n"}' && get "$1" '{.spec.replicas}{"\n"}'; } | sort -n | tail -n 1) && start=$(get "$1" '{.spec.ordinals.start}'); } ||

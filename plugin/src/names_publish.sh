@@ -1,10 +1,10 @@
-# Publishes the members of each side in the other side's DNS, with a headless Service without a selector, an EndpointSlice
+# Publishes the members of each site in the other site's DNS, with a headless Service without a selector, an EndpointSlice
 # for CoreDNS, and Endpoints for kube-dns.
 # It changes and removes only objects that carry its label.
 label='etcd-usher.io/names-of' # its value is the StatefulSet whose pods are published
-owner='' old_side='' new_side=''
+owner='' source_service='' target_service=''
 
-at() { # SIDE ARGUMENT...: runs kubectl in that context; the caller passes the namespace
+at() { # SITE ARGUMENT...: runs kubectl in that context; the caller passes the namespace
     local context
     context=$(context_of "$1")
     shift
@@ -31,7 +31,7 @@ detect_sets() {
     from_set=${from_set:-etcd}
 }
 
-read_side() { # SIDE SET: prints NAMESPACE/SERVICE
+read_service() { # SITE SET: prints NAMESPACE/SERVICE
     local found
     found=$("$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "cannot read the StatefulSet $2 in context $(context_of "$1"); see kubectl's error above"
     [ -n "$found" ] || fail "there is no StatefulSet $2 in context $(context_of "$1")" 3
@@ -80,18 +80,18 @@ TEXT
 }
 
 # CoreDNS does not need the Endpoints, so a failure there is only a warning. kubectl's warning that they are deprecated is dropped.
-apply_names() { # SIDE NAMESPACE SERVICE SET ADDRESSES
-    local side=$1 error
+apply_names() { # SITE NAMESPACE SERVICE SET ADDRESSES
+    local site=$1 error
     shift
-    name_objects "$@" | at "$side" apply -f - >/dev/null ||
-        { last_error="cannot publish the DNS names in context $(context_of "$side"); see kubectl's error above. \`kubectl usher names --help\` lists the required permissions"; warn "$last_error"; return 1; }
-    error=$(endpoints_object "$@" | at "$side" apply -f - 2>&1 >/dev/null) ||
-        warn "the DNS names in context $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
+    name_objects "$@" | at "$site" apply -f - >/dev/null ||
+        { last_error="cannot publish the DNS names in context $(context_of "$site"); see kubectl's error above. \`kubectl usher names --help\` lists the required permissions"; warn "$last_error"; return 1; }
+    error=$(endpoints_object "$@" | at "$site" apply -f - 2>&1 >/dev/null) ||
+        warn "the DNS names in context $(context_of "$site") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
 }
 
 # Prints the owner of a Service: "ours" if it is absent or this plugin created it; "same" if it is the pods' own
 # Service, because both contexts refer to one cluster; otherwise "foreign".
-whose() { # SIDE NAMESPACE SERVICE OTHER-SIDE OTHER-NAMESPACE
+whose() { # SITE NAMESPACE SERVICE OTHER-SITE OTHER-NAMESPACE
     local found
     found=$(at "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
     case $found in
@@ -101,20 +101,20 @@ whose() { # SIDE NAMESPACE SERVICE OTHER-SIDE OTHER-NAMESPACE
     esac
 }
 
-# Publishes the pods of OTHER on SIDE: in the namespace of their fully qualified names, and, for short names, in the
+# Publishes the pods of OTHER on SITE: in the namespace of their fully qualified names, and, for short names, in the
 # namespace of the pods that resolve them.
-publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
-    local side=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
+publish_names() { # SITE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
+    local site=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
     for space in "$far" $([ "$here" = "$far" ] || say "$here"); do
-        case $(whose "$side" "$space" "$service" "$other" "$far") in
+        case $(whose "$site" "$space" "$service" "$other" "$far") in
             ours)
-                apply_names "$side" "$space" "$service" "$set" "$6" || return
-                [ "$command" != names ] || say "Published $(grep -c . <<<"$6") addresses of $set in $(context_of "$side"), as the Service $space/$service."
+                apply_names "$site" "$space" "$service" "$set" "$6" || return
+                [ "$command" != names ] || say "Published $(grep -c . <<<"$6") addresses of $set in $(context_of "$site"), as the Service $space/$service."
                 ;;
             same) return 0 ;;
             foreign)
                 [ "$space" = "$far" ] || continue
-                last_error="context $(context_of "$side") already has a Service $space/$service, so the DNS names of the members in $(context_of "$other") were not published there"
+                last_error="context $(context_of "$site") already has a Service $space/$service, so the DNS names of the members in $(context_of "$other") were not published there"
                 say "$last_error. This is harmless if their URLs resolve by other means; otherwise see docs/migrate-between-clusters.md"
                 return 4
                 ;;
@@ -127,11 +127,11 @@ publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
 was_old=none was_new=none
 renew() {
     local found
-    found=$(addresses old "${old_side#*/}" "$from_set") || return 1
-    [ "$found" = "$was_old" ] || publish_names new "${new_side%%/*}" old "$from_set" "$old_side" "$found" || return
+    found=$(addresses old "${source_service#*/}" "$from_set") || return 1
+    [ "$found" = "$was_old" ] || publish_names new "${target_service%%/*}" old "$from_set" "$source_service" "$found" || return
     was_old=$found
-    found=$(addresses new "${new_side#*/}" "$to_set") || return 1
-    [ "$found" = "$was_new" ] || publish_names old "${old_side%%/*}" new "$to_set" "$new_side" "$found" || return
+    found=$(addresses new "${target_service#*/}" "$to_set") || return 1
+    [ "$found" = "$was_new" ] || publish_names old "${source_service%%/*}" new "$to_set" "$target_service" "$found" || return
     was_new=$found
 }
 
@@ -155,13 +155,13 @@ keep_renewing() {
     done
 }
 
-space_of() { # SIDE: prints its namespace, even if its StatefulSet was deleted
+space_of() { # SITE: prints its namespace, even if its StatefulSet was deleted
     local space=$from_space
     [ "$1" = old ] || space=$to_space
     space=${space:-$(kubectl config view --minify --context "$(context_of "$1")" -o 'jsonpath={..namespace}')}
     say "${space:-default}"
 }
-remove_names() { # SIDE [SET]: deletes the names published for SET, or for all StatefulSets
+remove_names() { # SITE [SET]: deletes the names published for SET, or for all StatefulSets
     local space
     for space in $(printf '%s\n' "$(space_of old)" "$(space_of new)" | sort -u); do
         at "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return

@@ -1,7 +1,7 @@
 # `kubectl usher restore` and `rescue`.
 # `etcd-usher restore` checks, writes one request into the set record, and verifies the result; the agents carry the request out. This part only
 # finds a pod to run it in, and acts on the fields of its JSON answer.
-answer='' told=''
+answer='' last_printed=''
 
 # Prints a field of the agent's last answer. Quotes inside values are escaped, so no value can be mistaken for a key.
 field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
@@ -48,8 +48,8 @@ call_restore() { # FLAGS...; standard input is passed on
     text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
     case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
     [ "$(field_of reason)" != restore-old-agent ] || return 0
-    [ -z "$text" ] || [ "$text" = "$told" ] || say "$text"
-    told=$text
+    [ -z "$text" ] || [ "$text" = "$last_printed" ] || say "$text"
+    last_printed=$text
     [ -n "$answer" ]
 }
 
@@ -125,28 +125,28 @@ follow() {
 
 # Only pods can read and write the volumes.
 wake() {
-    local counts whole
-    counts=$(side new) || exit
-    whole=$(cut -d: -f2 <<<"$counts")
+    local counts full_size
+    counts=$(replica_counts new) || exit
+    full_size=$(cut -d: -f2 <<<"$counts")
     [ "${counts%%:*}" -eq 0 ] || return 0
-    { [ "$whole" -gt 0 ] && [ -z "$dry" ]; } ||
+    { [ "$full_size" -gt 0 ] && [ -z "$dry" ]; } ||
         fail "$to_set has no pods, and the $command needs them to access the volumes. Scale it up first: $(line_of new scale statefulset "$to_set" --replicas=N)" 3
-    do_it new scale statefulset "$to_set" --replicas="$whole" || fail "cannot scale $to_set; see kubectl's error above"
-    state="$to_set was scaled up to $whole; nothing else was changed."
+    run_kubectl new scale statefulset "$to_set" --replicas="$full_size" || fail "cannot scale $to_set; see kubectl's error above"
+    state="$to_set was scaled up to $full_size; nothing else was changed."
 }
 
 # If no pod is running, a temporary pod with the same settings verifies the snapshot before anything is scaled or
 # deleted.
-check_in_errand() {
+check_in_helper_pod() {
     say "No pod of $to_set is running: checking the snapshot in a temporary pod."
-    start_errand
-    container=usher pod=$errand
+    start_helper_pod
+    container=usher pod=$helper_pod
     if ! is_first_release; then
-        ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $told"
-        [ "$(field_of snapshot_ok)" = true ] || { say "$told"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
+        ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $last_printed"
+        [ "$(field_of snapshot_ok)" = true ] || { say "$last_printed"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
     fi
-    end_errand
+    delete_helper_pod
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
 }
 
@@ -173,7 +173,7 @@ restore_command() {
     require_set
     make_scratch
     if ! find_restore_pod; then
-        [ -z "$what" ] || check_in_errand
+        [ -z "$what" ] || check_in_helper_pod
         wake
         await_restore_pod
     fi

@@ -71,7 +71,7 @@ save_to_file() { # FILE, or nothing
         usher snapshot - 2>&1 >"$partial_file" </dev/null | agent_text
         agent_exit=${PIPESTATUS[0]}
         case $agent_exit in 2 | 3 | 4) fail "no snapshot was saved." "$agent_exit" ;; esac
-        [ "$agent_exit" -eq 0 ] && is_whole "$partial_file" && break
+        [ "$agent_exit" -eq 0 ] && is_intact "$partial_file" && break
         [ "$try" -lt 3 ] || fail "the download failed three times, and no snapshot was saved."
         say "The download is incomplete; trying again."
     done
@@ -83,7 +83,7 @@ save_to_file() { # FILE, or nothing
 verify_file() { # FILE
     { [ -f "$1" ] && [ -r "$1" ]; } || fail "$1: no such file, or it cannot be read." 2
     progress "reading $1"
-    is_whole "$1" || fail "$1 is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest." 3
+    is_intact "$1" || fail "$1 is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest." 3
     say "The checksum of $1 is correct. \`kubectl usher restore --from FILE --dry-run\` also checks its database."
     file_result "$1"
 }

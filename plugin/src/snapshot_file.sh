@@ -15,7 +15,7 @@ sha256() {
 
 # `kubectl exec` can truncate a large file and still exit with 0. The last 32 bytes of an intact snapshot are the
 # SHA-256 of the rest.
-is_whole() { # FILE
+is_intact() { # FILE
     local bytes
     bytes=$(wc -c <"$1") && [ "$bytes" -gt 32 ] &&
         [ "$(head -c $((bytes - 32)) "$1" | sha256 | cut -c-64)" = "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')" ]
@@ -26,7 +26,7 @@ take_snapshot() { # FILE [MEMBER FLAG]
     partial_file=$file.part
     at_exit remove_partial_file
     for try in 1 2 3; do
-        usher snapshot - "$@" >"$file.part" && is_whole "$file.part" && mv "$file.part" "$file" && return
+        usher snapshot - "$@" >"$file.part" && is_intact "$file.part" && mv "$file.part" "$file" && return
         [ "$try" = 3 ] || say "  the snapshot download is incomplete; retrying"
     done
     return 1

@@ -32,7 +32,7 @@ values_flag() { # FLAG VALUE
     case $1 in
         --namespace) from_space=$2 ;;
         --peer-cidrs) peer_cidrs=$peer_cidrs${peer_cidrs:+,}$2 ;;
-        *) side_flag "$@" ;;
+        *) site_flag "$@" ;;
     esac
 }
 
@@ -132,9 +132,9 @@ refuse_partial_tls() {
 }
 
 backups() {
-    local place
-    place=$(agent_setting SNAPSHOT_TO)
-    [ -z "$place" ] || lacks "snapshots: the source saves backups to $place. The target saves none until you set snapshots.to and its credentials"
+    local backup_url
+    backup_url=$(agent_setting SNAPSHOT_TO)
+    [ -z "$backup_url" ] || lacks "snapshots: the source saves backups to $backup_url. The target saves none until you set snapshots.to and its credentials"
 }
 
 old_name() { # keeps the name of the source's client Service, unless both sites share a namespace

@@ -1,4 +1,4 @@
-# The NetworkPolicies of a migration, for `kubectl usher values`. Each side has to admit the members and agents of the other.
+# The NetworkPolicies of a migration, for `kubectl usher values`. Each site has to admit the members and agents of the other.
 peer_cidrs=''
 
 check_peer_cidrs() {
@@ -6,8 +6,8 @@ check_peer_cidrs() {
     [[ -z $peer_cidrs || $peer_cidrs =~ ^$cidr(,$cidr)*$ ]] || usage_error "--peer-cidrs takes address ranges separated by commas, such as 10.0.0.0/16,10.1.0.0/16."
 }
 
-# Prints the NetworkPolicy peers that match the other side: its pods within one Kubernetes cluster, otherwise address ranges.
-other_side_peers() { # ITS-NAMESPACE
+# Prints the NetworkPolicy peers that match the other site: its pods within one Kubernetes cluster, otherwise address ranges.
+other_site_peers() { # ITS-NAMESPACE
     local cidr list=''
     for cidr in ${peer_cidrs//,/ }; do list="$list${list:+,}{\"ipBlock\":{\"cidr\":\"$cidr\"}}"; done
     [ "$to" != "$from" ] || list="$list${list:+,}$(etcd_pods_in "$1")"
@@ -22,7 +22,7 @@ open_source_command() { # POD-SELECTOR PORTS
     local port ports='' policy
     for port in $2; do ports="$ports${ports:+,}{\"port\":$port}"; done
     policy=$(printf '{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"%s"},"spec":{"podSelector":%s,"ingress":[{"from":[%s],"ports":[%s]}]}}' \
-        "$set-migration" "$1" "$(other_side_peers "${to_space:-$space}")" "$ports")
+        "$set-migration" "$1" "$(other_site_peers "${to_space:-$space}")" "$ports")
     say "echo $(shell_words "$policy") | $(source_kubectl) apply -f -"
 }
 
@@ -41,7 +41,7 @@ network_policy() {
         yes/4) peers=$(policy_rule 3 | sed 's/^\[//; s/\]$//') ;;
         *) lacks "networkPolicy: the source has the NetworkPolicy $set. Allow the target's pods on the client, peer and agent ports, and set networkPolicy for the target"; return ;;
     esac
-    other=$(other_side_peers "$space")
+    other=$(other_site_peers "$space")
     if [ -n "$other" ]; then
         to_run "before you migrate, let the target's pods through the source's NetworkPolicy" "$(open_source_command "$selector" "$(sed -n '1s/|.*//p' <<<"$rules")")"
         say "# After the migration, remove the source from peerFrom, and run: $(source_kubectl) delete networkpolicy $set-migration"

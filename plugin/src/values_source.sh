@@ -62,12 +62,12 @@ TEXT
 }
 value_part() { awk -v name="@$1" '/^@[a-z]+$/ { inside = $0 == name; next } inside && $0 != ""' <<<"$all"; }
 
-config_map_variables() { # SIDE CONFIGMAP...
-    local side=$1 map
+config_map_variables() { # SITE CONFIGMAP...
+    local site=$1 map
     shift
     for map in "$@"; do
         # shellcheck disable=SC2016 # variables of the template
-        "$side" get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
+        "$site" get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
     done
 }
 as_flags() { sed -n 's/^ETCD_\([A-Z0-9_]*=\)/\1/p' | awk -F= '{ name = tolower($1); gsub(/_/, "-", name); print name substr($0, length($1) + 1) }'; }

@@ -15,7 +15,7 @@ source and target flags:
 TEXT
 }
 
-side_flag() { # FLAG VALUE: the flags that name the source and the target
+site_flag() { # FLAG VALUE: the flags that name the source and the target
     case $1 in
         --from) from=$2 ;;
         --to) to=$2 ;;

@@ -5,13 +5,13 @@ old() { kubectl --context "$from" ${from_space:+--namespace "$from_space"} "$@";
 new() { kubectl --context "$to" ${to_space:+--namespace "$to_space"} "$@"; }
 set_of() { [ "$1" = old ] && printf %s "$from_set" || printf %s "$to_set"; }
 role_of() { [ "$1" = old ] && printf source || printf target; }
-line_of() { # SIDE ARGUMENT...: prints the kubectl command as a user would type it
-    local side=$1 context=$from space=$from_space
+line_of() { # SITE ARGUMENT...: prints the kubectl command as a user would type it
+    local site=$1 context=$from space=$from_space
     shift
-    [ "$side" = old ] || { context=$to space=$to_space; }
+    [ "$site" = old ] || { context=$to space=$to_space; }
     printf 'kubectl%s --context %s%s %s' "$(printed_kubectl_flags)" "$context" "${space:+ -n $space}" "$*"
 }
-do_it() { # SIDE ARGUMENT...: prints the kubectl command, and runs it unless this is a dry run
+run_kubectl() { # SITE ARGUMENT...: prints the kubectl command, and runs it unless this is a dry run
     say "  $(line_of "$@")"
     [ -n "$dry" ] || "$@" >/dev/null
 }
@@ -19,17 +19,17 @@ get() { "$1" get statefulset "$(set_of "$1")" --ignore-not-found -o "jsonpath=$2
 
 # Prints REPLICAS:FULL-SIZE:agent|plain. The full size is kept in an annotation of the StatefulSet from the first step
 # on.
-side() {
-    local side=$1 answer replicas whole names kind=plain
-    answer=$(get "$side" '{.spec.replicas} {.metadata.annotations.etcd-usher\.io/members} / {.spec.template.spec.containers[*].name} {.spec.template.spec.initContainers[*].name}') ||
-        fail "cannot read the StatefulSet $(set_of "$side") in context $(context_of "$side"); see kubectl's error above." 1
-    [ -n "$answer" ] || fail "the $(role_of "$side") StatefulSet $(set_of "$side") does not exist. $(missing "$side")" 3
+replica_counts() {
+    local site=$1 answer replicas full_size names kind=plain
+    answer=$(get "$site" '{.spec.replicas} {.metadata.annotations.etcd-usher\.io/members} / {.spec.template.spec.containers[*].name} {.spec.template.spec.initContainers[*].name}') ||
+        fail "cannot read the StatefulSet $(set_of "$site") in context $(context_of "$site"); see kubectl's error above." 1
+    [ -n "$answer" ] || fail "the $(role_of "$site") StatefulSet $(set_of "$site") does not exist. $(missing "$site")" 3
     names=" ${answer#* / } "
-    read -r replicas whole <<TEXT
+    read -r replicas full_size <<TEXT
 ${answer%% / *}
 TEXT
     case $names in *' usher '*) kind=agent ;; esac
-    printf '%s:%s:%s' "$replicas" "${whole:-0}" "$kind"
+    printf '%s:%s:%s' "$replicas" "${full_size:-0}" "$kind"
 }
 missing() {
     if [ "$1" = new ]; then
@@ -47,7 +47,7 @@ of_usher() { # FIELD: prints it for the usher container, whether that is an init
     printf %s "$value"
 }
 
-pods_of() { # SIDE: prints its pods, except terminating and completed ones
+pods_of() { # SITE: prints its pods, except terminating and completed ones
     "$1" get pods -o 'jsonpath={range .items[?(@.status.phase!="Succeeded")]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}{"\n"}{end}' |
         sed -n "s|^$(set_of "$1")/\(.*\)/$|\1|p"
 }
