@@ -103,7 +103,7 @@ void admin_poll(struct admin_command *admin)
         poll_endpoints(admin, &all, MEMBERS_POLL_MS);
     }
     remember_members(admin);
-    leave_correct_learner_flags(view, (struct member_id){0});
+    cluster_correct_learner_flags(view, (struct member_id){0});
     leader = cluster_view_leader(view);
     admin->facts.view = view;
     admin->facts.record = &admin->usher.record;

@@ -348,7 +348,7 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_lineariza
                                  deadline_in_ms(first_linearizable_read_is_enough ? LOOK_MS : REQUEST_MS), &usher->view,
                                  &err))
         usher->view.live = LIVE_UNKNOWN;
-    leave_correct_learner_flags(&usher->view, (struct member_id){0});
+    cluster_correct_learner_flags(&usher->view, (struct member_id){0});
 }
 
 /* `kubectl usher migrate` runs preflight in a helper pod that has the first member's name and settings, but its own

@@ -31,7 +31,7 @@ static void observe(struct admin_command *admin)
     admin->facts.set = &run->set;
 }
 
-static const char *state_of(const struct leave_facts *facts, const struct member *member)
+static const char *state_of(const struct cluster_facts *facts, const struct member *member)
 {
     if (member == NULL)
         return "none";

@@ -71,10 +71,10 @@ static int64_t read_quota(const struct usher *usher)
 }
 
 /* Polls all members now. */
-static struct leave_facts poll_cluster(const struct iteration *iteration)
+static struct cluster_facts poll_cluster(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
-    struct leave_facts cluster = {
+    struct cluster_facts cluster = {
         .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
 
     iteration_poll_all(iteration);
@@ -87,7 +87,7 @@ static bool is_due_by_schedule(struct memory *memory, const struct iteration *it
                                const struct defrag_schedule_facts *known, int64_t now_ms)
 {
     struct defrag_schedule_facts facts = *known;
-    struct leave_facts cluster;
+    struct cluster_facts cluster;
 
     if (now_ms < memory->again_at_ms || !defrag_schedule_is_open(known))
         return false;
@@ -102,7 +102,7 @@ static bool is_due_by_schedule(struct memory *memory, const struct iteration *it
 static bool is_due_by_alarm(struct memory *memory, const struct iteration *iteration,
                             const struct defrag_schedule_facts *facts, int64_t now_ms)
 {
-    struct leave_facts cluster;
+    struct cluster_facts cluster;
 
     if (!no_space_is_due(&memory->no_space, iteration, facts->leader_for_ms >= 0, now_ms))
         return false;

@@ -37,7 +37,7 @@ static void watch(struct memory *memory, const struct iteration *iteration, int6
 static enum leader_site_verdict judge(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
-    struct leave_facts seen = {.view = &usher->view, .ours = iteration->id, .cluster = iteration->cluster};
+    struct cluster_facts seen = {.view = &usher->view, .ours = iteration->id, .cluster = iteration->cluster};
     struct termination_report told[MEMBERS_MAX] = {{.was_heard = false}};
     struct leader_site_facts facts = {.seen = &seen, .told = told, .leader_stable_ms = now_ms - memory->since_ms};
 

@@ -70,14 +70,14 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     }
     facts->proof = leave_prove(&leaving->pod, &leaving->set, usher->settings->pod_uid);
     facts->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid);
-    facts->set = &leaving->set;
+    facts->cluster.set = &leaving->set;
     facts->ordinal = leaving->pod.ordinal;
-    facts->peer_urls = &usher->settings->join.peer_urls;
+    facts->cluster.peer_urls = &usher->settings->join.peer_urls;
     facts->is_deadline_over = is_deadline_over(iteration);
-    facts->view = &usher->view;
-    facts->ours = iteration->id;
-    facts->cluster = iteration->cluster;
-    facts->record = &usher->record;
+    facts->cluster.view = &usher->view;
+    facts->cluster.ours = iteration->id;
+    facts->cluster.cluster = iteration->cluster;
+    facts->cluster.record = &usher->record;
     facts->leader_moves_tried = leaving->leader_moves_tried;
     facts->removals_tried = leaving->removals_tried;
     facts->list_age_ms = world_now_ms(usher->world) - iteration->list_read_at_ms;
@@ -89,9 +89,9 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     for (size_t i = 0; i < usher->state_file.voter_count && usher->record.state == RECORD_CLUSTER; i++)
         facts->outsiders_voted |= !set_record_has_id(&usher->record, usher->state_file.voters[i]);
     if (leader != NULL)
-        facts->leader = leader->member;
-    facts->preference_count = usher->settings->leader_preference_count;
-    memcpy(facts->preferences, usher->settings->leader_preferences, sizeof facts->preferences);
+        facts->cluster.leader = leader->member;
+    facts->cluster.preference_count = usher->settings->leader_preference_count;
+    memcpy(facts->cluster.preferences, usher->settings->leader_preferences, sizeof facts->cluster.preferences);
 }
 
 /* Checks the other members' health only if the decision depends on it, which keeps a STAY fast. */
@@ -233,12 +233,12 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
  * cluster for its own. Returns false to retry in the next iteration. */
 static bool record_migration(struct leaving *leaving, const struct iteration *iteration)
 {
-    struct leave_facts facts = {.view = &iteration->usher->view,
-                                .record = &iteration->usher->record,
-                                .set = &leaving->set,
-                                .peer_urls = &iteration->usher->settings->join.peer_urls,
-                                .ours = iteration->id,
-                                .cluster = iteration->cluster};
+    struct cluster_facts facts = {.view = &iteration->usher->view,
+                                  .record = &iteration->usher->record,
+                                  .set = &leaving->set,
+                                  .peer_urls = &iteration->usher->settings->join.peer_urls,
+                                  .ours = iteration->id,
+                                  .cluster = iteration->cluster};
     struct usher_error err = {0};
 
     if (!iteration->standing.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
@@ -308,7 +308,7 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
     refresh_record(leaving, iteration);
     fill_facts(leaving, iteration, &facts);
     if (needs_health(&facts))
-        observe_health(iteration->usher, &facts.health);
+        observe_health(iteration->usher, &facts.cluster.health);
     leaving->last = leave_decide(&facts);
     leaving_remove_dead_first(leaving, iteration, &facts);
     if (leaving->last.action != LEAVE_STAY)
@@ -352,7 +352,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         finish_gone(leaving, iteration);
         return;
     }
-    leave_correct_learner_flags(&usher->view, iteration->id);
+    cluster_correct_learner_flags(&usher->view, iteration->id);
     if (leave_can_be_judged(usher->view.live, is_deadline_over(iteration)))
         decide_and_act(leaving, iteration);
     /* Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of

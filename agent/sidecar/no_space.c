@@ -137,7 +137,7 @@ bool snapshot_is_in_progress(const struct usher *usher)
 }
 
 bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
-                     const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
+                     const struct cluster_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
 {
     int64_t now_ms = world_now_ms(iteration->usher->world);
     struct no_space_facts facts = {

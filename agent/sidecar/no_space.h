@@ -20,7 +20,7 @@ bool no_space_is_due(struct no_space_memory *memory, const struct iteration *ite
 /* Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
  * be defragmented now. */
 bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
-                     const struct leave_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms);
+                     const struct cluster_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms);
 
 /* Returns true if any member's sidecar is taking a scheduled snapshot. */
 bool snapshot_is_in_progress(const struct usher *usher);

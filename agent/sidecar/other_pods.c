@@ -102,7 +102,7 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
 bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct iteration *iteration,
                      const struct leave_facts *facts)
 {
-    const struct member_list *list = &facts->view->list;
+    const struct member_list *list = &facts->cluster.view->list;
     int64_t began_ms = now_ms(iteration);
 
     if (!iteration->usher->world->has_kubernetes || facts->pod_is_deleted != TRI_YES)
@@ -127,7 +127,7 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
 
 void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->view->list;
+    const struct member_list *list = &facts->leave->cluster.view->list;
     /* The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is
      * slow. */
     int64_t observed_at_ms = iteration->list_read_at_ms > iteration->quorum_read_at_ms ? iteration->list_read_at_ms

@@ -133,13 +133,14 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
     restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
-    restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 &&
+    restart->has_lost_third_voter = member_list_voter_count(&leave->cluster.view->list) == 2 &&
                                     iteration->three_voters_at_ms >= 0 &&
                                     now_ms - iteration->three_voters_at_ms < RESTART_REPLACEMENT_MS;
     if (!may_hold(restart) &&
-        (restart->has_api || !member_id_equals(leave->leader, leave->ours))) /* leadership transfer needs no API */
+        (restart->has_api ||
+         !member_id_equals(leave->cluster.leader, leave->cluster.ours))) /* leadership transfer needs no API */
         return (struct restart_decision){0};
-    if (leave->view == &iteration->usher->view)
+    if (leave->cluster.view == &iteration->usher->view)
         observe_health(iteration->usher, &restart->health);
     /* Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that. */
     leaving_read_proof(leaving, iteration);
@@ -183,7 +184,7 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
     const struct world *world = iteration->usher->world;
     struct restart_decision decision;
 
-    if (publish_termination(leaving, iteration, &leave->view->list))
+    if (publish_termination(leaving, iteration, &leave->cluster.view->list))
         return true;
     begin(&leaving->restart, iteration->leaving_since_ms);
     decision = judge(leaving, iteration, restart, leave);
@@ -209,15 +210,15 @@ bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iter
 {
     struct leave_facts leave = *facts;
     struct restart_facts restart = {.leave = &leave};
-    bool is_locked_out =
-        facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && iteration->own.has_quorum;
+    bool is_locked_out = facts->cluster.view->live != LIVE_REACHABLE && facts->cluster.view->access != REASON_UNKNOWN &&
+                         iteration->own.has_quorum;
     struct cluster_view *stand_in =
         is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(iteration, &restart.health) : NULL;
     bool is_held;
 
     if (stand_in != NULL) {
-        leave.view = stand_in;
-        leave.leader = (struct member_id){0};
+        leave.cluster.view = stand_in;
+        leave.cluster.leader = (struct member_id){0};
     }
     is_held = holds(leaving, iteration, &restart, &leave);
     free(stand_in);

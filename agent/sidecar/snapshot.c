@@ -190,7 +190,7 @@ static bool may_take(const struct iteration *iteration)
 static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
-    struct leave_facts cluster = {
+    struct cluster_facts cluster = {
         .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
     struct schedule_facts facts = {.cluster = &cluster,
                                    .every_ms = usher->settings->snapshot_every_ms,

@@ -118,7 +118,7 @@ static void add_remedy(struct bounded_text *text, enum reason reason)
 static void add_held_for(struct bounded_text *text, const struct iteration *iteration, const struct restart_hold *hold,
                          const struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->view->list;
+    const struct member_list *list = &facts->leave->cluster.view->list;
     enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
     bool is_down[MEMBERS_MAX] = {false};
 
@@ -152,7 +152,7 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
     if (decision->voters > 0) {
         bounded_text_add_c(&text, TEXT_SEEN);
         add_held_for(&text, iteration, hold, facts);
-        add_tolerance(&text, &facts->leave->view->list, &facts->health);
+        add_tolerance(&text, &facts->leave->cluster.view->list, &facts->health);
         bounded_text_printf(&text, "; without this member %zu would remain, and %zu are needed", decision->left,
                             quorum_size(decision->voters));
         add_remedy(&text, decision->reason);
@@ -199,13 +199,15 @@ static void add_members(struct bounded_text *text, const struct iteration *itera
  * had its ID. */
 static const struct member *find_unproven(const struct leave_facts *facts)
 {
-    const struct member_owners book = leave_member_owners(facts);
+    const struct member_owners book = cluster_member_owners(&facts->cluster);
 
-    for (size_t i = 0; i < facts->view->list.count; i++) {
-        const struct member *member = &facts->view->list.members[i];
-        if (!member->is_learner && !facts->health.is_healthy[i] && !set_record_has_id(facts->record, member->id) &&
+    for (size_t i = 0; i < facts->cluster.view->list.count; i++) {
+        const struct member *member = &facts->cluster.view->list.members[i];
+        if (!member->is_learner && !facts->cluster.health.is_healthy[i] &&
+            !set_record_has_id(facts->cluster.record, member->id) &&
             !member_owner_is_scaled_down(&book, member, NULL) &&
-            stateful_set_excludes(facts->set, stateful_set_ordinal(facts->set->name, member->name)) == TRI_YES)
+            stateful_set_excludes(facts->cluster.set, stateful_set_ordinal(facts->cluster.set->name, member->name)) ==
+                TRI_YES)
             return member;
     }
     return NULL;
@@ -214,16 +216,16 @@ static const struct member *find_unproven(const struct leave_facts *facts)
 static void add_missing_voters(struct bounded_text *text, const struct iteration *iteration,
                                const struct leave_facts *facts, enum reason reason)
 {
-    const struct member_list *list = &facts->view->list;
+    const struct member_list *list = &facts->cluster.view->list;
     const struct member *unproven = find_unproven(facts);
     bool is_down[MEMBERS_MAX] = {false};
     char hex[ID_TEXT_BYTES];
 
     for (size_t i = 0; i < list->count; i++)
-        is_down[i] = !list->members[i].is_learner && !facts->health.is_healthy[i];
+        is_down[i] = !list->members[i].is_learner && !facts->cluster.health.is_healthy[i];
     bounded_text_add_c(text, TEXT_SEEN);
     add_members(text, iteration, list, is_down);
-    add_tolerance(text, list, &facts->health);
+    add_tolerance(text, list, &facts->cluster.health);
     if (unproven == NULL) {
         add_remedy(text, reason);
         return;
@@ -259,7 +261,7 @@ static void add_endpoints(struct bounded_text *text, const struct iteration *ite
 static void add_wanted_pods(struct bounded_text *text, const struct iteration *iteration,
                             const struct leave_facts *facts)
 {
-    const struct stateful_set_facts *set = facts->set;
+    const struct stateful_set_facts *set = facts->cluster.set;
     struct deadline deadline = deadline_in_ms(PODS_MS);
 
     for (int64_t i = 0; stateful_set_wants_others(set, facts->ordinal) && i < set->replicas && i < JOINERS_MAX; i++) {
@@ -280,7 +282,7 @@ static void add_wanted_pods(struct bounded_text *text, const struct iteration *i
 
 static void add_joiners(struct bounded_text *text, const struct iteration *iteration, const struct leave_facts *facts)
 {
-    const struct member_list *list = &facts->view->list;
+    const struct member_list *list = &facts->cluster.view->list;
     bool is_learner[MEMBERS_MAX] = {false};
 
     for (size_t i = 0; i < list->count; i++)
@@ -308,7 +310,7 @@ void leave_describe(const struct iteration *iteration, const struct leaving *lea
     if (reason == REASON_LEAVE_QUORUM || reason == REASON_LEAVE_DEAD_FIRST)
         add_missing_voters(&text, iteration, facts, reason);
     else if (reason == REASON_LEAVE_NO_QUORUM)
-        add_endpoints(&text, iteration, facts->view);
+        add_endpoints(&text, iteration, facts->cluster.view);
     else if (reason == REASON_LEAVE_LAST_VOTER)
         add_joiners(&text, iteration, facts);
     else if (reason == REASON_LEAVE_UNPROVEN && leaving->api_problem.text[0] != '\0')

@@ -61,7 +61,7 @@ static void add(uint64_t id, bool learner, bool up, bool started)
     member->id.value = id;
     member->is_learner = learner;
     member->client_urls.count = started ? 1 : 0;
-    s.facts.health.is_healthy[at] = up;
+    s.facts.cluster.health.is_healthy[at] = up;
     if (!up)
         return;
     endpoint = &s.view.endpoints[s.view.endpoint_count++];
@@ -69,14 +69,16 @@ static void add(uint64_t id, bool learner, bool up, bool started)
     endpoint->cluster.value = CLUSTER;
     endpoint->member.value = id;
     endpoint->raft_index = 5000;
-    endpoint->raft_applied_index = s.lags && id != s.facts.leader.value ? 100 : 5000;
+    endpoint->raft_applied_index = s.lags && id != s.facts.cluster.leader.value ? 100 : 5000;
 }
 
 static void build(void)
 {
     s.view.list.count = s.view.endpoint_count = 0;
-    memset(&s.facts.health, 0, sizeof s.facts.health);
-    s.facts.leader.value = s.leader == LEADER_OURS ? OURS : s.leader == LEADER_FIRST && s.others > 0 ? OURS + 1 : 0;
+    memset(&s.facts.cluster.health, 0, sizeof s.facts.cluster.health);
+    s.facts.cluster.leader.value = s.leader == LEADER_OURS                    ? OURS
+                                   : s.leader == LEADER_FIRST && s.others > 0 ? OURS + 1
+                                                                              : 0;
     s.record.state = s.record_kind == REC_UNREADABLE ? RECORD_UNREADABLE : RECORD_CLUSTER;
     s.record.slot_count = 1;
     s.record.slots[0].id.value = OURS;
@@ -92,15 +94,15 @@ static void build(void)
     s.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "p", .created = (int64_t)s.record.slot_count};
     if (s.wants_one)
         s.set.start = s.set.replicas = 1;
-    s.facts.set = &s.set;
-    s.facts.record = s.record_kind == REC_NULL ? NULL : &s.record;
-    s.facts.view = &s.view;
+    s.facts.cluster.set = &s.set;
+    s.facts.cluster.record = s.record_kind == REC_NULL ? NULL : &s.record;
+    s.facts.cluster.view = &s.view;
 }
 
 static bool blind(void)
 {
-    return s.facts.view == NULL || s.view.live != LIVE_REACHABLE || s.view.cluster.value != CLUSTER ||
-           s.facts.ours.value == 0;
+    return s.facts.cluster.view == NULL || s.view.live != LIVE_REACHABLE || s.view.cluster.value != CLUSTER ||
+           s.facts.cluster.ours.value == 0;
 }
 
 /* --- the rules, by counting
@@ -165,10 +167,10 @@ static bool leaves_too(unsigned at)
 
 static bool is_fit(unsigned at)
 {
-    bool is_caught_up =
-        !s.lags || s.facts.leader.value == OURS + 1 + at || (s.leader == LEADER_OURS && s.own == OWN_VOTER_DOWN);
+    bool is_caught_up = !s.lags || s.facts.cluster.leader.value == OURS + 1 + at ||
+                        (s.leader == LEADER_OURS && s.own == OWN_VOTER_DOWN);
     return at < s.others && !leaves_too(at) && !is_learner(s.kinds[at]) && is_up(s.kinds[at]) &&
-           (is_caught_up || s.facts.leader.value == 0);
+           (is_caught_up || s.facts.cluster.leader.value == 0);
 }
 
 static bool somebody_is_fit(void)
@@ -310,15 +312,15 @@ static void each_blindness(void)
     for (unsigned rest = 0; rest < 4 * 3 * 2 * 2; rest++) {
         s.view.live = (enum live_cluster)(rest % 4);
         s.view.cluster.value = clusters[rest / 4 % 3];
-        s.facts.ours.value = rest / 12 % 2 == 0 ? OURS : 0;
-        s.facts.view = rest / 24 == 0 ? &s.view : NULL;
+        s.facts.cluster.ours.value = rest / 12 % 2 == 0 ? OURS : 0;
+        s.facts.cluster.view = rest / 24 == 0 ? &s.view : NULL;
         order(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
         order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, PROOF_PAUSED);
     }
     s.view.live = LIVE_REACHABLE;
     s.view.cluster.value = CLUSTER;
-    s.facts.ours.value = OURS;
-    s.facts.view = &s.view;
+    s.facts.cluster.ours.value = OURS;
+    s.facts.cluster.view = &s.view;
 }
 
 static void each_own(void)
@@ -350,8 +352,8 @@ static void each_cluster(unsigned from_kind, unsigned most)
 void model_leave(bool is_quick)
 {
     memset(&s, 0, sizeof s);
-    s.facts.ours.value = OURS;
-    s.facts.cluster.value = CLUSTER;
+    s.facts.cluster.ours.value = OURS;
+    s.facts.cluster.cluster.value = CLUSTER;
     s.view.live = LIVE_REACHABLE;
     s.view.cluster.value = CLUSTER;
     s.record.cluster.value = CLUSTER;

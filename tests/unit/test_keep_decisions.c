@@ -15,7 +15,7 @@
 enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 
 static struct cluster_view *view;
-static struct leave_facts facts;
+static struct cluster_facts facts;
 static struct verify_facts verify;
 
 /* Three voters that agree, the first one leads; and a learner. */
@@ -23,7 +23,7 @@ static int set_up(void **state)
 {
     (void)state;
     view = calloc(1, sizeof *view);
-    facts = (struct leave_facts){.view = view, .cluster = {CLUSTER}, .leader = {FIRST}};
+    facts = (struct cluster_facts){.view = view, .cluster = {CLUSTER}, .leader = {FIRST}};
     verify = (struct verify_facts){.view = view, .revision = 70};
     *view = (struct cluster_view){
         .live = LIVE_REACHABLE, .cluster = {CLUSTER}, .endpoint_count = MEMBERS, .list.count = MEMBERS};

@@ -15,7 +15,7 @@ enum { CLUSTER = 0xc1, MEMBERS = 3, MINUTE = LEADER_SITE_STABLE_MS };
 
 struct scene { /* members 1, 2, 3, each on a side of its own; we are the first, the second leads */
     struct cluster_view view;
-    struct leave_facts seen;
+    struct cluster_facts seen;
     struct termination_report told[MEMBERS_MAX];
     struct leader_site_facts facts;
 };

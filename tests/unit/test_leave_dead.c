@@ -19,8 +19,8 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake.view.endpoints[2] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
-    facts = (struct leave_facts){.view = &fake.view, .cluster = {FAKE_CLUSTER}, .ours = {1}};
-    quorum_health_from_view(&fake.view, &facts.health);
+    facts = (struct leave_facts){.cluster.view = &fake.view, .cluster.cluster = {FAKE_CLUSTER}, .cluster.ours = {1}};
+    quorum_health_from_view(&fake.view, &facts.cluster.health);
     return 0;
 }
 

@@ -30,7 +30,7 @@ static void add(struct bench *bench, uint64_t id, const char *name)
     member->id.value = id;
     member->client_urls.count = 1;
     snprintf(member->name, NAME_BYTES, "%s", name);
-    bench->facts.health.is_healthy[at] = true;
+    bench->facts.cluster.health.is_healthy[at] = true;
     member->peer_urls.count = 1;
     snprintf(member->peer_urls.url[0], URL_BYTES, "http://%s.other:2380", name);
     endpoint->state = ENDPOINT_SERVING;
@@ -46,20 +46,20 @@ static struct bench *bench_new(void)
     if (bench == NULL)
         abort();
     bench->view.live = LIVE_REACHABLE;
-    bench->view.cluster.value = bench->facts.cluster.value = bench->record.cluster.value = 0xc1;
+    bench->view.cluster.value = bench->facts.cluster.cluster.value = bench->record.cluster.value = 0xc1;
     bench->record.state = RECORD_CLUSTER;
     bench->record.slot_count = 1;
     bench->record.slots[0].id.value = OURS;
     snprintf(bench->record.slots[0].name, NAME_BYTES, "pod-0");
     bench->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .uid = "u", .created = 1};
-    bench->facts.set = &bench->set;
+    bench->facts.cluster.set = &bench->set;
     bench->peer_urls.count = 1;
     snprintf(bench->peer_urls.url[0], URL_BYTES, "http://pod-0.peers:2380");
-    bench->facts.peer_urls = &bench->peer_urls;
-    bench->facts.view = &bench->view;
-    bench->facts.record = &bench->record;
-    bench->facts.ours.value = OURS;
-    bench->facts.leader.value = FIRST;
+    bench->facts.cluster.peer_urls = &bench->peer_urls;
+    bench->facts.cluster.view = &bench->view;
+    bench->facts.cluster.record = &bench->record;
+    bench->facts.cluster.ours.value = OURS;
+    bench->facts.cluster.leader.value = FIRST;
     bench->facts.policy = LEAVE_ASKED;
     bench->facts.asked = LEAVE_ASKED_ADMIN;
     add(bench, FIRST, "pod-5");
@@ -101,8 +101,11 @@ static void paused(struct bench *b)
                b->record.slots[2].id.value = SECOND;
 }
 static void paused_others_carry(struct bench *b) { proven(b), b->facts.proof = PROOF_PAUSED; }
-static void paused_others_too_weak(struct bench *b) { paused_others_carry(b), b->facts.health.is_healthy[0] = false; }
-static void paused_set_unknown(struct bench *b) { paused_others_carry(b), b->facts.set = NULL; }
+static void paused_others_too_weak(struct bench *b)
+{
+    paused_others_carry(b), b->facts.cluster.health.is_healthy[0] = false;
+}
+static void paused_set_unknown(struct bench *b) { paused_others_carry(b), b->facts.cluster.set = NULL; }
 static void paused_pods_uncounted(struct bench *b) { paused_others_carry(b), b->set.created = -1; }
 static void paused_pod_not_recorded(struct bench *b) { paused_others_carry(b), b->set.created = 2; }
 static void paused_ours_not_recorded(struct bench *b) { paused_others_carry(b), b->facts.ordinal = 1; }
@@ -163,13 +166,13 @@ static void always_signal_not_deleted(struct bench *b)
     b->facts.asked = LEAVE_ASKED_SIGNAL, b->facts.policy = LEAVE_ALWAYS, b->facts.client_port_accepts = TRI_NO;
     b->facts.pod_is_deleted = TRI_NO;
 }
-static void paused_no_record(struct bench *b) { paused_others_carry(b), b->facts.record = NULL; }
+static void paused_no_record(struct bench *b) { paused_others_carry(b), b->facts.cluster.record = NULL; }
 static void paused_record_unreadable(struct bench *b) { paused_others_carry(b), b->record.state = RECORD_UNREADABLE; }
 static void paused_learners_do_not_carry(struct bench *b)
 {
     paused_others_carry(b), b->view.list.members[0].is_learner = b->view.list.members[1].is_learner = true;
 }
-static void not_looked(struct bench *b) { b->facts.view = NULL; }
+static void not_looked(struct bench *b) { b->facts.cluster.view = NULL; }
 static void no_quorum(struct bench *b) { b->view.live = LIVE_NO_QUORUM; }
 static void no_quorum_deadline(struct bench *b) { no_quorum(b), b->facts.is_deadline_over = true; }
 static void no_quorum_last_voter(struct bench *b) { no_quorum(b), b->facts.was_last_voter = true; }
@@ -178,13 +181,16 @@ static void list_is_old_deadline(struct bench *b) { list_is_old(b), b->facts.is_
 static void list_is_old_and_lacks_us(struct bench *b) { list_is_old(b), b->view.list.count = 2; }
 static void list_is_old_enough(struct bench *b) { b->facts.list_age_ms = LEAVE_LIST_FRESH_MS; }
 static void other_cluster(struct bench *b) { b->view.cluster.value = 0xc2; }
-static void own_id_unknown(struct bench *b) { b->facts.ours.value = 0; }
+static void own_id_unknown(struct bench *b) { b->facts.cluster.ours.value = 0; }
 static void never_joined(struct bench *b) { own_id_unknown(b), b->view.list.count = 2; }
 static void never_joined_but_listed(struct bench *b)
 {
     own_id_unknown(b), snprintf(b->view.list.members[2].peer_urls.url[0], URL_BYTES, "%s", b->peer_urls.url[0]);
 }
-static void leads_at_the_end(struct bench *b) { b->facts.leader.value = OURS, b->facts.is_deadline_over = true; }
+static void leads_at_the_end(struct bench *b)
+{
+    b->facts.cluster.leader.value = OURS, b->facts.is_deadline_over = true;
+}
 static void refused_once(struct bench *b) { b->facts.removals_tried = 1; }
 static void refused_until_the_end(struct bench *b) { refused_once(b), b->facts.is_deadline_over = true; }
 static void late_but_not_tried(struct bench *b) { b->facts.is_deadline_over = true; }
@@ -226,8 +232,8 @@ static void last_voter_with_a_foreign_learner(struct bench *b) /* an emptyDir */
 }
 static void last_voter_that_nobody_follows(struct bench *b)
 {
-    last_voter_with_a_foreign_learner(b), b->view.list.members[0] = *member_list_find(&b->view.list, b->facts.ours),
-                                          b->view.list.count = 1;
+    last_voter_with_a_foreign_learner(b),
+        b->view.list.members[0] = *member_list_find(&b->view.list, b->facts.cluster.ours), b->view.list.count = 1;
 }
 static void last_voter_of_several_sites(struct bench *b)
 {
@@ -253,12 +259,12 @@ static void removal_seen_and_wanted_again(struct bench *b)
 {
     removal_refused_and_wanted_again(b), b->view.list.count = 2;
 }
-static void another_is_down(struct bench *b) { b->facts.health.is_healthy[1] = false; }
+static void another_is_down(struct bench *b) { b->facts.cluster.health.is_healthy[1] = false; }
 static void another_is_down_deadline(struct bench *b) { another_is_down(b), b->facts.is_deadline_over = true; }
-static void leads(struct bench *b) { b->facts.leader.value = OURS; }
+static void leads(struct bench *b) { b->facts.cluster.leader.value = OURS; }
 static void leads_low_ordinal_is_down(struct bench *b)
 {
-    leads(b), add(b, 0xa3, "pod-7"), b->facts.health.is_healthy[1] = false;
+    leads(b), add(b, 0xa3, "pod-7"), b->facts.cluster.health.is_healthy[1] = false;
 }
 static void leads_one_has_no_ordinal(struct bench *b)
 {
@@ -266,11 +272,11 @@ static void leads_one_has_no_ordinal(struct bench *b)
 }
 static void leads_preference(struct bench *b)
 {
-    leads(b), b->facts.preference_count = 1, snprintf(b->facts.preferences[0], NAME_BYTES, "pod-5");
+    leads(b), b->facts.cluster.preference_count = 1, snprintf(b->facts.cluster.preferences[0], NAME_BYTES, "pod-5");
 }
 static void leads_preference_by_id(struct bench *b)
 {
-    leads(b), b->facts.preference_count = 1, snprintf(b->facts.preferences[0], NAME_BYTES, "A1");
+    leads(b), b->facts.cluster.preference_count = 1, snprintf(b->facts.cluster.preferences[0], NAME_BYTES, "A1");
 }
 static void leads_outsiders_first(struct bench *b)
 {

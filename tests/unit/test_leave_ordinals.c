@@ -23,7 +23,7 @@ static void add(uint64_t id, const char *name)
     struct member *member = &view.list.members[view.list.count];
     struct endpoint_view *endpoint = &view.endpoints[view.endpoint_count++];
 
-    facts.health.is_healthy[view.list.count++] = true;
+    facts.cluster.health.is_healthy[view.list.count++] = true;
     member->id.value = endpoint->member.value = id;
     member->client_urls.count = member->peer_urls.count = 1;
     snprintf(member->name, NAME_BYTES, "%s", name);
@@ -49,14 +49,14 @@ static int set_up(void **state)
                                  .proof = PROOF_PAUSED,
                                  .pod_is_deleted = TRI_YES,
                                  .client_port_accepts = TRI_YES,
-                                 .set = &set,
+                                 .cluster.set = &set,
                                  .ordinal = 3,
-                                 .peer_urls = &peer_urls,
-                                 .view = &view,
-                                 .record = &record,
-                                 .cluster = {CLUSTER},
-                                 .ours = {THIRD},
-                                 .leader = {OUTSIDER}};
+                                 .cluster.peer_urls = &peer_urls,
+                                 .cluster.view = &view,
+                                 .cluster.record = &record,
+                                 .cluster.cluster = {CLUSTER},
+                                 .cluster.ours = {THIRD},
+                                 .cluster.leader = {OUTSIDER}};
     add(THIRD, "etcd-3.old");
     add(OUTSIDER, "east-0.new");
     record.slot_count = 1;

@@ -40,7 +40,7 @@ static void begin(size_t old, size_t new_voters, size_t learners)
     struct cluster_view *view = &order->usher.view;
 
     memset(order, 0, sizeof *order);
-    order->facts = (struct leave_facts){
+    order->facts = (struct cluster_facts){
         .view = view, .cluster = {CLUSTER}, .leader = {old > 0 ? OLD : NEW}, .record = &order->usher.record};
     view->live = LIVE_REACHABLE;
     view->cluster.value = CLUSTER;

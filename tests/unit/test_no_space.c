@@ -17,7 +17,7 @@ enum { MB = 1000 * 1000, MINUTE_MS = 60 * 1000, MEMBERS = 3 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct leave_facts cluster;
+static struct cluster_facts cluster;
 static struct no_space_facts facts;
 static int64_t quota_mb;
 static unsigned begun, disarmed;
@@ -90,7 +90,7 @@ static int set_up(void **state)
     for (size_t i = 0; i < MEMBERS; i++)
         size(i, 1000, 300);
     set_alarm(true);
-    cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
+    cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
     facts = (struct no_space_facts){
         .cluster = &cluster, .leader_for_ms = 60 * MINUTE_MS, .since_defrag_ms = -1, .since_disarm_ms = -1};

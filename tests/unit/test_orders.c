@@ -14,7 +14,7 @@
 enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 
 static struct cluster_view *view;
-static struct leave_facts facts;
+static struct cluster_facts facts;
 
 /* Four members; etcd-0 is there twice, as in a move; the last one is a learner. The first one leads. */
 static int set_up(void **state)
@@ -23,7 +23,7 @@ static int set_up(void **state)
 
     (void)state;
     view = calloc(1, sizeof *view);
-    facts = (struct leave_facts){.view = view, .cluster = {CLUSTER}, .leader = {FIRST}};
+    facts = (struct cluster_facts){.view = view, .cluster = {CLUSTER}, .leader = {FIRST}};
     *view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster = {CLUSTER}, .endpoint_count = MEMBERS};
     view->list.count = MEMBERS;
     for (size_t i = 0; i < MEMBERS; i++) {

@@ -16,7 +16,7 @@ static struct cluster_view view;
 static struct set_record record;
 static struct stateful_set_facts set;
 static struct url_list own_urls = {.count = 1, .url = {"http://etcd-1.etcd.space.svc:2380"}};
-static struct leave_facts cluster;
+static struct cluster_facts cluster;
 static struct replace_facts facts;
 
 static void add_member(char kind, size_t ordinal, uint64_t id)
@@ -51,7 +51,7 @@ static void make(const char *pods)
     record.state = RECORD_CLUSTER;
     view.cluster.value = record.cluster.value = CLUSTER;
     set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = (int64_t)strlen(pods)};
-    cluster = (struct leave_facts){
+    cluster = (struct cluster_facts){
         .view = &view, .cluster = {CLUSTER}, .record = &record, .set = &set, .peer_urls = &own_urls};
     facts = (struct replace_facts){
         .cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .holds_lock = true, .confirmed = {1}};

@@ -45,19 +45,19 @@ static struct bench *bench_new(void)
     if (b == NULL)
         abort();
     b->view.live = LIVE_REACHABLE;
-    b->view.cluster.value = b->leave.cluster.value = b->record.cluster.value = 0xc1;
+    b->view.cluster.value = b->leave.cluster.cluster.value = b->record.cluster.value = 0xc1;
     b->record.state = RECORD_CLUSTER;
     b->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 3, .created = 3};
     for (int i = 0; i < 3; i++)
         add(b);
     b->leave.asked = LEAVE_ASKED_HOOK;
     b->leave.pod_is_deleted = TRI_YES;
-    b->leave.view = &b->view;
-    b->leave.record = &b->record;
-    b->leave.set = &b->set;
+    b->leave.cluster.view = &b->view;
+    b->leave.cluster.record = &b->record;
+    b->leave.cluster.set = &b->set;
     b->leave.ordinal = OURS;
-    b->leave.ours.value = 0xa0 + OURS;
-    b->leave.leader.value = 0xa0;
+    b->leave.cluster.ours.value = 0xa0 + OURS;
+    b->leave.cluster.leader.value = 0xa0;
     b->facts.leave = &b->leave;
     b->facts.has_api = true;
     return b;
@@ -80,7 +80,7 @@ static void one_down_order(struct bench *b) { one_down(b), b->leave.asked = LEAV
 static void one_down_set_ends(struct bench *b) { one_down(b), b->facts.set_wants_no_pods = true; }
 static void one_down_deadline(struct bench *b) { one_down(b), b->leave.is_deadline_over = true; }
 static void one_down_we_learn(struct bench *b) { one_down(b), b->view.list.members[OURS].is_learner = true; }
-static void one_down_not_listed(struct bench *b) { one_down(b), b->leave.ours.value = 0xb0; }
+static void one_down_not_listed(struct bench *b) { one_down(b), b->leave.cluster.ours.value = 0xb0; }
 static void one_down_of_five(struct bench *b) { add(b), add(b), down(b, 4); }
 static void two_down_of_five(struct bench *b) { one_down_of_five(b), down(b, 0); }
 static void learner_down(struct bench *b)
@@ -177,7 +177,7 @@ static void we_miss_one_poll(struct bench *b) { higher_ends(b), down(b, OURS); }
 static void we_are_down(struct bench *b) { we_miss_one_poll(b), b->leave.has_lost_quorum = true; }
 static void only_the_leader_hears_us(struct bench *b) { higher_ends(b), b->leave.has_lost_quorum = true; }
 
-static void we_lead(struct bench *b) { b->leave.leader.value = 0xa0 + OURS; }
+static void we_lead(struct bench *b) { b->leave.cluster.leader.value = 0xa0 + OURS; }
 static void we_lead_no_api(struct bench *b)
 {
     we_lead(b), b->leave.pod_is_deleted = TRI_UNKNOWN, b->facts.has_api = false;
@@ -197,16 +197,16 @@ static void we_lead_rolled_ends(struct bench *b)
 }
 static void we_lead_preferred(struct bench *b)
 {
-    we_lead(b), b->leave.preference_count = 1, snprintf(b->leave.preferences[0], NAME_BYTES, "etcd-0");
+    we_lead(b), b->leave.cluster.preference_count = 1, snprintf(b->leave.cluster.preferences[0], NAME_BYTES, "etcd-0");
 }
 static void we_lead_highest(struct bench *b)
 {
-    add(b), b->leave.ordinal = 3, b->leave.ours.value = b->leave.leader.value = 0xa3;
+    add(b), b->leave.ordinal = 3, b->leave.cluster.ours.value = b->leave.cluster.leader.value = 0xa3;
 }
 /* etcd-0 is the last to be rolled, and etcd-1 was right before; the list has them in another order. */
 static void we_lead_lowest(struct bench *b)
 {
-    b->leave.ordinal = 0, b->leave.ours.value = 0xa0;
+    b->leave.ordinal = 0, b->leave.cluster.ours.value = 0xa0;
     snprintf(b->view.list.members[1].name, NAME_BYTES, "etcd-2"),
         snprintf(b->view.list.members[2].name, NAME_BYTES, "etcd-1");
 }
@@ -368,7 +368,7 @@ static void never_takes_the_quorum(bool is_ordered)
                 }
                 while (b->view.list.count < voters)
                     add(b);
-                b->leave.ours.value = 0xa0 + us;
+                b->leave.cluster.ours.value = 0xa0 + us;
                 b->leave.ordinal = (int64_t)us;
                 b->facts.others_end_for_ms = RESTART_MOMENT_MS;
                 b->set.is_ordered = is_ordered;
@@ -386,7 +386,7 @@ static void never_takes_the_quorum(bool is_ordered)
  * always goes, or all would wait for each other until their time is over. */
 static bool is_let_go(struct bench *b, size_t us, const int *sets, unsigned ending, unsigned ordered)
 {
-    b->leave.ours.value = 0xa0 + us;
+    b->leave.cluster.ours.value = 0xa0 + us;
     b->leave.ordinal = (int64_t)us;
     b->facts.others_end_for_ms = RESTART_MOMENT_MS;
     b->set.is_ordered = ordered >> sets[us] & 1u;

@@ -19,7 +19,7 @@ enum { CLUSTER = 0xc1 };
 /* A cluster as text, a member a letter, whose ID is its place, from 1 on. Those who were named: o a voter, x a dead
  * one, l a learner. Those who stay: n, d and j. The first healthy voter leads, or the one behind "*". */
 static struct cluster_view *view;
-static struct leave_facts facts;
+static struct cluster_facts facts;
 static struct member_id whom[MEMBERS_MAX];
 static size_t whom_count;
 
@@ -56,7 +56,7 @@ static void make(const char *cluster)
     view->live = LIVE_REACHABLE;
     view->cluster.value = CLUSTER;
     view->list.count = whom_count = 0;
-    facts = (struct leave_facts){.view = view, .cluster = {CLUSTER}};
+    facts = (struct cluster_facts){.view = view, .cluster = {CLUSTER}};
     for (const char *at = cluster; *at != '\0'; at++)
         if (*at != '*')
             add(*at, at > cluster && at[-1] == '*');

@@ -15,7 +15,7 @@ enum { MB = 1000 * 1000, HOUR_MS = 3600 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct leave_facts cluster;
+static struct cluster_facts cluster;
 static struct defrag_schedule_facts facts;
 static unsigned begun;
 static enum tri answer;
@@ -64,7 +64,7 @@ static int set_up(void **state)
     fake_world_sidecar(&fake, &sidecar);
     for (size_t i = 0; i < 3; i++)
         size(i, 400, 100);
-    cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
+    cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
     facts = (struct defrag_schedule_facts){
         .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .leader_for_ms = HOUR_MS, .since_last_ms = -1};

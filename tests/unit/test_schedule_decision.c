@@ -23,7 +23,7 @@ enum {
 
 static struct cluster_view *view;
 static struct set_record *record;
-static struct leave_facts cluster;
+static struct cluster_facts cluster;
 
 /* Members 1, 2 and 3, all fit and of our set; 1 leads. */
 static int set_up(void **state)
@@ -34,7 +34,7 @@ static int set_up(void **state)
     *view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster = {CLUSTER}, .endpoint_count = MEMBERS};
     view->list.count = record->slot_count = MEMBERS;
     record->state = RECORD_CLUSTER;
-    cluster = (struct leave_facts){.view = view, .record = record, .cluster = {CLUSTER}, .leader = {1}};
+    cluster = (struct cluster_facts){.view = view, .record = record, .cluster = {CLUSTER}, .leader = {1}};
     for (size_t i = 0; i < MEMBERS; i++) {
         view->list.members[i] = (struct member){.id = {i + 1}, .client_urls.count = 1};
         view->endpoints[i] = (struct endpoint_view){.state = ENDPOINT_SERVING,

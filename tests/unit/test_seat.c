@@ -333,7 +333,7 @@ static void a_learner_says_so_itself(void **state)
     list(2, true, ENDPOINT_LEARNER, true);
     list(3, true, ENDPOINT_UNKNOWN, false);
     view.list.members[3].client_urls.count = 0; /* never started */
-    leave_correct_learner_flags(&view, (struct member_id){OURS});
+    cluster_correct_learner_flags(&view, (struct member_id){OURS});
     assert_false(view.list.members[0].is_learner || view.list.members[1].is_learner);
     assert_true(view.list.members[2].is_learner && view.list.members[3].is_learner);
 }
@@ -345,7 +345,7 @@ static void a_list_that_is_right_stays(void **state)
     list(0, true, ENDPOINT_UNKNOWN, false); /* ours, whose etcd has ended: it may have been promoted */
     list(1, true, ENDPOINT_UNKNOWN, false);
     list(2, false, ENDPOINT_SERVING, false);
-    leave_correct_learner_flags(&view, (struct member_id){OURS});
+    cluster_correct_learner_flags(&view, (struct member_id){OURS});
     assert_false(view.list.members[0].is_learner);
     assert_true(view.list.members[1].is_learner);
 }

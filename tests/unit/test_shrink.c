@@ -85,7 +85,7 @@ static void put(size_t i, enum member_kind state)
 
 static struct admin_decision decide(const struct defrag_facts *some, const struct defrag_progress *progress)
 {
-    struct leave_facts seen = {.view = &fake->view, .cluster = {FAKE_CLUSTER}, .record = &fake->record};
+    struct cluster_facts seen = {.view = &fake->view, .cluster = {FAKE_CLUSTER}, .record = &fake->record};
     struct defrag_facts facts = *some;
     const struct endpoint_view *leader = cluster_view_leader(&fake->view);
 

@@ -24,7 +24,7 @@ static bool is_done(const struct defrag_progress *progress, struct member_id id)
 
 /* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
  * for as long. */
-static bool is_in_sync(const struct leave_facts *seen, size_t i)
+static bool is_in_sync(const struct cluster_facts *seen, size_t i)
 {
     const struct endpoint_view *endpoint =
         cluster_view_find_endpoint(seen->view, seen->cluster, seen->view->list.members[i].id);
@@ -112,7 +112,7 @@ int64_t defrag_needs_bytes(const struct endpoint_view *endpoint)
 
 enum tri defrag_has_space(const struct defrag_facts *facts, size_t index)
 {
-    const struct leave_facts *seen = facts->seen;
+    const struct cluster_facts *seen = facts->seen;
     const struct endpoint_view *endpoint =
         cluster_view_find_endpoint(seen->view, seen->cluster, seen->view->list.members[index].id);
 
@@ -145,13 +145,13 @@ static struct admin_decision check_space(const struct defrag_facts *facts)
 }
 
 /* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
-static struct admin_decision transfer_leader(const struct leave_facts *seen)
+static struct admin_decision transfer_leader(const struct cluster_facts *seen)
 {
-    struct leave_facts leaving = *seen;
+    struct cluster_facts leaving = *seen;
     struct member_id next;
 
     leaving.ours = seen->leader;
-    next = leave_choose_leader(&leaving);
+    next = cluster_choose_leader(&leaving);
     if (!member_id_is_known(next))
         return decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
     return admin_transfer_leader(seen->view, REASON_SHRINK_LEADER_LAST, next);
@@ -159,7 +159,7 @@ static struct admin_decision transfer_leader(const struct leave_facts *seen)
 
 static struct admin_decision judge(const struct defrag_facts *facts, const struct member *member)
 {
-    const struct leave_facts *seen = facts->seen;
+    const struct cluster_facts *seen = facts->seen;
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(seen->view, seen->cluster, member->id);
 
     if (member->is_learner)

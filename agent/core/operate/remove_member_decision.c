@@ -48,7 +48,7 @@ struct parts {
     size_t voters, healthy, learners; /* of the remaining members */
 };
 
-static struct parts partition(const struct leave_facts *facts, const struct member_id *targets, size_t target_count)
+static struct parts partition(const struct cluster_facts *facts, const struct member_id *targets, size_t target_count)
 {
     const struct member_list *list = &facts->view->list;
     struct parts parts = {0};
@@ -91,15 +91,15 @@ static struct admin_decision decided(enum admin_action action, enum reason reaso
 static struct admin_decision wait_for(enum reason reason) { return decided(ADMIN_WAIT, reason, (struct member_id){0}); }
 
 /* After --leader-preference, favours our own set, because the other members may be removed next. */
-static bool leads_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
+static bool leads_better(const struct cluster_facts *facts, const struct member *a, const struct member *b)
 {
-    const struct member_owners book = leave_member_owners(facts);
-    size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
+    const struct member_owners book = cluster_member_owners(facts);
+    size_t rank_a = cluster_preference_rank(facts, a), rank_b = cluster_preference_rank(facts, b);
 
     return rank_a != rank_b ? rank_a < rank_b : member_owner_is_our_set(&book, a) && !member_owner_is_our_set(&book, b);
 }
 
-static struct admin_decision move_leader(const struct leave_facts *facts, const struct parts *parts)
+static struct admin_decision move_leader(const struct cluster_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *next = NULL;
@@ -107,7 +107,7 @@ static struct admin_decision move_leader(const struct leave_facts *facts, const 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         if (parts->goes[i] || member->is_learner || !facts->health.is_healthy[i] ||
-            !leave_is_caught_up(facts, member->id))
+            !cluster_is_caught_up(facts, member->id))
             continue;
         if (next == NULL || leads_better(facts, member, next))
             next = member;
@@ -118,7 +118,7 @@ static struct admin_decision move_leader(const struct leave_facts *facts, const 
 
 /* Learners go first, since they do not affect the quorum. Dead voters go next, since each counts against the quorum.
  * Once they are removed, the remaining voters can run the cluster alone. */
-static const struct member *choose(const struct leave_facts *facts, const struct parts *parts)
+static const struct member *choose(const struct cluster_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *dead = NULL, *living = NULL;
@@ -135,7 +135,7 @@ static const struct member *choose(const struct leave_facts *facts, const struct
     return dead != NULL ? dead : living;
 }
 
-struct admin_decision remove_member_decide(const struct leave_facts *facts, const struct member_id *targets,
+struct admin_decision remove_member_decide(const struct cluster_facts *facts, const struct member_id *targets,
                                            size_t target_count)
 {
     struct admin_decision objection = admin_objection(facts->view);
@@ -168,7 +168,7 @@ struct admin_decision remove_member_decide(const struct leave_facts *facts, cons
     return decided(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }
 
-struct remaining_voters remove_member_remaining_voters(const struct leave_facts *facts, struct member_id target)
+struct remaining_voters remove_member_remaining_voters(const struct cluster_facts *facts, struct member_id target)
 {
     const struct parts parts = partition(facts, &target, 1);
     size_t needed = quorum_size(parts.voters);

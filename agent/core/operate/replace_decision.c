@@ -9,13 +9,13 @@ static struct admin_decision decided(enum admin_action action, enum reason reaso
 
 static struct admin_decision refuse(enum reason reason) { return decided(ADMIN_REFUSE, reason, (struct member_id){0}); }
 
-static bool has_record(const struct leave_facts *cluster)
+static bool has_record(const struct cluster_facts *cluster)
 {
     return cluster->record->state == RECORD_CLUSTER &&
            cluster_id_equals(cluster->record->cluster, cluster->view->cluster);
 }
 
-const struct member *replace_member_of(const struct leave_facts *cluster, const char *pod)
+const struct member *replace_member_of(const struct cluster_facts *cluster, const char *pod)
 {
     if (cluster->view->live != LIVE_REACHABLE || !has_record(cluster))
         return NULL;
@@ -30,9 +30,9 @@ static bool is_wanted(const struct stateful_set_facts *set, const char *pod)
 }
 
 /* A pod writes its new member into the record only after it was added. Until then, that member could be this pod's. */
-static const struct member *unrecorded_member(const struct leave_facts *cluster, const char *pod)
+static const struct member *unrecorded_member(const struct cluster_facts *cluster, const char *pod)
 {
-    const struct member_owners owners = leave_member_owners(cluster);
+    const struct member_owners owners = cluster_member_owners(cluster);
     const struct member_list *list = &cluster->view->list;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -46,7 +46,7 @@ static const struct member *unrecorded_member(const struct leave_facts *cluster,
 }
 
 /* Otherwise the replacement would begin while another one has removed its member and not yet added the new one. */
-static bool every_pod_has_a_member(const struct leave_facts *cluster)
+static bool every_pod_has_a_member(const struct cluster_facts *cluster)
 {
     const struct set_record *record = cluster->record;
     int64_t count = 0;
@@ -58,7 +58,7 @@ static bool every_pod_has_a_member(const struct leave_facts *cluster)
 }
 
 /* A member whose pod was scaled away still looks healthy, but is about to stop. */
-static bool is_scaled_down(const struct leave_facts *cluster, struct member_id id)
+static bool is_scaled_down(const struct cluster_facts *cluster, struct member_id id)
 {
     const struct set_record *record = cluster->record;
 
@@ -71,7 +71,7 @@ static bool is_scaled_down(const struct leave_facts *cluster, struct member_id i
 
 /* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is
  * being replaced. */
-static const struct member *only_other_voter_if_remote(const struct leave_facts *cluster, struct member_id target)
+static const struct member *only_other_voter_if_remote(const struct cluster_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;
 
@@ -82,7 +82,7 @@ static const struct member *only_other_voter_if_remote(const struct leave_facts 
 }
 
 /* Removing a voter that works costs fault tolerance, and etcd adds no member while another voter is down. */
-static struct admin_decision object_to_healthy_voter(const struct leave_facts *cluster, struct member_id target)
+static struct admin_decision object_to_healthy_voter(const struct cluster_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;
     const struct member *remote = only_other_voter_if_remote(cluster, target);
@@ -90,8 +90,8 @@ static struct admin_decision object_to_healthy_voter(const struct leave_facts *c
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
         bool answers = cluster_view_find_endpoint(cluster->view, cluster->view->cluster, other->id) != NULL;
-        bool is_fit =
-            !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
+        bool is_fit = !other->is_learner && cluster->health.is_healthy[i] &&
+                      (!answers || cluster_is_caught_up(cluster, other->id));
         if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_down(cluster, other->id)))
             return decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
@@ -117,11 +117,11 @@ static bool is_another_corrupt(const struct cluster_view *view, struct member_id
     return has_alarm;
 }
 
-static struct admin_decision remove_voter(const struct leave_facts *cluster, const struct member *member)
+static struct admin_decision remove_voter(const struct cluster_facts *cluster, const struct member *member)
 {
     enum quorum_verdict verdict = quorum_judge_removal(cluster->view, &cluster->health, member->id);
     struct admin_decision objection = {0};
-    struct leave_facts leaving;
+    struct cluster_facts leaving;
     struct member_id next;
 
     if (verdict == QUORUM_LAST_VOTER)
@@ -138,14 +138,14 @@ static struct admin_decision remove_voter(const struct leave_facts *cluster, con
         return decided(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     leaving = *cluster;
     leaving.ours = member->id;
-    next = leave_choose_leader(&leaving);
+    next = cluster_choose_leader(&leaving);
     return member_id_is_known(next) ? admin_transfer_leader(cluster->view, REASON_HANDOVER_MOVE, next)
                                     : decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
 }
 
 static struct admin_decision next_step(const struct replace_facts *facts)
 {
-    const struct leave_facts *cluster = facts->cluster;
+    const struct cluster_facts *cluster = facts->cluster;
     struct admin_decision objection = admin_objection(cluster->view);
     const struct member *member = replace_member_of(cluster, facts->pod);
 

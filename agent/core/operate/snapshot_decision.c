@@ -21,26 +21,26 @@ static bool is_damaged(const struct snapshot_request *request, struct member_id 
     return false;
 }
 
-static bool is_in_sync_voter(const struct leave_facts *facts, const struct member *member)
+static bool is_in_sync_voter(const struct cluster_facts *facts, const struct member *member)
 {
     return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] &&
-           leave_is_caught_up(facts, member->id);
+           cluster_is_caught_up(facts, member->id);
 }
 
-static uint64_t applied(const struct leave_facts *facts, const struct member *member)
+static uint64_t applied(const struct cluster_facts *facts, const struct member *member)
 {
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(facts->view, facts->cluster, member->id);
     return endpoint != NULL ? endpoint->raft_applied_index : 0;
 }
 
-static bool is_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
+static bool is_better(const struct cluster_facts *facts, const struct member *a, const struct member *b)
 {
     if (member_id_equals(a->id, facts->leader) || member_id_equals(b->id, facts->leader))
         return member_id_equals(b->id, facts->leader);
     return applied(facts, a) > applied(facts, b);
 }
 
-bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member)
+bool snapshot_is_fit(const struct cluster_facts *facts, const struct member *member)
 {
     return is_in_sync_voter(facts, member) && !has_corrupt_alarm(facts->view);
 }
@@ -50,7 +50,7 @@ bool snapshot_overrides_alarm(const struct snapshot_request *request)
     return member_id_is_known(request->from) && !request->joins_series;
 }
 
-static struct admin_decision choose(const struct leave_facts *facts, const struct snapshot_request *request)
+static struct admin_decision choose(const struct cluster_facts *facts, const struct snapshot_request *request)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *best = NULL;
@@ -70,7 +70,7 @@ static struct admin_decision choose(const struct leave_facts *facts, const struc
                         : decided(ADMIN_READ, REASON_SNAPSHOT_READ, best->id);
 }
 
-struct admin_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request)
+struct admin_decision snapshot_decide(const struct cluster_facts *facts, const struct snapshot_request *request)
 {
     struct admin_decision objection = admin_objection(facts->view);
     struct member_id from = request->from;

@@ -5,7 +5,7 @@ static struct admin_decision decided(enum admin_action action, enum reason reaso
     return (struct admin_decision){.action = action, .reason = reason};
 }
 
-struct admin_decision transfer_leader_decide(const struct leave_facts *facts, struct member_id to)
+struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, struct member_id to)
 {
     struct admin_decision decision = admin_objection(facts->view);
     const struct member *next;
@@ -15,7 +15,7 @@ struct admin_decision transfer_leader_decide(const struct leave_facts *facts, st
     if (member_id_is_known(to) ? member_id_equals(facts->leader, to) : !member_id_equals(facts->leader, facts->ours))
         return decided(ADMIN_DONE, REASON_HANDOVER_DONE);
     if (!member_id_is_known(to))
-        to = leave_choose_leader(facts);
+        to = cluster_choose_leader(facts);
     if (!member_id_is_known(to))
         return decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT);
     next = member_list_find(&facts->view->list, to);
@@ -23,7 +23,7 @@ struct admin_decision transfer_leader_decide(const struct leave_facts *facts, st
         return decided(ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER);
     if (next->is_learner)
         return decided(ADMIN_REFUSE, REASON_HANDOVER_LEARNER);
-    if (!facts->health.is_healthy[next - facts->view->list.members] || !leave_is_caught_up(facts, to))
+    if (!facts->health.is_healthy[next - facts->view->list.members] || !cluster_is_caught_up(facts, to))
         return decided(ADMIN_WAIT, REASON_HANDOVER_NOT_FIT);
     return admin_transfer_leader(facts->view, REASON_HANDOVER_MOVE, to);
 }

@@ -15,12 +15,12 @@ static bool is_stable(const struct leader_site_facts *facts)
  * when it sees the new leader. */
 static int64_t required_stable_ms(const struct leader_site_facts *facts)
 {
-    const struct leave_facts *seen = facts->seen;
+    const struct cluster_facts *seen = facts->seen;
     int64_t delay_ms = LEADER_SITE_STABLE_MS;
 
     for (size_t i = 0; i < seen->view->list.count; i++) {
         struct member_id id = seen->view->list.members[i].id;
-        if (id.value < seen->ours.value && facts->told[i].wants_to_lead && leave_is_caught_up(seen, id))
+        if (id.value < seen->ours.value && facts->told[i].wants_to_lead && cluster_is_caught_up(seen, id))
             delay_ms += LEADER_SITE_STABLE_MS;
     }
     return delay_ms;
@@ -28,19 +28,18 @@ static int64_t required_stable_ms(const struct leader_site_facts *facts)
 
 enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts)
 {
-    const struct leave_facts *seen = facts->seen;
+    const struct cluster_facts *seen = facts->seen;
     const struct cluster_view *view = seen->view;
     const struct member *leader;
 
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, seen->cluster) ||
-        view->access != REASON_UNKNOWN)
+    if (!cluster_has_member_list(seen) || view->access != REASON_UNKNOWN)
         return LEADER_SITE_RETRY;
     leader = member_list_find(&view->list, seen->leader);
     if (leader == NULL || member_list_find(&view->list, seen->ours) == NULL)
         return LEADER_SITE_RETRY;
     if (member_id_equals(seen->leader, seen->ours) || facts->told[leader - view->list.members].wants_to_lead)
         return LEADER_SITE_KEEP; /* if two sites want the leadership, the current leader keeps it */
-    if (!is_stable(facts) || !leave_is_caught_up(seen, seen->ours))
+    if (!is_stable(facts) || !cluster_is_caught_up(seen, seen->ours))
         return LEADER_SITE_RETRY;
     if (!facts->told[leader - view->list.members].was_heard)
         return LEADER_SITE_UNREPORTED;

@@ -7,25 +7,24 @@ static bool must_remove_dead_first(const struct leave_facts *facts, const struct
 {
     bool may_pass;
 
-    if (facts->asked == LEAVE_ASKED_ADMIN || facts->set == NULL || facts->view == NULL ||
-        facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
+    if (facts->asked == LEAVE_ASKED_ADMIN || facts->cluster.set == NULL || !cluster_has_member_list(&facts->cluster) ||
         leave_objection(facts, &may_pass) != REASON_UNKNOWN)
         return false;
     return decision->reason == REASON_LEAVE_QUORUM ||
-           (stateful_set_wants_no_pods(facts->set) &&
+           (stateful_set_wants_no_pods(facts->cluster.set) &&
             (decision->action == LEAVE_REMOVE || decision->action == LEAVE_MOVE_LEADER));
 }
 
 struct member_id leave_choose_dead(const struct leave_facts *facts, const struct leave_decision *decision,
                                    int64_t *out_ordinal)
 {
-    const struct member_owners owners = leave_member_owners(facts);
+    const struct member_owners owners = cluster_member_owners(&facts->cluster);
 
     if (!must_remove_dead_first(facts, decision))
         return (struct member_id){0};
-    for (size_t i = 0; i < facts->view->list.count; i++) {
-        const struct member *member = &facts->view->list.members[i];
-        if (!facts->health.is_healthy[i] && !member_id_equals(member->id, facts->ours) &&
+    for (size_t i = 0; i < facts->cluster.view->list.count; i++) {
+        const struct member *member = &facts->cluster.view->list.members[i];
+        if (!facts->cluster.health.is_healthy[i] && !member_id_equals(member->id, facts->cluster.ours) &&
             member_owner_is_scaled_down(&owners, member, out_ordinal))
             return member->id;
     }
@@ -42,7 +41,7 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 
     if (!member_id_is_known(dead) || !is_gone || gauge == CONNECTIVITY_CONNECTED || facts->is_deadline_over)
         return nothing;
-    if (quorum_judge_removal(facts->view, &facts->health, dead) != QUORUM_ALLOWED)
+    if (quorum_judge_removal(facts->cluster.view, &facts->cluster.health, dead) != QUORUM_ALLOWED)
         return nothing;
     if (gauge != CONNECTIVITY_DISCONNECTED || facts->list_age_ms > LEAVE_LIST_FRESH_MS)
         return wait;

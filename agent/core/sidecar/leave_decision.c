@@ -41,7 +41,7 @@ static enum reason always_objection(const struct leave_facts *facts, bool *out_m
     return REASON_STAY_ETCD_RUNS;
 }
 
-static bool has_slot(const struct leave_facts *facts, int64_t ordinal)
+static bool has_slot(const struct cluster_facts *facts, int64_t ordinal)
 {
     for (size_t i = 0; i < facts->record->slot_count; i++)
         if (stateful_set_ordinal(facts->set->name, facts->record->slots[i].name) == ordinal)
@@ -55,17 +55,17 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
 {
     int64_t end;
 
-    if (facts->record->state != RECORD_CLUSTER || facts->set == NULL)
+    if (facts->cluster.record->state != RECORD_CLUSTER || facts->cluster.set == NULL)
         return false;
-    if (facts->set->answer == API_NOT_FOUND)
-        return has_slot(facts, facts->ordinal);
-    if (facts->set->created < 0 || facts->ordinal < facts->set->start)
+    if (facts->cluster.set->answer == API_NOT_FOUND)
+        return has_slot(&facts->cluster, facts->ordinal);
+    if (facts->cluster.set->created < 0 || facts->ordinal < facts->cluster.set->start)
         return false;
-    end = facts->set->start + facts->set->created;
+    end = facts->cluster.set->start + facts->cluster.set->created;
     if (end <= facts->ordinal)
         end = facts->ordinal + 1;
-    for (int64_t i = facts->set->start; i < end; i++)
-        if (!has_slot(facts, i))
+    for (int64_t i = facts->cluster.set->start; i < end; i++)
+        if (!has_slot(&facts->cluster, i))
             return false;
     return true;
 }
@@ -75,21 +75,24 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
  * read or written yet. Both wait, because STAY is final. */
 static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
-    const struct member_owners owners = leave_member_owners(facts);
+    const struct cluster_facts *cluster = &facts->cluster;
+    const struct member_owners owners = cluster_member_owners(cluster);
     size_t outside = 0, healthy = 0;
 
-    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE) {
+    if (cluster->view == NULL || cluster->view->live != LIVE_REACHABLE) {
         *out_may_pass = facts->outsiders_voted;
         return facts->outsiders_voted ? REASON_LEAVE_NO_QUORUM : REASON_STAY_PAUSED;
     }
-    for (size_t i = 0; i < facts->view->list.count; i++) {
-        const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner || member_id_equals(member->id, facts->ours) || member_owner_is_our_set(&owners, member))
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        if (member->is_learner || member_id_equals(member->id, cluster->ours) ||
+            member_owner_is_our_set(&owners, member))
             continue;
         outside++;
-        healthy += facts->health.is_healthy[i] ? 1 : 0;
+        healthy += cluster->health.is_healthy[i] ? 1 : 0;
     }
-    if (outside == 0 || facts->set == NULL || facts->record == NULL || facts->record->state == RECORD_NOT_CONFIGURED)
+    if (outside == 0 || cluster->set == NULL || cluster->record == NULL ||
+        cluster->record->state == RECORD_NOT_CONFIGURED)
         return REASON_STAY_PAUSED;
     *out_may_pass = true;
     if (!record_knows_all_pods(facts))
@@ -137,7 +140,7 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
 }
 
 /* There is no member to remove, for example because the sidecar is still waiting to join. */
-static bool has_never_joined(const struct leave_facts *facts)
+static bool has_never_joined(const struct cluster_facts *facts)
 {
     return !member_id_is_known(facts->ours) && facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
            facts->peer_urls != NULL && member_list_find_by_peer_url(&facts->view->list, facts->peer_urls) == NULL;
@@ -151,13 +154,13 @@ static struct leave_decision remove_ours(const struct leave_facts *facts, enum r
     if (facts->is_deadline_over && facts->removals_tried > 0)
         return decided(LEAVE_STAY, REASON_STAY_NOT_TAKEN);
     decision = decided(LEAVE_REMOVE, reason);
-    decision.target = facts->ours;
+    decision.target = facts->cluster.ours;
     return decision;
 }
 
-static bool has_learner_of_another_site(const struct leave_facts *facts)
+static bool has_learner_of_another_site(const struct cluster_facts *facts)
 {
-    const struct member_owners owners = leave_member_owners(facts);
+    const struct member_owners owners = cluster_member_owners(facts);
 
     for (size_t i = 0; facts->view != NULL && i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
@@ -176,8 +179,8 @@ static bool waits_for_joiners(const struct leave_facts *facts)
     if (facts->asked == LEAVE_ASKED_ADMIN || facts->proof != PROOF_WILL_NOT_RETURN ||
         facts->client_port_accepts == TRI_NO)
         return false;
-    return (facts->set != NULL && stateful_set_wants_others(facts->set, facts->ordinal)) || facts->has_other_sites ||
-           has_learner_of_another_site(facts);
+    return (facts->cluster.set != NULL && stateful_set_wants_others(facts->cluster.set, facts->ordinal)) ||
+           facts->has_other_sites || has_learner_of_another_site(&facts->cluster);
 }
 
 static struct leave_decision last_voter(const struct leave_facts *facts)
@@ -190,9 +193,10 @@ static struct leave_decision last_voter(const struct leave_facts *facts)
 /* The whole cluster is being deleted with its data, so no member remains that would miss our vote. */
 static bool whole_cluster_ends(const struct leave_facts *facts)
 {
-    return facts->asked != LEAVE_ASKED_ADMIN && facts->proof == PROOF_WILL_NOT_RETURN && facts->set != NULL &&
-           stateful_set_wants_no_pods(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER &&
-           !facts->record->has_others && !facts->outsiders_voted && !facts->has_other_sites;
+    return facts->asked != LEAVE_ASKED_ADMIN && facts->proof == PROOF_WILL_NOT_RETURN && facts->cluster.set != NULL &&
+           stateful_set_wants_no_pods(facts->cluster.set) && facts->cluster.record != NULL &&
+           facts->cluster.record->state == RECORD_CLUSTER && !facts->cluster.record->has_others &&
+           !facts->outsiders_voted && !facts->has_other_sites;
 }
 
 /* The remaining voters may stop right after our removal, and then no member list will ever confirm it. */
@@ -210,25 +214,25 @@ static struct leave_decision without_list(const struct leave_facts *facts)
 /* The second half: may the member list change now? */
 static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
+    const struct cluster_facts *cluster = &facts->cluster;
     struct leave_decision decision;
     const struct member *ours;
     struct member_id next;
 
-    if (has_never_joined(facts))
+    if (has_never_joined(cluster))
         return decided(LEAVE_STAY, REASON_STAY_NEVER_JOINED);
-    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
-        !cluster_id_equals(facts->view->cluster, facts->cluster) || !member_id_is_known(facts->ours))
+    if (!cluster_has_member_list(cluster) || !member_id_is_known(cluster->ours))
         return without_list(facts);
-    ours = member_list_find(&facts->view->list, facts->ours);
+    ours = member_list_find(&cluster->view->list, cluster->ours);
     if (ours == NULL)
         return decided(LEAVE_GONE, REASON_LEFT);
-    if (facts->view->access != REASON_UNKNOWN) /* we may read, but not change the membership */
-        return wait_or_stay(facts, facts->view->access);
+    if (cluster->view->access != REASON_UNKNOWN) /* we may read, but not change the membership */
+        return wait_or_stay(facts, cluster->view->access);
     if (facts->list_age_ms > LEAVE_LIST_FRESH_MS) /* the quorum rule needs a recent linearizable read */
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
-    switch (quorum_judge_removal(facts->view, &facts->health, facts->ours)) {
+    switch (quorum_judge_removal(cluster->view, &cluster->health, cluster->ours)) {
     case QUORUM_ALLOWED:
         break;
     case QUORUM_LAST_VOTER:
@@ -238,8 +242,8 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
     case QUORUM_UNKNOWN:
         return wait_or_stay(facts, REASON_LEAVE_QUORUM);
     }
-    next = leave_choose_leader(facts);
-    if (!facts->is_deadline_over && member_id_equals(facts->leader, facts->ours) && member_id_is_known(next) &&
+    next = cluster_choose_leader(cluster);
+    if (!facts->is_deadline_over && member_id_equals(cluster->leader, cluster->ours) && member_id_is_known(next) &&
         facts->leader_moves_tried < LEADER_MOVES_MAX) {
         decision = decided(LEAVE_MOVE_LEADER, REASON_LEAVE_MOVE_LEADER);
         decision.target = next;
@@ -249,11 +253,9 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
 }
 
 /* Also false if the member list is unknown. */
-static bool is_listed(const struct leave_facts *facts)
+static bool is_listed(const struct cluster_facts *facts)
 {
-    return facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
-           cluster_id_equals(facts->view->cluster, facts->cluster) &&
-           member_list_find(&facts->view->list, facts->ours) != NULL;
+    return cluster_has_member_list(facts) && member_list_find(&facts->view->list, facts->ours) != NULL;
 }
 
 bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over)
@@ -267,7 +269,22 @@ struct leave_decision leave_decide(const struct leave_facts *facts)
     enum reason objection = leave_objection(facts, &may_pass);
 
     if (objection == REASON_UNKNOWN ||
-        ((facts->removal_may_have_applied || facts->removal_was_acknowledged) && !is_listed(facts)))
+        ((facts->removal_may_have_applied || facts->removal_was_acknowledged) && !is_listed(&facts->cluster)))
         return decide_removal(facts);
     return may_pass ? wait_or_stay(facts, objection) : decided(LEAVE_STAY, objection);
+}
+
+/* --- the set and the member list ---------------------------------------------------------------------------------- */
+bool leave_was_last_of_set(const struct cluster_facts *facts)
+{
+    const struct member_owners owners = cluster_member_owners(facts);
+
+    if (facts->set == NULL || !stateful_set_wants_no_pods(facts->set) || !cluster_has_member_list(facts) ||
+        member_list_voter_count(&facts->view->list) == 0)
+        return false;
+    for (size_t i = 0; i < facts->view->list.count; i++)
+        if (member_id_equals(facts->view->list.members[i].id, facts->ours) ||
+            member_owner_is_our_set(&owners, &facts->view->list.members[i]))
+            return false;
+    return true;
 }

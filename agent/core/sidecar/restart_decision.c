@@ -11,7 +11,7 @@ static bool stops_after_us(const struct restart_facts *facts)
     const struct leave_facts *leave = facts->leave;
 
     if (leave->is_deadline_over || facts->set_wants_no_pods || leave->pod_is_deleted == TRI_NO ||
-        !member_id_is_known(leave->ours))
+        !member_id_is_known(leave->cluster.ours))
         return false;
     return leave->asked == LEAVE_ASKED_HOOK || (leave->asked == LEAVE_ASKED_HTTP && leave->pod_is_deleted == TRI_YES);
 }
@@ -19,7 +19,7 @@ static bool stops_after_us(const struct restart_facts *facts)
 /* With OrderedReady, a pod is created only when all lower ones are ready and none of them is terminating. */
 static bool is_ordered(const struct restart_facts *facts)
 {
-    const struct stateful_set_facts *set = facts->leave->set;
+    const struct stateful_set_facts *set = facts->leave->cluster.set;
     return set != NULL && set->answer == API_FOUND && set->is_ordered;
 }
 
@@ -38,7 +38,7 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
-    if (member_id_equals(facts->leave->view->list.members[index].id, facts->leave->ours))
+    if (member_id_equals(facts->leave->cluster.view->list.members[index].id, facts->leave->cluster.ours))
         return false;
     return !facts->health.is_healthy[index] ||
            ((pod->is_ending || pod->is_unread) &&
@@ -50,16 +50,16 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
 static bool all_our_pods_terminate(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member_list *list = &leave->view->list;
+    const struct member_list *list = &leave->cluster.view->list;
 
-    for (size_t i = 0; leave->record != NULL && i < list->count; i++) {
+    for (size_t i = 0; leave->cluster.record != NULL && i < list->count; i++) {
         const struct other_pod *pod = &facts->others[i];
         bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
-        if (!member_id_equals(list->members[i].id, leave->ours) &&
-            set_record_has_id(leave->record, list->members[i].id) && !pod->is_ending && !is_gone)
+        if (!member_id_equals(list->members[i].id, leave->cluster.ours) &&
+            set_record_has_id(leave->cluster.record, list->members[i].id) && !pod->is_ending && !is_gone)
             return false;
     }
-    return leave->record != NULL;
+    return leave->cluster.record != NULL;
 }
 
 /* Can this voter come back while our pod still exists? The length of its absence alone does not speak against that. */
@@ -79,10 +79,10 @@ static bool can_return(const struct restart_facts *facts, size_t index)
 static bool will_be_promoted(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member *member = &leave->view->list.members[index];
-    const struct member_owners owners = leave_member_owners(leave);
+    const struct member *member = &leave->cluster.view->list.members[index];
+    const struct member_owners owners = cluster_member_owners(&leave->cluster);
 
-    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_return(facts, index) &&
+    return member->is_learner && !member_id_equals(member->id, leave->cluster.ours) && can_return(facts, index) &&
            !member_owner_is_scaled_down(&owners, member, NULL);
 }
 
@@ -90,7 +90,7 @@ static size_t count_coming_learners(const struct restart_facts *facts)
 {
     size_t coming = 0;
 
-    for (size_t i = 0; i < facts->leave->view->list.count; i++)
+    for (size_t i = 0; i < facts->leave->cluster.view->list.count; i++)
         coming += will_be_promoted(facts, i) ? 1 : 0;
     return coming;
 }
@@ -100,15 +100,16 @@ static size_t count_coming_learners(const struct restart_facts *facts)
 bool restart_awaits_replacement(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
-    bool is_scaled_down = !leave->has_other_sites && leave->set != NULL && leave->set->answer == API_FOUND &&
-                          leave->set->replicas < FAULT_TOLERANT_VOTERS;
+    bool is_scaled_down = !leave->has_other_sites && leave->cluster.set != NULL &&
+                          leave->cluster.set->answer == API_FOUND &&
+                          leave->cluster.set->replicas < FAULT_TOLERANT_VOTERS;
 
     return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
 }
 
 bool restart_waits_for(const struct restart_facts *facts, size_t index)
 {
-    const struct member_list *list = &facts->leave->view->list;
+    const struct member_list *list = &facts->leave->cluster.view->list;
 
     if (list->members[index].is_learner)
         return will_be_promoted(facts, index) && member_list_voter_count(list) < FAULT_TOLERANT_VOTERS;
@@ -121,10 +122,10 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index)
 static int64_t restart_rank(const struct leave_facts *leave, const struct member *member)
 {
     enum { YET_TO_BE_ROLLED = 1 << 30 };
-    bool is_recorded = leave->record != NULL && leave->record->state == RECORD_CLUSTER;
-    int64_t ordinal = leave->set == NULL ? -1 : stateful_set_ordinal(leave->set->name, member->name);
+    bool is_recorded = leave->cluster.record != NULL && leave->cluster.record->state == RECORD_CLUSTER;
+    int64_t ordinal = leave->cluster.set == NULL ? -1 : stateful_set_ordinal(leave->cluster.set->name, member->name);
 
-    if (is_recorded && !set_record_has_id(leave->record, member->id))
+    if (is_recorded && !set_record_has_id(leave->cluster.record, member->id))
         return INT64_MAX;
     if (ordinal < 0 || leave->ordinal < 0)
         return INT64_MAX - 1;
@@ -134,21 +135,22 @@ static int64_t restart_rank(const struct leave_facts *leave, const struct member
 static bool can_lead(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member *member = &leave->view->list.members[index];
+    const struct member *member = &leave->cluster.view->list.members[index];
 
-    return !member->is_learner && !member_id_equals(member->id, leave->ours) && facts->health.is_healthy[index] &&
-           !facts->others[index].is_ending && leave_is_caught_up(leave, member->id);
+    return !member->is_learner && !member_id_equals(member->id, leave->cluster.ours) &&
+           facts->health.is_healthy[index] && !facts->others[index].is_ending &&
+           cluster_is_caught_up(&leave->cluster, member->id);
 }
 
 static bool is_better(const struct leave_facts *leave, const struct member *a, const struct member *b)
 {
-    size_t rank_a = leave_preference_rank(leave, a), rank_b = leave_preference_rank(leave, b);
+    size_t rank_a = cluster_preference_rank(&leave->cluster, a), rank_b = cluster_preference_rank(&leave->cluster, b);
     return rank_a != rank_b ? rank_a < rank_b : restart_rank(leave, a) < restart_rank(leave, b);
 }
 
 static struct member_id choose_leader(const struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->view->list;
+    const struct member_list *list = &facts->leave->cluster.view->list;
     const struct member *best = NULL;
 
     for (size_t i = 0; i < list->count; i++)
@@ -161,7 +163,7 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
 {
     struct member_id next = choose_leader(facts);
 
-    if (!member_id_equals(facts->leave->leader, facts->leave->ours) || !member_id_is_known(next) ||
+    if (!member_id_equals(facts->leave->cluster.leader, facts->leave->cluster.ours) || !member_id_is_known(next) ||
         facts->leave->leader_moves_tried >= LEADER_MOVES_MAX)
         return (struct restart_decision){0};
     return (struct restart_decision){
@@ -170,8 +172,8 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
 
 static struct restart_decision judge_voters(const struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->view->list;
-    const struct member *ours = member_list_find(list, facts->leave->ours);
+    const struct member_list *list = &facts->leave->cluster.view->list;
+    const struct member *ours = member_list_find(list, facts->leave->cluster.ours);
     struct restart_decision hold = {
         .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
     size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
@@ -200,11 +202,9 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
 
 struct restart_decision restart_decide(const struct restart_facts *facts)
 {
-    const struct cluster_view *view = facts->leave->view;
-
     if (!stops_after_us(facts))
         return (struct restart_decision){0};
-    if (view != NULL && view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, facts->leave->cluster))
+    if (cluster_has_member_list(&facts->leave->cluster))
         return judge_voters(facts);
     if (!facts->has_api || facts->without_quorum_ms < 0 || facts->without_quorum_ms >= RESTART_ELECTION_MS)
         return (struct restart_decision){0};

@@ -52,7 +52,7 @@ bool schedule_is_of_our_set(const struct set_record *record_or_null, struct memb
 
 static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
 
-static bool precedes_us(const struct leave_facts *cluster, const struct member *member)
+static bool precedes_us(const struct cluster_facts *cluster, const struct member *member)
 {
     if (member->is_learner || member_id_equals(member->id, cluster->ours) ||
         member_id_equals(member->id, cluster->leader) ||
@@ -63,7 +63,7 @@ static bool precedes_us(const struct leave_facts *cluster, const struct member *
 
 /* Returns the head start that this member has over us. An unresponsive member gets a short one, because it may be alive
  * and only its client URL unreachable from here. Otherwise all members would start at once. */
-static int64_t head_start_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
+static int64_t head_start_ms(const struct cluster_facts *cluster, const struct member *member, int64_t every_ms)
 {
     if (!precedes_us(cluster, member))
         return 0;
@@ -92,7 +92,7 @@ static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum
 
 struct schedule_decision schedule_decide(const struct schedule_facts *facts)
 {
-    const struct leave_facts *cluster = facts->cluster;
+    const struct cluster_facts *cluster = facts->cluster;
     const struct member_list *list = &cluster->view->list;
     const struct member *ours = cluster->view->live == LIVE_REACHABLE ? member_list_find(list, cluster->ours) : NULL;
     int64_t begins_ms = 0;

@@ -5,7 +5,7 @@
 #define USHER_OPERATE_ADMIN_H
 
 #include "usher/core/operate/defrag_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 #include "usher/join/usher.h"
 
 enum { ADMIN_TEXT_BYTES = 1024 };
@@ -13,9 +13,9 @@ enum { ADMIN_TEXT_BYTES = 1024 };
 struct admin_command {
     const struct settings *settings; /* its positional arguments name the command's targets */
     const struct world *world;
-    struct usher usher;       /* its view is from the last poll of all members */
-    struct leave_facts facts; /* from that poll: the input for leadership and removal decisions */
-    size_t whom_count;        /* the members that the arguments name; an ID need not be in the member list */
+    struct usher usher;         /* its view is from the last poll of all members */
+    struct cluster_facts facts; /* from that poll: the input for leadership and removal decisions */
+    size_t whom_count;          /* the members that the arguments name; an ID need not be in the member list */
     struct member_id whom[ADMIN_ARGUMENTS_MAX];
     bool was_checked;            /* all targets were resolved, and the command's check passed */
     bool is_retry;               /* this step is a retry, and is not announced again */

@@ -4,7 +4,7 @@
 #define USHER_CORE_DEFRAG_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 /* What this run has done so far. Zeroed = nothing. */
 struct defrag_progress {
@@ -19,8 +19,8 @@ struct defrag_progress {
 };
 
 struct defrag_facts {
-    const struct leave_facts *seen; /* only view, health, cluster, leader, record and preferences are used */
-    bool drops_history;             /* compact all revisions except the last `keep` */
+    const struct cluster_facts *seen; /* only view, health, cluster, leader, record and preferences are used */
+    bool drops_history;               /* compact all revisions except the last `keep` */
     uint64_t keep;
     const struct defrag_progress *progress;
     const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */

@@ -6,7 +6,7 @@
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/operate/admin_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 /* The StatefulSet of one site; -1 = unknown. */
 struct migrate_site {
@@ -16,9 +16,9 @@ struct migrate_site {
 };
 
 struct migrate_facts {
-    const struct leave_facts *seen;  /* view (with every member queried), health and leader */
-    const struct set_record *record; /* of the set in which this command runs; identifies its members */
-    bool we_are_source;              /* that set is the source, as in a rollback */
+    const struct cluster_facts *seen; /* view (with every member queried), health and leader */
+    const struct set_record *record;  /* of the set in which this command runs; identifies its members */
+    bool we_are_source;               /* that set is the source, as in a rollback */
     struct migrate_site source, target;
     /* The source's pods that are ready, or that its StatefulSet wants and will recreate, as "NAME/ADDRESS,..."; NULL =
      * unknown. The member of such a pod is never removed as dead. */

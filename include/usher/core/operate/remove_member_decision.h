@@ -6,7 +6,7 @@
 #define USHER_CORE_REMOVE_MEMBER_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 struct remove_member_facts {
     const struct cluster_view *view; /* must have a member list */
@@ -28,13 +28,13 @@ enum reason remove_member_objection(const struct remove_member_facts *facts, siz
 
 /* Returns the next step for those of `targets` that are still listed, so an interrupted run can resume with the same
  * IDs. Uses only view, health, cluster, leader, record and preferences of `facts`. */
-struct admin_decision remove_member_decide(const struct leave_facts *facts, const struct member_id *targets,
+struct admin_decision remove_member_decide(const struct cluster_facts *facts, const struct member_id *targets,
                                            size_t target_count);
 
 /* The number of voters after `target` is removed, and how many of them may then fail. */
 struct remaining_voters {
     size_t voters, may_fail;
 };
-struct remaining_voters remove_member_remaining_voters(const struct leave_facts *facts, struct member_id target);
+struct remaining_voters remove_member_remaining_voters(const struct cluster_facts *facts, struct member_id target);
 
 #endif

@@ -5,11 +5,11 @@
 #define USHER_CORE_REPLACE_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 struct replace_facts {
     /* view, health, leader, record, set, peer_urls and preferences; none may be NULL */
-    const struct leave_facts *cluster;
+    const struct cluster_facts *cluster;
     const char *pod;
     bool may_rejoin;
     bool holds_lock;            /* the maintenance lock, taken before `cluster` was polled */
@@ -17,7 +17,7 @@ struct replace_facts {
 };
 
 /* The listed member that the set record gives to the pod. NULL if there is none, or no linearizable read. */
-const struct member *replace_member_of(const struct leave_facts *cluster, const char *pod);
+const struct member *replace_member_of(const struct cluster_facts *cluster, const char *pod);
 
 /* DONE, WAIT, REFUSE, LOCK, MOVE_LEADER or REMOVE. The target of a refusal is the member that it is about. */
 struct admin_decision replace_decide(const struct replace_facts *facts);

@@ -4,7 +4,7 @@
 #define USHER_CORE_SNAPSHOT_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 struct snapshot_request {
     struct member_id from; /* 0 = any member */
@@ -15,11 +15,11 @@ struct snapshot_request {
 
 /* Returns ADMIN_READ from `from` or, if that is 0, from the voter with the highest applied index. The leader is chosen
  * only if no other voter qualifies. Without a quorum, only an explicitly named member is read. */
-struct admin_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request);
+struct admin_decision snapshot_decide(const struct cluster_facts *facts, const struct snapshot_request *request);
 /* May it be taken during a CORRUPT alarm? The alarm can name the wrong member, so only a deliberate copy is allowed:
  * from a named member, to a named file or object. */
 bool snapshot_overrides_alarm(const struct snapshot_request *request);
 /* True for a healthy voter that has caught up, while no CORRUPT alarm is active. */
-bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member);
+bool snapshot_is_fit(const struct cluster_facts *facts, const struct member *member);
 
 #endif

@@ -4,7 +4,7 @@
 #ifndef USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 #define USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 enum {
     DAY_MINUTES = 24 * 60,
@@ -20,7 +20,7 @@ struct day_span {
 };
 
 struct defrag_schedule_facts {
-    const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
+    const struct cluster_facts *cluster; /* from a poll of all members, with their health and progress */
     struct day_span span;
     int minute;                /* the current minute of the day */
     int64_t leader_for_ms;     /* how long the local etcd has been leader; -1 = it is not */

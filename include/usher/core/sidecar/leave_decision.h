@@ -9,8 +9,7 @@
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/reasons/reason.h"
-#include "usher/core/sidecar/member_owner.h"
-#include "usher/core/sidecar/quorum.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 enum leave_policy { LEAVE_UNKNOWN = 0, LEAVE_PROVEN, LEAVE_ALWAYS, LEAVE_ASKED, LEAVE_NEVER };
 
@@ -31,9 +30,8 @@ enum leave_proof {
     PROOF_PAUSED,          /* replicas is 0, or the StatefulSet is deleted: the volumes remain */
 };
 
-enum { LEADER_PREFERENCES_MAX = 16 };
-
 struct leave_facts {
+    struct cluster_facts cluster;
     enum leave_policy policy;
     enum leave_asked asked;
     enum leave_proof proof;
@@ -41,18 +39,8 @@ struct leave_facts {
     enum tri pod_is_deleted;      /* the API shows our deletionTimestamp */
     enum tri client_port_accepts; /* our etcd's */
     bool is_deadline_over;
-    const struct cluster_view *view; /* NULL = not polled; decisions need LIVE_REACHABLE for our cluster */
-    struct quorum_health health;
-    struct member_id ours;
-    struct cluster_id cluster;
-    struct member_id leader;              /* as reported by the serving members; 0 = unknown */
-    const struct set_record *record;      /* NULL or unreadable: no member is known to be of our set */
-    const struct stateful_set_facts *set; /* ours; NULL or not API_FOUND = unknown */
-    int64_t ordinal;                      /* our pod's */
-    const struct url_list *peer_urls;     /* ours */
-    size_t preference_count;
-    char preferences[LEADER_PREFERENCES_MAX][NAME_BYTES]; /* member names or hex IDs, best first */
-    unsigned leader_moves_tried, removals_tried;          /* for this request */
+    int64_t ordinal;                             /* our pod's */
+    unsigned leader_moves_tried, removals_tried; /* for this request */
     /* One of those removals may have been applied. Whatever the API reports now, only a member list that contains us
      * proves that we stay. */
     bool removal_may_have_applied;
@@ -92,16 +80,6 @@ struct leave_decision leave_decide(const struct leave_facts *facts);
  * only at the deadline. */
 enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass);
 
-/* Returns the best successor as leader, or 0 if no voter is healthy and caught up. Skips members that were scaled down,
- * which would have to transfer the leadership again. */
-struct member_id leave_choose_leader(const struct leave_facts *facts);
-
-/* True if the member serves, and its applied index is within CAUGHT_UP_ENTRIES of the leader's Raft index. */
-bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id);
-
-/* Returns the member's position in --leader-preference, or preference_count if it is not listed. */
-size_t leave_preference_rank(const struct leave_facts *facts, const struct member *member);
-
 /* Returns a peer that is down and also scaled down, and must be removed first: either we cannot leave otherwise, or no
  * member of our set remains to remove it later. Stores its pod's ordinal in *out_ordinal. Returns 0 if there is none,
  * or if `decision` needs none. */
@@ -116,22 +94,13 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 
 /* True if, after our leave, the set has migrated away: it has no member in the list and wants no pods, and other voters
  * keep the cluster running. */
-bool leave_was_last_of_set(const struct leave_facts *facts);
-
-/* Corrects the learner flags in the view's list. etcd 3.6 and later may list members that an older version promoted as
- * learners, so a member counts as a learner only if its own status agrees. A member that serves is a voter. Our own
- * entry needs the confirmation of the local etcd. Once one entry is wrong, unresponsive members count as voters too.
- * Members that never started stay as listed. */
-void leave_correct_learner_flags(struct cluster_view *view, struct member_id ours);
-
-/* Returns the facts that identify the members of our set. The result borrows from `facts`. */
-struct member_owners leave_member_owners(const struct leave_facts *facts);
+bool leave_was_last_of_set(const struct cluster_facts *facts);
 
 /* An election finishes within this time, even between distant regions. */
 enum { ELECTION_OVER_MS = 10 * 1000 };
 
-/* LEAVE_LIST_FRESH_MS covers a whole poll (TURN_LOOK_MS). Otherwise no member could leave where every poll runs into
- * its timeout. */
-enum { LEAVE_LIST_FRESH_MS = 3000, LEAVE_AGAIN_MS = 200, LEADER_MOVES_MAX = 3, CAUGHT_UP_ENTRIES = 1000 };
+/* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Otherwise no member could leave where every poll runs
+ * into its timeout. */
+enum { LEAVE_LIST_FRESH_MS = 3000, LEAVE_AGAIN_MS = 200, LEADER_MOVES_MAX = 3 };
 
 #endif

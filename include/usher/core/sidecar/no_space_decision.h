@@ -5,7 +5,7 @@
 #ifndef USHER_CORE_NO_SPACE_DECISION_H
 #define USHER_CORE_NO_SPACE_DECISION_H
 
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 enum {
     /* Minimum time between recoveries, successful or not. One that does not last only pauses every member. */
@@ -15,12 +15,12 @@ enum {
 };
 
 struct no_space_facts {
-    const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
-    int64_t quota_bytes[MEMBERS_MAX];  /* by index in the view's list; 0 = unknown */
-    bool snapshot_in_progress;         /* a member is streaming a snapshot */
-    int64_t leader_for_ms;             /* how long the local etcd has been leader */
-    int64_t since_defrag_ms;           /* since this sidecar last started a defragmentation; -1 = never */
-    int64_t since_disarm_ms;           /* since it last disarmed an alarm; -1 = never */
+    const struct cluster_facts *cluster; /* from a poll of all members, with their health and progress */
+    int64_t quota_bytes[MEMBERS_MAX];    /* by index in the view's list; 0 = unknown */
+    bool snapshot_in_progress;           /* a member is streaming a snapshot */
+    int64_t leader_for_ms;               /* how long the local etcd has been leader */
+    int64_t since_defrag_ms;             /* since this sidecar last started a defragmentation; -1 = never */
+    int64_t since_disarm_ms;             /* since it last disarmed an alarm; -1 = never */
 };
 
 enum no_space_action {

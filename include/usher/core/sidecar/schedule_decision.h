@@ -6,7 +6,7 @@
 #define USHER_CORE_SCHEDULE_DECISION_H
 
 #include "usher/core/cluster/taken_snapshot.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 enum {
     SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
@@ -16,7 +16,7 @@ enum {
 };
 
 struct schedule_facts {
-    const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
+    const struct cluster_facts *cluster; /* from a poll of all members, with their health and progress */
     int64_t every_ms;
     int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
     bool another_in_progress;           /* another sidecar reports that it is taking a snapshot */

@@ -1,22 +1,25 @@
-/* What a leaving member needs to know about its peers: which one can lead, and whether any of our set remain. Dead
- * peers are handled in leave_dead.c. */
+#include "usher/core/sidecar/cluster_facts.h"
+
 #include <string.h>
 
-#include "usher/core/sidecar/leave_decision.h"
+bool cluster_has_member_list(const struct cluster_facts *facts)
+{
+    return facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
+           cluster_id_equals(facts->view->cluster, facts->cluster);
+}
 
-struct member_owners leave_member_owners(const struct leave_facts *facts)
+struct member_owners cluster_member_owners(const struct cluster_facts *facts)
 {
     return (struct member_owners){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
 }
 
-/* --- the next leader ---------------------------------------------------------------------------------------------- */
 static bool is_preferred(const char *preference, const struct member *member)
 {
     uint64_t id;
     return strcmp(preference, member->name) == 0 || (id_from_hex(preference, &id) && id == member->id.value);
 }
 
-size_t leave_preference_rank(const struct leave_facts *facts, const struct member *member)
+size_t cluster_preference_rank(const struct cluster_facts *facts, const struct member *member)
 {
     for (size_t i = 0; i < facts->preference_count; i++)
         if (is_preferred(facts->preferences[i], member))
@@ -35,10 +38,10 @@ static int64_t ordinal_of(const struct member *member)
 
 /* True if `a` is the better leader. Compares by preference, then favours members outside our set (which are likely to
  * stay), then low ordinals. */
-static bool is_better(const struct leave_facts *facts, const struct member_owners *owners, const struct member *a,
+static bool is_better(const struct cluster_facts *facts, const struct member_owners *owners, const struct member *a,
                       const struct member *b)
 {
-    size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
+    size_t rank_a = cluster_preference_rank(facts, a), rank_b = cluster_preference_rank(facts, b);
 
     if (rank_a != rank_b)
         return rank_a < rank_b;
@@ -47,7 +50,7 @@ static bool is_better(const struct leave_facts *facts, const struct member_owner
     return ordinal_of(a) < ordinal_of(b);
 }
 
-bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
+bool cluster_is_caught_up(const struct cluster_facts *facts, struct member_id id)
 {
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(facts->view, facts->cluster, id);
     const struct endpoint_view *leader = cluster_view_find_endpoint(facts->view, facts->cluster, facts->leader);
@@ -57,15 +60,15 @@ bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
     return leader == NULL || endpoint->raft_applied_index + CAUGHT_UP_ENTRIES >= leader->raft_index;
 }
 
-struct member_id leave_choose_leader(const struct leave_facts *facts)
+struct member_id cluster_choose_leader(const struct cluster_facts *facts)
 {
-    const struct member_owners owners = leave_member_owners(facts);
+    const struct member_owners owners = cluster_member_owners(facts);
     const struct member *best = NULL;
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) ||
-            !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id) ||
+            !facts->health.is_healthy[i] || !cluster_is_caught_up(facts, member->id) ||
             member_owner_is_scaled_down(&owners, member, NULL))
             continue;
         if (best == NULL || is_better(facts, &owners, member, best))
@@ -74,23 +77,7 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
     return best == NULL ? (struct member_id){0} : best->id;
 }
 
-/* --- the set and the member list ---------------------------------------------------------------------------------- */
-bool leave_was_last_of_set(const struct leave_facts *facts)
-{
-    const struct member_owners owners = leave_member_owners(facts);
-
-    if (facts->set == NULL || !stateful_set_wants_no_pods(facts->set) || facts->view == NULL ||
-        facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
-        member_list_voter_count(&facts->view->list) == 0)
-        return false;
-    for (size_t i = 0; i < facts->view->list.count; i++)
-        if (member_id_equals(facts->view->list.members[i].id, facts->ours) ||
-            member_owner_is_our_set(&owners, &facts->view->list.members[i]))
-            return false;
-    return true;
-}
-
-void leave_correct_learner_flags(struct cluster_view *view, struct member_id ours)
+void cluster_correct_learner_flags(struct cluster_view *view, struct member_id ours)
 {
     bool is_wrong = false;
 
