@@ -103,7 +103,7 @@ static void apply(const struct setting *setting, struct settings *settings, cons
     struct usher_error allowed = {0};
     const char *cause;
 
-    if (setting->parse(settings, value, &allowed))
+    if (setting_value_parse(&setting->value, value, settings, &allowed))
         return;
     cause = stray_character_hint(value);
     settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source,

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+enum { ENTRY_BYTES = SETTING_TEXT_BYTES + 1 }; /* one more, so that an overlong entry can be detected */
+
 bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_error *err)
 {
     size_t length = strlen(text);
@@ -23,6 +25,27 @@ bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_erro
         return usher_error_set(err, "valid UTF-8");
     memcpy(out, text, length + 1);
     return true;
+}
+
+bool parse_directory(const char *text, char *out, size_t out_bytes, struct usher_error *err)
+{
+    if (text[0] != '/')
+        return usher_error_set(err, "an absolute path");
+    if (!parse_text(text, out, out_bytes, err))
+        return false;
+    for (size_t length = strlen(out); length > 1 && out[length - 1] == '/'; length--)
+        out[length - 1] = '\0';
+    return true;
+}
+
+/* Drops surrounding whitespace, such as the newline of a value that came from a file. */
+static void copy_trimmed(const char *text, size_t length, const char *blanks, char *out, size_t out_bytes)
+{
+    for (; length > 0 && strchr(blanks, text[0]) != NULL; length--)
+        text++;
+    while (length > 0 && strchr(blanks, text[length - 1]) != NULL)
+        length--;
+    snprintf(out, out_bytes, "%.*s", (int)length, text);
 }
 
 bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_error *err)
@@ -89,114 +112,137 @@ bool url_is_valid(const char *url)
     return host.start[0] != '[' && memchr(host.start, ':', host.length) == NULL;
 }
 
-/* Splits at commas; blanks around an entry are dropped, empty entries skipped. */
-bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self,
-                struct usher_error *err)
+/* Copies the next entry of a comma-separated list, without surrounding blanks, and advances *list. Skips empty entries,
+ * and returns false at the end. */
+static bool next_entry(const char **list, char out[ENTRY_BYTES])
 {
-    while (*text != '\0') {
-        size_t length = strcspn(text, ",");
-        const char *from = text, *to = text + length;
-        char entry[SETTING_TEXT_BYTES];
+    size_t length;
 
-        text += length + (text[length] == ',' ? 1 : 0);
-        while (from < to && (*from == ' ' || *from == '\t'))
-            from++;
-        while (to > from && (to[-1] == ' ' || to[-1] == '\t'))
-            to--;
-        if (from == to)
-            continue;
-        if ((size_t)(to - from) >= sizeof entry)
-            return usher_error_set(err, "entries of at most %d bytes", SETTING_TEXT_BYTES - 1);
-        memcpy(entry, from, (size_t)(to - from));
-        entry[to - from] = '\0';
-        if (!add(self, entry, err))
-            return false;
-    }
-    return true;
+    *list += strspn(*list, ", \t");
+    length = strcspn(*list, ",");
+    copy_trimmed(*list, length, " \t", out, ENTRY_BYTES);
+    *list += length;
+    return length > 0;
+}
+
+static bool check_entry_length(const char *entry, struct usher_error *err)
+{
+    return strlen(entry) < SETTING_TEXT_BYTES ||
+           usher_error_set(err, "entries of at most %d bytes", SETTING_TEXT_BYTES - 1);
 }
 
 /* Drops a trailing slash: etcd rejects any path, even "/", and would not recognize the URL. */
-static bool add_url(void *self, const char *entry, struct usher_error *err)
-{
-    struct url_list *list = self;
-    size_t length = strlen(entry);
-
-    if (!url_is_valid(entry) || strlen(entry) >= URL_BYTES)
-        return usher_error_set(err, "URLs of the form http(s)://HOST:PORT");
-    if (list->count >= MEMBER_URLS_MAX)
-        return usher_error_set(err, "at most %d URLs", MEMBER_URLS_MAX);
-    length -= entry[length - 1] == '/' ? 1 : 0;
-    memcpy(list->url[list->count], entry, length);
-    list->url[list->count++][length] = '\0';
-    return true;
-}
-
 bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
 {
     struct url_list list = {0};
+    char entry[ENTRY_BYTES];
 
-    if (!split_list(text, add_url, &list, err))
-        return false;
+    while (next_entry(&text, entry)) {
+        size_t length = strlen(entry);
+        if (!check_entry_length(entry, err))
+            return false;
+        if (!url_is_valid(entry) || length >= URL_BYTES)
+            return usher_error_set(err, "URLs of the form http(s)://HOST:PORT");
+        if (list.count >= MEMBER_URLS_MAX)
+            return usher_error_set(err, "at most %d URLs", MEMBER_URLS_MAX);
+        memcpy(list.url[list.count++], entry, entry[length - 1] == '/' ? length - 1 : length);
+    }
     if (list.count == 0)
         return usher_error_set(err, "at least one URL");
     *out = list;
     return true;
 }
 
-/* Accepts NAME:PORT. */
-static bool is_name_and_port(const char *text)
+static bool is_endpoint(const char *entry)
 {
-    struct url_parts parts = url_split(text);
-    return parts.scheme.length == 0 && parts.path[0] == '\0' && parts.port > 0 &&
-           is_host_text(parts.host.start, parts.host.length);
+    if (strncmp(entry, "dns:", 4) == 0) {
+        struct url_parts parts = url_split(entry + 4);
+        return parts.scheme.length == 0 && parts.path[0] == '\0' && parts.port > 0 &&
+               is_host_text(parts.host.start, parts.host.length);
+    }
+    if (strncmp(entry, "srv:", 4) == 0)
+        return is_host_text(entry + 4, strlen(entry + 4));
+    return url_is_valid(entry);
 }
 
-struct endpoints {
-    size_t count;
-    char (*texts)[URL_BYTES];
-};
-
-static bool add_endpoint(void *self, const char *entry, struct usher_error *err)
+bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *count, struct usher_error *err)
 {
-    struct endpoints *endpoints = self;
-    bool is_dns = strncmp(entry, "dns:", 4) == 0, is_srv = strncmp(entry, "srv:", 4) == 0;
+    char entry[ENTRY_BYTES];
 
-    if (strlen(entry) >= URL_BYTES || (is_dns && !is_name_and_port(entry + 4)) ||
-        (is_srv && !is_host_text(entry + 4, strlen(entry + 4))) || (!is_dns && !is_srv && !url_is_valid(entry)))
-        return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN");
-    if (endpoints->count >= ENDPOINT_TEXTS_MAX)
-        return usher_error_set(err, "at most %d entries", ENDPOINT_TEXTS_MAX);
-    memcpy(endpoints->texts[endpoints->count++], entry, strlen(entry) + 1);
+    while (next_entry(&text, entry)) {
+        if (!check_entry_length(entry, err))
+            return false;
+        if (strlen(entry) >= URL_BYTES || !is_endpoint(entry))
+            return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN");
+        if (*count >= ENDPOINT_TEXTS_MAX)
+            return usher_error_set(err, "at most %d entries", ENDPOINT_TEXTS_MAX);
+        memcpy(endpoints[(*count)++], entry, strlen(entry) + 1);
+    }
     return true;
 }
 
-bool parse_endpoints(const char *text, char (*out_texts)[URL_BYTES], size_t *out_count, struct usher_error *err)
+bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t *count, struct usher_error *err)
 {
-    struct endpoints endpoints = {.texts = out_texts};
+    char entry[ENTRY_BYTES];
 
-    if (!split_list(text, add_endpoint, &endpoints, err))
-        return false;
-    *out_count = endpoints.count;
+    while (next_entry(&text, entry)) {
+        if (!check_entry_length(entry, err))
+            return false;
+        if (*count >= max)
+            return usher_error_set(err, "at most %zu members", max);
+        if (!parse_text(entry, names[(*count)++], NAME_BYTES, err))
+            return false;
+    }
     return true;
 }
 
-bool parse_word(const char *text, const struct word_value *words, size_t count, int *out, struct usher_error *err)
+static bool parse_choice(const char *text, const struct choice *choices, unsigned *out, struct usher_error *err)
 {
     char allowed[256] = "";
 
-    for (size_t i = 0; i < count; i++) {
-        size_t used = strlen(allowed);
-        if (strcasecmp(text, words[i].word) == 0) { /* also True or ALWAYS, as users and YAML write them */
-            *out = words[i].value;
+    for (const struct choice *choice = choices; choice->name != NULL; choice++) {
+        if (strcasecmp(text, choice->name) == 0) { /* also True or ALWAYS, as users and YAML write them */
+            *out = choice->value;
             return true;
         }
-        snprintf(allowed + used, sizeof allowed - used, "%s%s",
-                 i == 0           ? ""
-                 : i + 1 == count ? " or "
-                                  : ", ",
-                 words[i].word);
+        text_append(allowed, sizeof allowed, choice[1].name != NULL ? ", " : " or ", "%s", choice->name);
     }
     return usher_error_set(err, "%s", allowed);
+}
+
+bool setting_value_parse(const struct setting_value *value, const char *text, struct settings *settings,
+                         struct usher_error *err)
+{
+    void *field = (char *)settings + value->offset;
+    unsigned choice = 0;
+
+    switch (value->kind) {
+    case VALUE_TEXT:
+        return parse_text(text, field, value->bytes, err);
+    case VALUE_TRIMMED_TEXT:
+        copy_trimmed(text, strlen(text), " \t\r\n", field, value->bytes);
+        return true;
+    case VALUE_DIRECTORY:
+        return parse_directory(text, field, value->bytes, err);
+    case VALUE_URLS:
+        return parse_urls(text, field, err);
+    case VALUE_DURATION:
+        return duration_parse(text, field, err);
+    case VALUE_NUMBER:
+        return parse_unsigned(text, value->max, field, err);
+    case VALUE_ENUM:
+        return parse_choice(text, value->choices, field, err);
+    case VALUE_BOOL:
+        if (!parse_choice(text, value->choices, &choice, err))
+            return false;
+        *(bool *)field = choice != 0;
+        return true;
+    case VALUE_CUSTOM:
+        return value->parse(settings, text, err);
+    case VALUE_UNKNOWN:
+        break;
+    }
+    return false;
 }
 
 void settings_problem(struct usher_error *problems, const char *format, ...)

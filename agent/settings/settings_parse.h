@@ -5,52 +5,82 @@
 
 #include "usher/settings/settings.h"
 
-struct word_value {
-    const char *word;
-    int value;
-};
-
 bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_error *err);
+bool parse_directory(const char *text, char *out, size_t out_bytes, struct usher_error *err);
 bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_error *err);
 bool parse_urls(const char *text, struct url_list *out, struct usher_error *err);
-bool parse_endpoints(const char *text, char (*out_texts)[URL_BYTES], size_t *out_count, struct usher_error *err);
-bool parse_word(const char *text, const struct word_value *words, size_t count, int *out, struct usher_error *err);
-bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self,
-                struct usher_error *err);
+/* These two append the entries of a comma-separated list, and add their number to *count. */
+bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *count, struct usher_error *err);
+bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t *count, struct usher_error *err);
 bool url_is_valid(const char *url);
 
 enum {
-    FOR_INIT = 1,
-    FOR_SIDECAR = 2,
-    FOR_CLIENT = 4, /* clients of the sidecar: status, leave */
-    FOR_STATUS = 8,
-    FOR_ADMIN = 16,  /* admin commands that change the cluster, such as transfer-leader */
-    FOR_READER = 32, /* read-only admin commands: snapshot, verify */
-    FOR_PREFLIGHT = 256,
-    FOR_ARCHIVES = 512,
-    FOR_RESTORE = 1 << 20,
-    FOR_REMOVE_MEMBER = 64,
-    FOR_MIGRATE = 128,
-    FOR_DEFRAG = 1024,
-    FOR_SNAPSHOT = 2048,
-    FOR_RESCUE = 4096,
-    FOR_IMPORT = 8192,
-    FOR_VERIFY = 1 << 17,
-    FOR_REPLACE = 1 << 24,
-    FOR_SECRETS = 1 << 25,
+    FOR_INIT = 1 << 0,
+    FOR_SIDECAR = 1 << 1,
+    FOR_CLIENT = 1 << 2, /* clients of the sidecar: status, leave */
+    FOR_STATUS = 1 << 3,
+    FOR_ADMIN = 1 << 4,  /* admin commands that change the cluster, such as transfer-leader */
+    FOR_READER = 1 << 5, /* read-only admin commands: snapshot, verify */
+    FOR_PREFLIGHT = 1 << 6,
+    FOR_ARCHIVES = 1 << 7,
+    FOR_RESTORE = 1 << 8,
+    FOR_REMOVE_MEMBER = 1 << 9,
+    FOR_MIGRATE = 1 << 10,
+    FOR_DEFRAG = 1 << 11,
+    FOR_SNAPSHOT = 1 << 12,
+    FOR_RESCUE = 1 << 13,
+    FOR_IMPORT = 1 << 14,
+    FOR_VERIFY = 1 << 15,
+    FOR_REPLACE = 1 << 16,
+    FOR_SECRETS = 1 << 17,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
     /* Commands that need to know the local StatefulSet. */
     FOR_SET = FOR_AGENT | FOR_REMOVE_MEMBER | FOR_MIGRATE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
-    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* commands that write or read snapshots in S3 */
+    FOR_VOLUME = FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES, /* commands that read the data directory */
+    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT,                 /* commands that write or read snapshots in S3 */
+    /* Commands that can print their result as JSON. */
+    FOR_REPORT = FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE |
+                 FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE,
     FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS,
 };
+
+enum value_kind {
+    VALUE_UNKNOWN = 0,
+    VALUE_TEXT,
+    VALUE_TRIMMED_TEXT, /* validated only when it is used: another program's variable must not stop a member */
+    VALUE_DIRECTORY,
+    VALUE_URLS,
+    VALUE_DURATION,
+    VALUE_NUMBER,
+    VALUE_ENUM,
+    VALUE_BOOL,
+    VALUE_CUSTOM,
+};
+
+struct choice {
+    const char *name; /* NULL ends a list */
+    unsigned value;
+};
+
+struct setting_value {
+    enum value_kind kind;
+    size_t offset, bytes; /* of its field in struct settings */
+    union {
+        unsigned max;                                                                        /* NUMBER */
+        const struct choice *choices;                                                        /* ENUM, BOOL */
+        bool (*parse)(struct settings *settings, const char *text, struct usher_error *err); /* CUSTOM */
+    };
+};
+
+bool setting_value_parse(const struct setting_value *value, const char *text, struct settings *settings,
+                         struct usher_error *err);
 
 struct setting {
     const char *flag;
     const char *variables[2]; /* in addition to USHER_<FLAG>, which every setting has */
-    bool (*parse)(struct settings *settings, const char *text, struct usher_error *err);
+    struct setting_value value;
     const char *fallback;   /* the default, parsed like any other value; NULL = none */
     const char *value_name; /* NULL: a switch */
     int commands;

@@ -1,252 +1,331 @@
-/* One table holds each setting: name, parser, default, unit (docs/design.md, Settings). Its help is in settings_help.c.
- */
+/* One table holds each setting: name, parser, default, unit (docs/design.md, Settings). The help texts are in
+ * settings_help.c. */
 #include <string.h>
 
 #include "settings_parse.h"
-#include "settings_values.h"
+#include "usher/core/cluster/version.h"
+#include "usher/core/sidecar/schedule_decision.h"
 
-#define TEXT_SETTING(name, field)                                                                                      \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        return parse_text(text, settings->field, sizeof settings->field, err);                                         \
-    }
-#define URLS_SETTING(name, field)                                                                                      \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        return parse_urls(text, &settings->field, err);                                                                \
-    }
-#define DURATION_SETTING(name, field)                                                                                  \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        return duration_parse(text, &settings->field, err);                                                            \
-    }
-#define NUMBER_SETTING(name, field, max)                                                                               \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        return parse_unsigned(text, max, &settings->field, err);                                                       \
-    }
-#define WORD_SETTING(name, field, type, ...)                                                                           \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        static const struct word_value words[] = {__VA_ARGS__};                                                        \
-        int value = 0;                                                                                                 \
-        if (!parse_word(text, words, sizeof words / sizeof words[0], &value, err))                                     \
-            return false;                                                                                              \
-        settings->field = (type)value;                                                                                 \
-        return true;                                                                                                   \
-    }
-
-TEXT_SETTING(set_name, join.name)
-URLS_SETTING(set_peer_url, join.peer_urls)
-URLS_SETTING(set_client_url, client_urls)
-URLS_SETTING(set_reach, reach_urls)
-TEXT_SETTING(set_local_endpoint, local_endpoint)
-TEXT_SETTING(set_cacert, tls.cacert)
-TEXT_SETTING(set_cert, tls.cert)
-TEXT_SETTING(set_key, tls.key)
-TEXT_SETTING(set_server_name, tls.server_name)
-TEXT_SETTING(set_password_file, tls.password_file)
-TEXT_SETTING(set_remote_cacert, remote_tls.cacert)
-TEXT_SETTING(set_remote_cert, remote_tls.cert)
-TEXT_SETTING(set_remote_key, remote_tls.key)
-TEXT_SETTING(set_remote_server_name, remote_tls.server_name)
-TEXT_SETTING(set_remote_user, remote_tls.user)
-TEXT_SETTING(set_remote_password_file, remote_tls.password_file)
-TEXT_SETTING(set_set_record, set_record)
-TEXT_SETTING(set_token, cluster_token)
-TEXT_SETTING(set_listen, listen)
-TEXT_SETTING(set_pod_name, pod_name)
-TEXT_SETTING(set_pod_namespace, pod_namespace)
-TEXT_SETTING(set_pod_uid, pod_uid)
-TEXT_SETTING(set_etcd_flags, etcd_flags)
-TEXT_SETTING(set_ignored_checks, ignored_checks)
-TEXT_SETTING(set_transformer, transformer)
-TEXT_SETTING(set_inventory, secrets.inventory)
-TEXT_SETTING(set_password_secret, secrets.password_secret)
-TEXT_SETTING(set_ca_secret, secrets.ca_secret)
-TEXT_SETTING(set_server_secret, secrets.server_secret)
-TEXT_SETTING(set_peer_secret, secrets.peer_secret)
-TEXT_SETTING(set_hosts, secrets.hosts)
-DURATION_SETTING(set_leave_timeout, leave_timeout_ms)
-DURATION_SETTING(set_orphan_after, orphan_after_ms)
-DURATION_SETTING(set_ghost_after, ghost_after_ms)
-DURATION_SETTING(set_timeout, timeout_ms)
-DURATION_SETTING(set_listen_for, listen_for_ms)
-TEXT_SETTING(set_delete_archive, delete_archive)
-NUMBER_SETTING(set_keep_archives, keep_archives, 1000)
-NUMBER_SETTING(set_min_voters, min_voters, 100)
-NUMBER_SETTING(set_snapshot_keep, snapshot_keep, 1000000)
-NUMBER_SETTING(set_restore_bump, restore_bump, 4000 * 1000 * 1000U)
-WORD_SETTING(set_leave, leave, enum leave_policy, {"proven", LEAVE_PROVEN}, {"always", LEAVE_ALWAYS},
-             {"asked", LEAVE_ASKED}, {"never", LEAVE_NEVER})
-WORD_SETTING(set_rejoin, join.rejoin, enum rejoin_policy, {"at-start", REJOIN_AT_START}, {"always", REJOIN_ALWAYS},
-             {"never", REJOIN_NEVER})
-WORD_SETTING(set_stale, join.stale_data, enum data_policy, {"archive", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE})
-WORD_SETTING(set_lost, join.lost_data, enum data_policy, {"replace", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE})
-WORD_SETTING(set_unreadable, join.unreadable_data, enum data_policy, {"refuse", DATA_POLICY_REFUSE},
-             {"archive", DATA_POLICY_ACT})
-WORD_SETTING(set_orphans, promotes_orphans, bool, {"own", 1}, {"never", 0})
-WORD_SETTING(set_leader_side, wants_to_lead, bool, {"any", 0}, {"ours", 1})
-WORD_SETTING(set_log_format, log_format, enum log_format, {"text", LOG_FORMAT_TEXT}, {"json", LOG_FORMAT_JSON})
-WORD_SETTING(set_log_level, log_level, enum log_level, {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO},
-             {"warn", LOG_LEVEL_WARN}, {"error", LOG_LEVEL_ERROR})
-WORD_SETTING(set_render_config, render_config, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_enable_auth, enables_auth, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_with_init, with_init, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_output, output, enum status_output, {"table", STATUS_OUTPUT_TABLE}, {"json", STATUS_OUTPUT_JSON})
-WORD_SETTING(set_delete_replaced, deletes_replaced, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_dry_run, is_dry_run, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_other_side, other_side, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_yes, restore.is_confirmed, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_allow_older, restore.allows_older, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_again, restore.is_again, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_join, restore.joins, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_cancel, restore.cancels, bool, {"true", 1}, {"false", 0})
-TEXT_SETTING(set_expect_plan, restore.expected)
-WORD_SETTING(set_from_volume, from_volume, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_check, only_checks, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_writers_moved, writers_moved, bool, {"true", 1}, {"false", 0})
-WORD_SETTING(set_watch, watches, bool, {"true", 1}, {"false", 0})
-
-/* These values are only validated when a snapshot needs them, so that another program's variable never keeps a member
- * from starting. Trims whitespace, such as the newline of a value that came from a file. */
-static bool set_loosely(char *out, const char *text)
+/* --- Settings with a syntax of their own --- */
+static bool set_wal_dir(struct settings *settings, const char *text, struct usher_error *err)
 {
-    size_t length;
+    return text[0] == '\0' || parse_directory(text, settings->wal_dir, sizeof settings->wal_dir, err);
+}
 
-    text += strspn(text, " \t\r\n");
-    length = strlen(text);
-    while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
-        length--;
-    snprintf(out, PATH_BYTES, "%.*s", (int)(length < PATH_BYTES ? length : PATH_BYTES - 1), text);
+static bool set_etcd_version(struct settings *settings, const char *text, struct usher_error *err)
+{
+    /* Charts pass their image tag, so a value that is not a version ("latest", a digest) means unknown, and is no
+     * error. */
+    (void)err;
+    version_text(version_parse(text), settings->etcd_version, sizeof settings->etcd_version);
     return true;
 }
-#define LOOSE_SETTING(name, field)                                                                                     \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
-    {                                                                                                                  \
-        (void)err;                                                                                                     \
-        return set_loosely(settings->field, text);                                                                     \
+
+static bool set_endpoints(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return parse_endpoints(text, settings->endpoints, &settings->endpoint_count, err);
+}
+
+static bool set_remote_endpoints(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return parse_endpoints(text, settings->remote_endpoints, &settings->remote_endpoint_count, err);
+}
+
+/* Splits etcdctl's form NAME:PASSWORD. The password never appears in a message. */
+static bool set_user(struct settings *settings, const char *text, struct usher_error *err)
+{
+    const char *colon = strchr(text, ':');
+    char name[NAME_BYTES];
+
+    if (colon == NULL)
+        return parse_text(text, settings->tls.user, sizeof settings->tls.user, err);
+    if ((size_t)(colon - text) >= sizeof name)
+        return usher_error_set(err, "a user name of at most %d bytes", NAME_BYTES - 1);
+    snprintf(name, sizeof name, "%.*s", (int)(colon - text), text);
+    return parse_text(name, settings->tls.user, sizeof settings->tls.user, err) &&
+           parse_text(colon + 1, settings->tls.password, sizeof settings->tls.password, err);
+}
+
+static bool set_bootstrap(struct settings *settings, const char *text, struct usher_error *err)
+{
+    if (strcmp(text, "never") == 0)
+        settings->join.bootstrap = BOOTSTRAP_NEVER;
+    else if (strcmp(text, "record") == 0)
+        settings->join.bootstrap = BOOTSTRAP_RECORD;
+    else if (strncmp(text, "once:", 5) == 0 && text[5] != '\0') {
+        settings->join.bootstrap = BOOTSTRAP_ONCE;
+        return parse_text(text + 5, settings->join.bootstrap_once_name, NAME_BYTES, err);
+    } else
+        return usher_error_set(err, "never, record or once:NAME");
+    return true;
+}
+
+static bool set_expected_cluster(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return id_from_hex(text, &settings->join.expected_cluster.value) ||
+           usher_error_set(err, "a cluster ID in hex, as etcdctl shows it");
+}
+
+static bool set_gone(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return parse_names(text, MEMBERS_MAX, settings->gone, &settings->gone_count, err);
+}
+
+static bool set_preference(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return parse_names(text, LEADER_PREFERENCES_MAX, settings->leader_preferences, &settings->leader_preference_count,
+                       err);
+}
+
+static bool set_restore_from(struct settings *settings, const char *text, struct usher_error *err)
+{
+    /* The store validates the rest (usher/store/location.h). */
+    if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 && strncmp(text, "s3://", 5) != 0)
+        return usher_error_set(
+            err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");
+    settings->join.restores = text[0] != '\0';
+    return parse_text(text, settings->restore_from, sizeof settings->restore_from, err);
+}
+
+static bool set_snapshot_every(struct settings *settings, const char *text, struct usher_error *err)
+{
+    int64_t every_ms = 0;
+
+    if (strcmp(text, "off") != 0 && (!duration_parse(text, &every_ms, NULL) || every_ms < SCHEDULE_MIN_MS))
+        return usher_error_set(err, "off, or a duration such as 6h");
+    settings->snapshot_every_ms = every_ms;
+    return true;
+}
+
+/* Parses "02:30" as 150 minutes and advances *at past it. Returns -1 if it is not a time. */
+static int read_minute(const char **at)
+{
+    const char *text = *at, *colon = strchr(text, ':');
+    unsigned hour = 0, minute = 0;
+    char hours[3] = "", minutes[3] = "";
+
+    if (colon == NULL || colon - text > 2 || strlen(colon) < 3)
+        return -1;
+    memcpy(hours, text, (size_t)(colon - text));
+    memcpy(minutes, colon + 1, 2);
+    *at = colon + 3;
+    return parse_unsigned(hours, 24, &hour, NULL) && parse_unsigned(minutes, 59, &minute, NULL)
+               ? (int)(hour * 60 + minute)
+               : -1;
+}
+
+static bool set_defrag_at(struct settings *settings, const char *text, struct usher_error *err)
+{
+    const char *at = text;
+    struct day_span span = {0, 0};
+
+    settings->defrag_at = span;
+    if (strcmp(text, "off") == 0)
+        return true;
+    span.from = read_minute(&at);
+    span.until = -1;
+    if (span.from >= 0 && *at == '-') {
+        at++;
+        span.until = read_minute(&at);
     }
-LOOSE_SETTING(set_s3_endpoint, s3.endpoint)
-LOOSE_SETTING(set_s3_region, s3.region)
-LOOSE_SETTING(set_s3_cacert, s3.cacert)
-LOOSE_SETTING(set_s3_credentials, s3.credentials_file)
-LOOSE_SETTING(set_s3_kms_key_id, s3.kms_key_id)
-WORD_SETTING(set_s3_addressing, s3.addressing, enum s3_addressing, {"auto", S3_ADDRESSING_UNKNOWN},
-             {"path", S3_ADDRESSING_PATH}, {"virtual", S3_ADDRESSING_VIRTUAL})
-WORD_SETTING(set_s3_identity, s3.identity, enum s3_identity_kind, {"auto", S3_IDENTITY_UNKNOWN},
-             {"web-identity", S3_IDENTITY_WEB}, {"container", S3_IDENTITY_CONTAINER}, {"ec2", S3_IDENTITY_EC2},
-             {"gke", S3_IDENTITY_GKE})
-WORD_SETTING(set_s3_sse, s3.encryption, enum s3_encryption, {"AES256", S3_ENCRYPTION_AES256},
-             {"aws:kms", S3_ENCRYPTION_KMS})
-WORD_SETTING(set_list, only_lists, bool, {"true", 1}, {"false", 0})
+    if (span.until < 0 || *at != '\0' || span.from >= DAY_MINUTES || span.until > DAY_MINUTES ||
+        span.from == span.until)
+        return usher_error_set(err, "off, or a daily window in UTC, such as 02:00-05:00");
+    settings->defrag_at = span;
+    return true;
+}
+
+static bool set_snapshot_to(struct settings *settings, const char *text, struct usher_error *err)
+{
+    size_t length = strlen(text);
+    bool is_location = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
+
+    if (text[0] != '\0' && (!is_location || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
+        return usher_error_set(
+            err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
+    return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
+}
+
+/* A prefix without the leading slash would match no key, and the import would still report success. */
+static bool set_prefix(struct settings *settings, const char *text, struct usher_error *err)
+{
+    if (text[0] != '\0' && text[0] != '/')
+        return usher_error_set(err, "a v2 key, which starts with \"/\"");
+    return parse_text(text, settings->prefix, sizeof settings->prefix, err);
+}
+
+static bool set_dest_prefix(struct settings *settings, const char *text, struct usher_error *err)
+{
+    settings->has_dest_prefix = true;
+    return parse_text(text, settings->dest_prefix, sizeof settings->dest_prefix, err);
+}
+
+static bool set_samples(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return parse_unsigned(text, 100, &settings->promote_samples, err) &&
+           (settings->promote_samples > 0 || usher_error_set(err, "at least 1"));
+}
+
+static bool set_keep_revisions(struct settings *settings, const char *text, struct usher_error *err)
+{
+    unsigned keep = 0;
+
+    if (!parse_unsigned(text, UINT32_MAX, &keep, err))
+        return false;
+    settings->drops_history = true;
+    settings->keep_revisions = keep;
+    return true;
+}
+
+static bool set_janitor_after(struct settings *settings, const char *text, struct usher_error *err)
+{
+    int64_t after_ms = 0;
+
+    if (strcmp(text, "off") != 0 && (!duration_parse(text, &after_ms, NULL) || after_ms < JANITOR_MIN_MS))
+        return usher_error_set(err, "off, or a duration of at least 1m, such as 24h");
+    settings->janitor_after_ms = after_ms;
+    return true;
+}
+
+/* --- The table --- */
+static const struct choice booleans[] = {{"true", true}, {"false", false}, {0}};
+static const struct choice leave_policies[] = {
+    {"proven", LEAVE_PROVEN}, {"always", LEAVE_ALWAYS}, {"asked", LEAVE_ASKED}, {"never", LEAVE_NEVER}, {0}};
+static const struct choice rejoin_policies[] = {
+    {"at-start", REJOIN_AT_START}, {"always", REJOIN_ALWAYS}, {"never", REJOIN_NEVER}, {0}};
+static const struct choice stale_data_policies[] = {{"archive", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE}, {0}};
+static const struct choice lost_data_policies[] = {{"replace", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE}, {0}};
+static const struct choice unreadable_policies[] = {{"refuse", DATA_POLICY_REFUSE}, {"archive", DATA_POLICY_ACT}, {0}};
+static const struct choice orphan_policies[] = {{"own", true}, {"never", false}, {0}};
+static const struct choice leader_sides[] = {{"any", false}, {"ours", true}, {0}};
+static const struct choice log_formats[] = {{"text", LOG_FORMAT_TEXT}, {"json", LOG_FORMAT_JSON}, {0}};
+static const struct choice log_levels[] = {
+    {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO}, {"warn", LOG_LEVEL_WARN}, {"error", LOG_LEVEL_ERROR}, {0}};
+static const struct choice output_formats[] = {{"table", STATUS_OUTPUT_TABLE}, {"json", STATUS_OUTPUT_JSON}, {0}};
+static const struct choice s3_styles[] = {
+    {"auto", S3_ADDRESSING_UNKNOWN}, {"path", S3_ADDRESSING_PATH}, {"virtual", S3_ADDRESSING_VIRTUAL}, {0}};
+static const struct choice s3_identities[] = {
+    {"auto", S3_IDENTITY_UNKNOWN}, {"web-identity", S3_IDENTITY_WEB}, {"container", S3_IDENTITY_CONTAINER},
+    {"ec2", S3_IDENTITY_EC2},      {"gke", S3_IDENTITY_GKE},          {0}};
+static const struct choice s3_encryptions[] = {{"AES256", S3_ENCRYPTION_AES256}, {"aws:kms", S3_ENCRYPTION_KMS}, {0}};
+
+/* The position of a field in struct settings. It does not compile unless the field has the given type. */
+#define FIELD_OF(name) (((struct settings *)NULL)->name)
+#define FIELD(name, type) _Generic(FIELD_OF(name), type : offsetof(struct settings, name)), sizeof FIELD_OF(name)
+
+/* clang-format off */
+#define TEXT(name)          {VALUE_TEXT, FIELD(name, char *), {0}}
+#define TRIMMED(name)       {VALUE_TRIMMED_TEXT, FIELD(name, char *), {0}}
+#define DIRECTORY(name)     {VALUE_DIRECTORY, FIELD(name, char *), {0}}
+#define URLS(name)          {VALUE_URLS, FIELD(name, struct url_list), {0}}
+#define DURATION(name)      {VALUE_DURATION, FIELD(name, int64_t), {0}}
+#define NUMBER(name, limit) {VALUE_NUMBER, FIELD(name, unsigned), {.max = (limit)}}
+#define ENUM(name, list)    {VALUE_ENUM, FIELD(name, unsigned), {.choices = (list)}}
+#define BOOL(name, list)    {VALUE_BOOL, FIELD(name, bool), {.choices = (list)}}
+#define SWITCH(name)        BOOL(name, booleans)
+#define CUSTOM(function)    {VALUE_CUSTOM, 0, 0, {.parse = (function)}}
+/* clang-format on */
 
 const struct setting settings_table[] = {
-    {"name", {"ETCD_NAME"}, set_name, NULL, "NAME", FOR_AGENT},
-    {"peer-url", {"ETCD_INITIAL_ADVERTISE_PEER_URLS"}, set_peer_url, NULL, "URLS", FOR_SET},
-    {"client-url", {"ETCD_ADVERTISE_CLIENT_URLS"}, set_client_url, NULL, "URLS", FOR_ETCD},
-    {"data-dir", {"ETCD_DATA_DIR"}, set_data_dir, "/var/lib/etcd", "DIR", FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES},
-    {"wal-dir", {"ETCD_WAL_DIR"}, set_wal_dir, NULL, "DIR", FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES},
-    {"endpoints", {"ETCDCTL_ENDPOINTS"}, set_endpoints, NULL, "LIST", FOR_ETCD},
-    {"remote-endpoints", {NULL}, set_remote_endpoints, NULL, "LIST", FOR_ETCD},
-    {"local-endpoint", {NULL}, set_local_endpoint, NULL, "URL", FOR_ETCD},
-    {"etcd-version", {NULL}, set_etcd_version, NULL, "VERSION", FOR_AGENT},
-    {"initial-cluster-token", {"ETCD_INITIAL_CLUSTER_TOKEN"}, set_token, "etcd-cluster", "TOKEN", FOR_AGENT},
-    {"cacert", {"ETCDCTL_CACERT"}, set_cacert, NULL, "FILE", FOR_ETCD},
-    {"cert", {"ETCDCTL_CERT"}, set_cert, NULL, "FILE", FOR_ETCD},
-    {"key", {"ETCDCTL_KEY"}, set_key, NULL, "FILE", FOR_ETCD},
-    {"tls-server-name", {NULL}, set_server_name, NULL, "NAME", FOR_ETCD},
-    {"user", {"ETCDCTL_USER"}, set_user, NULL, "NAME", FOR_ETCD},
-    {"password-file", {NULL}, set_password_file, NULL, "FILE", FOR_ETCD},
-    {"enable-auth", {NULL}, set_enable_auth, "false", NULL, FOR_SIDECAR},
-    {"remote-cacert", {NULL}, set_remote_cacert, NULL, "FILE", FOR_ETCD},
-    {"remote-cert", {NULL}, set_remote_cert, NULL, "FILE", FOR_ETCD},
-    {"remote-key", {NULL}, set_remote_key, NULL, "FILE", FOR_ETCD},
-    {"remote-tls-server-name", {NULL}, set_remote_server_name, NULL, "NAME", FOR_ETCD},
-    {"remote-user", {NULL}, set_remote_user, NULL, "NAME", FOR_ETCD},
-    {"remote-password-file", {NULL}, set_remote_password_file, NULL, "FILE", FOR_ETCD},
-    {"plan-dir", {NULL}, set_plan_dir, "/run/etcd-usher", "DIR", FOR_PLAN | FOR_ARCHIVES},
-    {"bootstrap", {NULL}, set_bootstrap, "never", "POLICY", FOR_AGENT},
-    {"restore-from", {NULL}, set_restore_from, NULL, "SNAPSHOT", FOR_AGENT},
-    {"restore-bump", {NULL}, set_restore_bump, "1000000000", "N", FOR_AGENT},
-    {"set-record", {NULL}, set_set_record, NULL, "RECORD", FOR_SET | FOR_SNAPSHOT},
-    {"expect-cluster-id", {NULL}, set_expected_cluster, NULL, "HEX", FOR_AGENT},
-    {"leave", {NULL}, set_leave, NULL, "POLICY", FOR_AGENT},
-    {"leave-timeout", {NULL}, set_leave_timeout, "25s", "DURATION", FOR_PLAN},
-    {"leader-preference", {NULL}, set_preference, NULL, "LIST", FOR_SIDECAR | FOR_ADMIN},
-    {"leader-side", {NULL}, set_leader_side, "any", "POLICY", FOR_SIDECAR},
-    {"rejoin", {NULL}, set_rejoin, "at-start", "POLICY", FOR_AGENT | FOR_REPLACE},
-    {"stale-data", {NULL}, set_stale, "archive", "POLICY", FOR_AGENT},
-    {"lost-data", {NULL}, set_lost, NULL, "POLICY", FOR_AGENT},
-    {"unreadable-data", {NULL}, set_unreadable, "refuse", "POLICY", FOR_AGENT},
-    {"keep-archives", {NULL}, set_keep_archives, "1", "N", FOR_AGENT},
-    {"delete-replaced", {NULL}, set_delete_replaced, "false", NULL, FOR_ARCHIVES},
-    {"delete", {NULL}, set_delete_archive, NULL, "NAME", FOR_ARCHIVES},
-    {"promote-samples", {NULL}, set_samples, "2", "N", FOR_AGENT},
-    {"promote-orphans", {NULL}, set_orphans, "own", "POLICY", FOR_SIDECAR},
-    {"orphan-after", {NULL}, set_orphan_after, "30s", "DURATION", FOR_SIDECAR},
-    {"ghost-after", {NULL}, set_ghost_after, "5m", "DURATION", FOR_SIDECAR},
-    {"janitor-after", {NULL}, set_janitor_after, "off", "DURATION", FOR_SIDECAR},
-    {"min-voters", {NULL}, set_min_voters, "3", "N", FOR_SIDECAR},
-    {"listen", {NULL}, set_listen, ":2383", "ADDR", FOR_AGENT | FOR_REMOVE_MEMBER | FOR_PREFLIGHT | FOR_DEFRAG},
-    {"timeout", {NULL}, set_timeout, "0", "DURATION", FOR_ETCD},
-    {"dry-run", {NULL}, set_dry_run, "false", NULL, FOR_ADMIN | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE},
-    {"other-side", {NULL}, set_other_side, "false", NULL, FOR_REMOVE_MEMBER},
-    {"gone", {NULL}, set_gone, NULL, "MEMBERS", FOR_RESCUE | FOR_RESTORE},
-    {"from-volume", {NULL}, set_from_volume, "false", NULL, FOR_SNAPSHOT | FOR_RESTORE},
-    {"check", {NULL}, set_check, "false", NULL, FOR_SNAPSHOT},
-    {"list", {NULL}, set_list, "false", NULL, FOR_SNAPSHOT},
-    {"yes", {NULL}, set_yes, "false", NULL, FOR_RESTORE},
-    {"allow-older", {NULL}, set_allow_older, "false", NULL, FOR_RESTORE},
-    {"again", {NULL}, set_again, "false", NULL, FOR_RESTORE},
-    {"join", {NULL}, set_join, "false", NULL, FOR_RESTORE},
-    {"cancel", {NULL}, set_cancel, "false", NULL, FOR_RESTORE},
-    {"expect-plan", {NULL}, set_expect_plan, NULL, "ID", FOR_RESTORE | FOR_REPLACE},
-    {"keep", {NULL}, set_keep_revisions, NULL, "N", FOR_DEFRAG},
-    {"prefix", {NULL}, set_prefix, NULL, "KEY", FOR_IMPORT},
-    {"dest-prefix", {NULL}, set_dest_prefix, NULL, "KEY", FOR_IMPORT},
-    {"transformer", {NULL}, set_transformer, NULL, "PROGRAM", FOR_IMPORT},
-    {"writers-moved", {NULL}, set_writers_moved, "false", NULL, FOR_IMPORT},
-    {"render-config", {NULL}, set_render_config, "false", NULL, FOR_AGENT},
-    {"with-init", {NULL}, set_with_init, "false", NULL, FOR_SIDECAR},
-    {"pod-name", {"POD_NAME"}, set_pod_name, NULL, "NAME", FOR_SET},
-    {"pod-namespace", {"POD_NAMESPACE"}, set_pod_namespace, NULL, "NAME", FOR_SET | FOR_SECRETS},
-    {"pod-uid", {"POD_UID"}, set_pod_uid, NULL, "UID", FOR_AGENT},
-    {"inventory", {NULL}, set_inventory, NULL, "NAME", FOR_SECRETS},
-    {"password-secret", {NULL}, set_password_secret, NULL, "NAME", FOR_SECRETS},
-    {"ca-secret", {NULL}, set_ca_secret, NULL, "NAME", FOR_SECRETS},
-    {"server-secret", {NULL}, set_server_secret, NULL, "NAME", FOR_SECRETS},
-    {"peer-secret", {NULL}, set_peer_secret, NULL, "NAME", FOR_SECRETS},
-    {"hosts", {NULL}, set_hosts, NULL, "LIST", FOR_SECRETS},
-    {"log-format", {NULL}, set_log_format, NULL, "FORMAT", FOR_ALL},
-    {"log-level", {NULL}, set_log_level, "info", "LEVEL", FOR_ALL},
-    {"output",
-     {NULL},
-     set_output,
-     NULL,
-     "FORMAT",
-     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE | FOR_RESCUE |
-         FOR_MIGRATE | FOR_REPLACE},
-    {"snapshot-every", {NULL}, set_snapshot_every, NULL, "DURATION", FOR_SIDECAR},
-    {"snapshot-to", {NULL}, set_snapshot_to, NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE},
-    {"snapshot-keep", {NULL}, set_snapshot_keep, "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
-    {"defrag-at", {NULL}, set_defrag_at, "off", "WINDOW", FOR_SIDECAR},
-    {"s3-endpoint", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, set_s3_endpoint, NULL, "URL", FOR_STORE},
-    {"s3-region", {"AWS_REGION", "AWS_DEFAULT_REGION"}, set_s3_region, NULL, "NAME", FOR_STORE},
-    {"s3-cacert", {"AWS_CA_BUNDLE"}, set_s3_cacert, NULL, "FILE", FOR_STORE},
-    {"s3-credentials", {"AWS_SHARED_CREDENTIALS_FILE"}, set_s3_credentials, NULL, "FILE", FOR_STORE},
-    {"s3-identity", {NULL}, set_s3_identity, "auto", "SOURCE", FOR_STORE},
-    {"s3-addressing", {NULL}, set_s3_addressing, "auto", "STYLE", FOR_STORE},
-    {"s3-sse", {NULL}, set_s3_sse, NULL, "TYPE", FOR_STORE},
-    {"s3-sse-kms-key-id", {NULL}, set_s3_kms_key_id, NULL, "KEY", FOR_STORE},
-    {"etcd-flags", {NULL}, set_etcd_flags, NULL, "FLAGS", FOR_PREFLIGHT},
-    {"ignore-checks", {NULL}, set_ignored_checks, NULL, "NAMES", FOR_PREFLIGHT},
-    {"listen-for", {NULL}, set_listen_for, "0", "DURATION", FOR_PREFLIGHT},
-    {"reach", {NULL}, set_reach, NULL, "URLS", FOR_PREFLIGHT},
-    {"watch", {NULL}, set_watch, "false", NULL, FOR_STATUS},
+    {"name", {"ETCD_NAME"}, TEXT(join.name), NULL, "NAME", FOR_AGENT},
+    {"peer-url", {"ETCD_INITIAL_ADVERTISE_PEER_URLS"}, URLS(join.peer_urls), NULL, "URLS", FOR_SET},
+    {"client-url", {"ETCD_ADVERTISE_CLIENT_URLS"}, URLS(client_urls), NULL, "URLS", FOR_ETCD},
+    {"data-dir", {"ETCD_DATA_DIR"}, DIRECTORY(data_dir), "/var/lib/etcd", "DIR", FOR_VOLUME},
+    {"wal-dir", {"ETCD_WAL_DIR"}, CUSTOM(set_wal_dir), NULL, "DIR", FOR_VOLUME},
+    {"endpoints", {"ETCDCTL_ENDPOINTS"}, CUSTOM(set_endpoints), NULL, "LIST", FOR_ETCD},
+    {"remote-endpoints", {NULL}, CUSTOM(set_remote_endpoints), NULL, "LIST", FOR_ETCD},
+    {"local-endpoint", {NULL}, TEXT(local_endpoint), NULL, "URL", FOR_ETCD},
+    {"etcd-version", {NULL}, CUSTOM(set_etcd_version), NULL, "VERSION", FOR_AGENT},
+    {"initial-cluster-token", {"ETCD_INITIAL_CLUSTER_TOKEN"}, TEXT(cluster_token), "etcd-cluster", "TOKEN", FOR_AGENT},
+    {"cacert", {"ETCDCTL_CACERT"}, TEXT(tls.cacert), NULL, "FILE", FOR_ETCD},
+    {"cert", {"ETCDCTL_CERT"}, TEXT(tls.cert), NULL, "FILE", FOR_ETCD},
+    {"key", {"ETCDCTL_KEY"}, TEXT(tls.key), NULL, "FILE", FOR_ETCD},
+    {"tls-server-name", {NULL}, TEXT(tls.server_name), NULL, "NAME", FOR_ETCD},
+    {"user", {"ETCDCTL_USER"}, CUSTOM(set_user), NULL, "NAME", FOR_ETCD},
+    {"password-file", {NULL}, TEXT(tls.password_file), NULL, "FILE", FOR_ETCD},
+    {"enable-auth", {NULL}, SWITCH(enables_auth), "false", NULL, FOR_SIDECAR},
+    {"remote-cacert", {NULL}, TEXT(remote_tls.cacert), NULL, "FILE", FOR_ETCD},
+    {"remote-cert", {NULL}, TEXT(remote_tls.cert), NULL, "FILE", FOR_ETCD},
+    {"remote-key", {NULL}, TEXT(remote_tls.key), NULL, "FILE", FOR_ETCD},
+    {"remote-tls-server-name", {NULL}, TEXT(remote_tls.server_name), NULL, "NAME", FOR_ETCD},
+    {"remote-user", {NULL}, TEXT(remote_tls.user), NULL, "NAME", FOR_ETCD},
+    {"remote-password-file", {NULL}, TEXT(remote_tls.password_file), NULL, "FILE", FOR_ETCD},
+    {"plan-dir", {NULL}, DIRECTORY(plan_dir), "/run/etcd-usher", "DIR", FOR_PLAN | FOR_ARCHIVES},
+    {"bootstrap", {NULL}, CUSTOM(set_bootstrap), "never", "POLICY", FOR_AGENT},
+    {"restore-from", {NULL}, CUSTOM(set_restore_from), NULL, "SNAPSHOT", FOR_AGENT},
+    {"restore-bump", {NULL}, NUMBER(restore_bump, 4000000000U), "1000000000", "N", FOR_AGENT},
+    {"set-record", {NULL}, TEXT(set_record), NULL, "RECORD", FOR_SET | FOR_SNAPSHOT},
+    {"expect-cluster-id", {NULL}, CUSTOM(set_expected_cluster), NULL, "HEX", FOR_AGENT},
+    {"leave", {NULL}, ENUM(leave, leave_policies), NULL, "POLICY", FOR_AGENT},
+    {"leave-timeout", {NULL}, DURATION(leave_timeout_ms), "25s", "DURATION", FOR_PLAN},
+    {"leader-preference", {NULL}, CUSTOM(set_preference), NULL, "LIST", FOR_SIDECAR | FOR_ADMIN},
+    {"leader-side", {NULL}, BOOL(wants_to_lead, leader_sides), "any", "POLICY", FOR_SIDECAR},
+    {"rejoin", {NULL}, ENUM(join.rejoin, rejoin_policies), "at-start", "POLICY", FOR_AGENT | FOR_REPLACE},
+    {"stale-data", {NULL}, ENUM(join.stale_data, stale_data_policies), "archive", "POLICY", FOR_AGENT},
+    {"lost-data", {NULL}, ENUM(join.lost_data, lost_data_policies), NULL, "POLICY", FOR_AGENT},
+    {"unreadable-data", {NULL}, ENUM(join.unreadable_data, unreadable_policies), "refuse", "POLICY", FOR_AGENT},
+    {"keep-archives", {NULL}, NUMBER(keep_archives, 1000), "1", "N", FOR_AGENT},
+    {"delete-replaced", {NULL}, SWITCH(deletes_replaced), "false", NULL, FOR_ARCHIVES},
+    {"delete", {NULL}, TEXT(delete_archive), NULL, "NAME", FOR_ARCHIVES},
+    {"promote-samples", {NULL}, CUSTOM(set_samples), "2", "N", FOR_AGENT},
+    {"promote-orphans", {NULL}, BOOL(promotes_orphans, orphan_policies), "own", "POLICY", FOR_SIDECAR},
+    {"orphan-after", {NULL}, DURATION(orphan_after_ms), "30s", "DURATION", FOR_SIDECAR},
+    {"ghost-after", {NULL}, DURATION(ghost_after_ms), "5m", "DURATION", FOR_SIDECAR},
+    {"janitor-after", {NULL}, CUSTOM(set_janitor_after), "off", "DURATION", FOR_SIDECAR},
+    {"min-voters", {NULL}, NUMBER(min_voters, 100), "3", "N", FOR_SIDECAR},
+    {"listen", {NULL}, TEXT(listen), ":2383", "ADDR", FOR_AGENT | FOR_REMOVE_MEMBER | FOR_PREFLIGHT | FOR_DEFRAG},
+    {"timeout", {NULL}, DURATION(timeout_ms), "0", "DURATION", FOR_ETCD},
+    {"dry-run", {NULL}, SWITCH(is_dry_run), "false", NULL, FOR_ADMIN | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE},
+    {"other-side", {NULL}, SWITCH(other_side), "false", NULL, FOR_REMOVE_MEMBER},
+    {"gone", {NULL}, CUSTOM(set_gone), NULL, "MEMBERS", FOR_RESCUE | FOR_RESTORE},
+    {"from-volume", {NULL}, SWITCH(from_volume), "false", NULL, FOR_SNAPSHOT | FOR_RESTORE},
+    {"check", {NULL}, SWITCH(only_checks), "false", NULL, FOR_SNAPSHOT},
+    {"list", {NULL}, SWITCH(only_lists), "false", NULL, FOR_SNAPSHOT},
+    {"yes", {NULL}, SWITCH(restore.is_confirmed), "false", NULL, FOR_RESTORE},
+    {"allow-older", {NULL}, SWITCH(restore.allows_older), "false", NULL, FOR_RESTORE},
+    {"again", {NULL}, SWITCH(restore.is_again), "false", NULL, FOR_RESTORE},
+    {"join", {NULL}, SWITCH(restore.joins), "false", NULL, FOR_RESTORE},
+    {"cancel", {NULL}, SWITCH(restore.cancels), "false", NULL, FOR_RESTORE},
+    {"expect-plan", {NULL}, TEXT(restore.expected), NULL, "ID", FOR_RESTORE | FOR_REPLACE},
+    {"keep", {NULL}, CUSTOM(set_keep_revisions), NULL, "N", FOR_DEFRAG},
+    {"prefix", {NULL}, CUSTOM(set_prefix), NULL, "KEY", FOR_IMPORT},
+    {"dest-prefix", {NULL}, CUSTOM(set_dest_prefix), NULL, "KEY", FOR_IMPORT},
+    {"transformer", {NULL}, TEXT(transformer), NULL, "PROGRAM", FOR_IMPORT},
+    {"writers-moved", {NULL}, SWITCH(writers_moved), "false", NULL, FOR_IMPORT},
+    {"render-config", {NULL}, SWITCH(render_config), "false", NULL, FOR_AGENT},
+    {"with-init", {NULL}, SWITCH(with_init), "false", NULL, FOR_SIDECAR},
+    {"pod-name", {"POD_NAME"}, TEXT(pod_name), NULL, "NAME", FOR_SET},
+    {"pod-namespace", {"POD_NAMESPACE"}, TEXT(pod_namespace), NULL, "NAME", FOR_SET | FOR_SECRETS},
+    {"pod-uid", {"POD_UID"}, TEXT(pod_uid), NULL, "UID", FOR_AGENT},
+    {"inventory", {NULL}, TEXT(secrets.inventory), NULL, "NAME", FOR_SECRETS},
+    {"password-secret", {NULL}, TEXT(secrets.password_secret), NULL, "NAME", FOR_SECRETS},
+    {"ca-secret", {NULL}, TEXT(secrets.ca_secret), NULL, "NAME", FOR_SECRETS},
+    {"server-secret", {NULL}, TEXT(secrets.server_secret), NULL, "NAME", FOR_SECRETS},
+    {"peer-secret", {NULL}, TEXT(secrets.peer_secret), NULL, "NAME", FOR_SECRETS},
+    {"hosts", {NULL}, TEXT(secrets.hosts), NULL, "LIST", FOR_SECRETS},
+    {"log-format", {NULL}, ENUM(log_format, log_formats), NULL, "FORMAT", FOR_ALL},
+    {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
+    {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},
+    {"snapshot-every", {NULL}, CUSTOM(set_snapshot_every), NULL, "DURATION", FOR_SIDECAR},
+    {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE},
+    {"snapshot-keep", {NULL}, NUMBER(snapshot_keep, 1000000), "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"defrag-at", {NULL}, CUSTOM(set_defrag_at), "off", "WINDOW", FOR_SIDECAR},
+    {"s3-endpoint", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, TRIMMED(s3.endpoint), NULL, "URL", FOR_STORE},
+    {"s3-region", {"AWS_REGION", "AWS_DEFAULT_REGION"}, TRIMMED(s3.region), NULL, "NAME", FOR_STORE},
+    {"s3-cacert", {"AWS_CA_BUNDLE"}, TRIMMED(s3.cacert), NULL, "FILE", FOR_STORE},
+    {"s3-credentials", {"AWS_SHARED_CREDENTIALS_FILE"}, TRIMMED(s3.credentials_file), NULL, "FILE", FOR_STORE},
+    {"s3-identity", {NULL}, ENUM(s3.identity, s3_identities), "auto", "SOURCE", FOR_STORE},
+    {"s3-addressing", {NULL}, ENUM(s3.addressing, s3_styles), "auto", "STYLE", FOR_STORE},
+    {"s3-sse", {NULL}, ENUM(s3.encryption, s3_encryptions), NULL, "TYPE", FOR_STORE},
+    {"s3-sse-kms-key-id", {NULL}, TRIMMED(s3.kms_key_id), NULL, "KEY", FOR_STORE},
+    {"etcd-flags", {NULL}, TEXT(etcd_flags), NULL, "FLAGS", FOR_PREFLIGHT},
+    {"ignore-checks", {NULL}, TEXT(ignored_checks), NULL, "NAMES", FOR_PREFLIGHT},
+    {"listen-for", {NULL}, DURATION(listen_for_ms), "0", "DURATION", FOR_PREFLIGHT},
+    {"reach", {NULL}, URLS(reach_urls), NULL, "URLS", FOR_PREFLIGHT},
+    {"watch", {NULL}, SWITCH(watches), "false", NULL, FOR_STATUS},
 };
 
 const char *setting_alias(const struct setting *setting)
 {
-    return setting->parse == set_defrag_at ? "shrink-at" : NULL;
+    return strcmp(setting->flag, "defrag-at") == 0 ? "shrink-at" : NULL;
 }
