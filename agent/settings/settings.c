@@ -2,11 +2,11 @@
 
 #include <ctype.h>
 #include <getopt.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "settings_parse.h"
-#include "usher/settings/typo.h"
 #include "usher/util/text_file.h"
 
 /* For each command: the rows of the table that apply, and its positional arguments. */
@@ -43,6 +43,18 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
 const char *spelling_at(size_t i)
 {
     return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]);
+}
+
+const struct setting *setting_find(const char *word)
+{
+    size_t length = strcspn(word, "=");
+
+    for (size_t i = 0; i < SPELLING_COUNT; i++) {
+        const char *flag = spelling_at(i);
+        if (flag != NULL && strlen(flag) == length && strncmp(flag, word, length) == 0)
+            return &settings_table[i % SETTING_COUNT];
+    }
+    return NULL;
 }
 
 static const char *find_variable(char *const environment[], const char *name)
@@ -110,6 +122,21 @@ static void apply(const struct setting *setting, struct settings *settings, cons
                      is_secret(setting) ? 0 : SHOWN_BYTES, value,
                      is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
                      cause != NULL ? "; " : "", cause != NULL ? cause : "");
+}
+
+bool typo_is_of(const char *typed, size_t length, const char *known)
+{
+    size_t known_length = strlen(known), shorter = length < known_length ? length : known_length, same = 0, tail = 0;
+
+    while (same < shorter && typed[same] == known[same])
+        same++;
+    while (same + tail < shorter && typed[length - 1 - tail] == known[known_length - 1 - tail])
+        tail++;
+    length -= same + tail; /* the differing middle part */
+    known_length -= same + tail;
+    if (length == 2 && known_length == 2)
+        return typed[same] == known[same + 1] && typed[same + 1] == known[same];
+    return length <= 1 && known_length <= 1 && length + known_length > 0 && shorter > 1;
 }
 
 /* getopt finds no completion if a flag of another command has the same beginning. */
@@ -346,4 +373,61 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     if (problems.text[0] != '\0' && err != NULL)
         *err = problems;
     return problems.text[0] == '\0';
+}
+
+/* --- The settings of a child command --- */
+/* Returns the value of the flag at *at and the name of its USHER_ variable, or NULL if that argument is not a flag.
+ * Advances *at if the value is a separate argument. */
+static const char *value_of(const struct settings *settings, int *at, char out_variable[64])
+{
+    const char *word = settings->arguments[*at], *equals = strchr(word, '=');
+    const struct setting *setting = strncmp(word, "--", 2) == 0 ? setting_find(word + 2) : NULL;
+
+    if (setting == NULL)
+        return NULL;
+    variable_of("USHER", setting->flag, out_variable);
+    if (equals != NULL)
+        return equals + 1;
+    if (setting->value_name == NULL)
+        return "true";
+    return *at + 1 < settings->argument_count ? settings->arguments[++*at] : NULL;
+}
+
+/* The arguments were already validated. The last of repeated flags wins, but the first of repeated variables, so the
+ * order is reversed. */
+static size_t put_flags(const struct settings *settings, char **variables, char *buffer, size_t buffer_bytes)
+{
+    size_t count = 0;
+
+    for (int i = 1; i < settings->argument_count; i++) {
+        char name[64];
+        const char *value = value_of(settings, &i, name);
+        if (value == NULL)
+            continue;
+        memmove(variables + 1, variables, count * sizeof *variables);
+        variables[0] = buffer;
+        count++;
+        snprintf(buffer, buffer_bytes, "%s=%s", name, value);
+        buffer_bytes -= strlen(buffer) + 1;
+        buffer += strlen(buffer) + 1;
+    }
+    return count;
+}
+
+char **settings_environment(const struct settings *settings, char *const environment[])
+{
+    size_t count, bytes = 1, inherited = 0;
+    char **variables;
+
+    while (environment[inherited] != NULL)
+        inherited++;
+    for (int i = 1; i < settings->argument_count; i++)
+        bytes += strlen(settings->arguments[i]) + sizeof "USHER_=true";
+    count = (size_t)settings->argument_count + inherited + 1;
+    variables = malloc(count * sizeof *variables + bytes);
+    if (variables == NULL)
+        return NULL;
+    count = put_flags(settings, variables, (char *)(variables + count), bytes);
+    memcpy(variables + count, environment, (inherited + 1) * sizeof *variables);
+    return variables;
 }

@@ -181,6 +181,9 @@ char **settings_environment(const struct settings *settings, char *const environ
 /* Returns true if `variable` is not a setting but is one typo away from one, which is copied to `out_meant`:
  * "USHER_BOOSTRAP=never" gives USHER_BOOTSTRAP. */
 bool settings_is_typo(const char *variable, char out_meant[64]);
+/* Returns true if the words differ by one inserted, missing or wrong letter, or by two swapped adjacent letters.
+ * `typed` need not be zero-terminated. */
+bool typo_is_of(const char *typed, size_t length, const char *known);
 
 enum { HELP_COLUMNS = 100 };
 /* The flags of a command for --help: first those in `own` (names separated by spaces), then the others in groups. */
