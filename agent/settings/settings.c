@@ -13,7 +13,7 @@
 static const struct {
     int rows;
     size_t arguments_max;
-    const char *words; /* for its usage */
+    const char *usage; /* of its positional arguments */
 } commands[] = {
     [SETTINGS_FOR_INIT] = {FOR_INIT, 0, ""},
     [SETTINGS_FOR_SIDECAR] = {FOR_SIDECAR, 0, ""},
@@ -235,7 +235,7 @@ static void take_argument(enum settings_command command, const char *word, struc
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
     else if (settings->word_count >= commands[command].arguments_max)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word,
-                         commands[command].words);
+                         commands[command].usage);
     else
         settings->words[settings->word_count++] = word;
 }
@@ -276,7 +276,7 @@ static void fill_local_defaults(struct settings *settings, char *const environme
     const char *account = find_variable(environment, "USHER_SERVICE_ACCOUNT_DIR");
     const char *password = find_variable(environment, "ETCDCTL_PASSWORD");
     char path[PATH_BYTES + 16];
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = NAME_BYTES - 1};
 
     snprintf(settings->service_account_dir, PATH_BYTES, "%s",
              account != NULL && account[0] != '\0' ? account : "/var/run/secrets/kubernetes.io/serviceaccount");
@@ -292,7 +292,6 @@ static void fill_local_defaults(struct settings *settings, char *const environme
         snprintf(settings->tls.password, sizeof settings->tls.password, "%s", password);
     if (settings->pod_namespace[0] == '\0') {
         snprintf(path, sizeof path, "%s/namespace", settings->service_account_dir);
-        bounded_text_init(&text, NAME_BYTES - 1);
         if (text_file_read(path, NAME_BYTES - 1, &text, NULL) == TEXT_FILE_READ)
             snprintf(settings->pod_namespace, NAME_BYTES, "%s", bounded_text_c(&text));
         bounded_text_done(&text);
@@ -334,7 +333,7 @@ static const char *find_value(size_t row, const char *const values[SPELLING_COUN
     return alias_value;
 }
 
-static bool is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
+static bool row_is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
 
 bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
                    struct settings *settings, struct usher_error *err)
@@ -353,14 +352,14 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         if (!setting_is_for(command, &settings_table[i]))
             continue;
         value = find_value(i, values, environment, source, &problems);
-        settings->uses_grace_period &= value == NULL || !is(i, "leave-timeout");
+        settings->uses_grace_period &= value == NULL || !row_is(i, "leave-timeout");
         if (value == NULL)
             value = settings_table[i].fallback;
         if (value != NULL)
             apply(&settings_table[i], settings, source, value, &problems);
-        given.peer_url |= value != NULL && is(i, "peer-url");
-        given.snapshot_every |= value != NULL && is(i, "snapshot-every");
-        given.endpoints |= value != NULL && (is(i, "endpoints") || is(i, "remote-endpoints"));
+        given.peer_url |= value != NULL && row_is(i, "peer-url");
+        given.snapshot_every |= value != NULL && row_is(i, "snapshot-every");
+        given.endpoints |= value != NULL && (row_is(i, "endpoints") || row_is(i, "remote-endpoints"));
     }
     given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
                              find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;

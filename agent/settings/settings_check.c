@@ -87,13 +87,6 @@ static void check_remove_member(const struct settings *settings, struct usher_er
     check_record(settings, problems);
 }
 
-static void check_replace(const struct settings *settings, struct usher_error *problems)
-{
-    if (settings->word_count == 0)
-        settings_problem(problems, "POD is missing: the pod whose member is to be replaced");
-    check_record(settings, problems);
-}
-
 static void check_restore(const struct settings *settings, struct usher_error *problems)
 {
     if (settings->word_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
@@ -142,8 +135,10 @@ void settings_check(enum settings_command command, const struct settings *settin
         check_secrets(&settings->secrets, problems);
     if (command == SETTINGS_FOR_REMOVE_MEMBER)
         check_remove_member(settings, problems);
+    if (command == SETTINGS_FOR_REPLACE && settings->word_count == 0)
+        settings_problem(problems, "POD is missing: the pod whose member is to be replaced");
     if (command == SETTINGS_FOR_REPLACE)
-        check_replace(settings, problems);
+        check_record(settings, problems);
     if (command == SETTINGS_FOR_RESTORE)
         check_restore(settings, problems);
     if (!is_init && command != SETTINGS_FOR_SIDECAR)
@@ -156,8 +151,7 @@ void settings_check(enum settings_command command, const struct settings *settin
             "--peer-url is missing: the peer URLs that etcd will advertise (or set ETCD_INITIAL_ADVERTISE_PEER_URLS)");
     if (is_init && settings->endpoint_count + settings->remote_endpoint_count == 0 && !given->endpoints)
         settings_problem(problems, "--endpoints is missing: the client URLs of the running members, or of all planned "
-                                   "members; they show whether a cluster "
-                                   "already exists");
+                                   "members; they show whether a cluster already exists");
     if (!url_is_valid(settings->local_endpoint))
         settings_problem(problems, "--local-endpoint: invalid value \"%s\": expected http(s)://HOST:PORT",
                          settings->local_endpoint);

@@ -163,9 +163,8 @@ struct section {
 
 void help_print_wrapped(FILE *to, const char *text, size_t indent)
 {
-    struct bounded_text lines;
+    struct bounded_text lines = {.max_bytes = 16 * TEXT_BYTES};
 
-    bounded_text_init(&lines, 16 * TEXT_BYTES);
     terminal_text_wrap(&(struct terminal){.columns = HELP_COLUMNS}, text, indent, &lines);
     fputs(bounded_text_c(&lines), to);
     bounded_text_done(&lines);
@@ -180,22 +179,19 @@ static int format_term(const struct setting *setting, const char *flag, char out
 
 static void print_spelling(FILE *to, const struct setting *setting, const char *flag, const char *help, int width)
 {
-    char term[TERM_BYTES], variable[64];
-    struct bounded_text text;
+    char term[TERM_BYTES], variable[64], text[TEXT_BYTES];
 
     (void)format_term(setting, flag, term);
     variable_of("USHER", flag, variable);
-    bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_add_c(&text, help);
+    snprintf(text, sizeof text, "%s", help);
     if (flag == setting->flag && setting->fallback != NULL && setting->value_name != NULL)
-        bounded_text_printf(&text, " (default: %s)", setting->fallback);
-    bounded_text_printf(&text, " [%s", variable);
+        text_append(text, sizeof text, " ", "(default: %s)", setting->fallback);
+    text_append(text, sizeof text, " ", "[%s", variable);
     for (size_t i = 0; i < 2 && setting->variables[i] != NULL; i++)
-        bounded_text_printf(&text, ", %s", setting->variables[i]);
-    bounded_text_add_c(&text, "]");
+        text_append(text, sizeof text, ", ", "%s", setting->variables[i]);
+    text_append(text, sizeof text, "", "]");
     fprintf(to, "  %-*s  ", width, term);
-    help_print_wrapped(to, bounded_text_c(&text), (size_t)width + 4);
-    bounded_text_done(&text);
+    help_print_wrapped(to, text, (size_t)width + 4);
 }
 
 static void print_section(FILE *to, const struct section *section)

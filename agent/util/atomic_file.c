@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 /* Sync at intervals: flushing gigabytes at the end would stall the fsync of an etcd on the same disk. */
 enum { SYNC_EVERY_BYTES = 32 * 1024 * 1024 };
@@ -115,15 +114,14 @@ bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struc
     if (fstatvfs(file->fd, &disk) != 0)
         return true; /* a later write will report the problem */
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-    return free_bytes >= bytes + ATOMIC_FILE_SPARE_BYTES ||
-           usher_error_set(
-               err,
-               "not enough free space for %s" TEXT_SEEN
-               "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
-               "free up space on that file system, or choose another location",
-               file->path, (unsigned long long)(free_bytes >> 20),
-               (unsigned long long)((bytes + ATOMIC_FILE_SPARE_BYTES - free_bytes) >> 20) + 1,
-               ATOMIC_FILE_SPARE_BYTES >> 20);
+    if (free_bytes >= bytes + ATOMIC_FILE_SPARE_BYTES)
+        return true;
+    usher_error_set(err, "not enough free space for %s", file->path);
+    usher_error_seen(err, "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd",
+                     (unsigned long long)(free_bytes >> 20),
+                     (unsigned long long)((bytes + ATOMIC_FILE_SPARE_BYTES - free_bytes) >> 20) + 1,
+                     ATOMIC_FILE_SPARE_BYTES >> 20);
+    return usher_error_next(err, "free up space on that file system, or choose another location");
 }
 
 bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes, struct usher_error *err)
@@ -137,20 +135,25 @@ bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes,
     return fdatasync(file->fd) == 0 || usher_error_errno(err, errno, "cannot write %s", file->path);
 }
 
-static bool link_temporary(struct atomic_file *file)
+static bool link_unnamed(const struct atomic_file *file, const char *path)
 {
     char fd_path[64];
+
+    snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", file->fd);
+    return linkat(AT_FDCWD, fd_path, AT_FDCWD, path, AT_SYMLINK_FOLLOW) == 0;
+}
+
+static bool link_temporary(struct atomic_file *file)
+{
     unsigned suffix = 0;
     int length;
 
     if (file->temporary[0] != '\0')
         return true;
-    snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", file->fd);
     if (getrandom(&suffix, sizeof suffix, 0) != (ssize_t)sizeof suffix)
         return false;
     length = snprintf(file->temporary, sizeof file->temporary, "%s.%08x", file->path, suffix);
-    if (length < (int)sizeof file->temporary &&
-        linkat(AT_FDCWD, fd_path, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
+    if (length < (int)sizeof file->temporary && link_unnamed(file, file->temporary))
         return true;
     file->temporary[0] = '\0';
     return false;
@@ -169,12 +172,8 @@ bool atomic_file_commit(struct atomic_file *file, struct usher_error *err)
  * a hard link, and atomic_file_close() removes the temporary name. */
 static bool link_exclusive(const struct atomic_file *file)
 {
-    char fd_path[64];
-
-    if (file->temporary[0] == '\0') {
-        snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", file->fd);
-        return linkat(AT_FDCWD, fd_path, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0;
-    }
+    if (file->temporary[0] == '\0')
+        return link_unnamed(file, file->path);
     return renameat2(AT_FDCWD, file->temporary, AT_FDCWD, file->path, RENAME_NOREPLACE) == 0 ||
            (errno != EEXIST && link(file->temporary, file->path) == 0);
 }

@@ -9,6 +9,15 @@
 
 enum { CERTIFICATES_BYTES = 512 * 1024 };
 
+X509 *certificate_parse(const char *pem, size_t pem_bytes)
+{
+    BIO *in = BIO_new_mem_buf(pem, (int)pem_bytes);
+    X509 *certificate = in != NULL ? PEM_read_bio_X509(in, NULL, NULL, NULL) : NULL;
+
+    BIO_free(in);
+    return certificate;
+}
+
 static bool read_time(const ASN1_TIME *time, int64_t *out_s)
 {
     struct tm when = {0};
@@ -90,24 +99,17 @@ static void inspect(X509 *certificate, const char *host, struct certificate_fact
 
 void certificate_read(const char *path, const char *host, struct certificate_facts *out)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CERTIFICATES_BYTES};
     struct usher_error err = {.text = "no such file"};
-    BIO *memory;
-    X509 *certificate;
+    X509 *certificate = NULL;
 
     *out = (struct certificate_facts){.state = CERTIFICATE_UNREADABLE};
-    bounded_text_init(&text, CERTIFICATES_BYTES);
-    if (text_file_read(path, CERTIFICATES_BYTES, &text, &err) == TEXT_FILE_READ) {
-        memory = BIO_new_mem_buf(bounded_text_c(&text), (int)text.length_bytes);
-        certificate = memory != NULL ? PEM_read_bio_X509(memory, NULL, NULL, NULL) : NULL;
-        if (certificate != NULL)
-            inspect(certificate, host, out);
-        else
-            snprintf(out->problem, sizeof out->problem, "no PEM certificate found");
-        X509_free(certificate);
-        BIO_free(memory);
-    } else {
+    if (text_file_read(path, CERTIFICATES_BYTES, &text, &err) != TEXT_FILE_READ)
         snprintf(out->problem, sizeof out->problem, "%.200s", err.text);
-    }
+    else if ((certificate = certificate_parse(bounded_text_c(&text), text.length_bytes)) == NULL)
+        snprintf(out->problem, sizeof out->problem, "no PEM certificate found");
+    else
+        inspect(certificate, host, out);
+    X509_free(certificate);
     bounded_text_done(&text);
 }

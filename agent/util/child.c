@@ -114,9 +114,9 @@ static void read_output(struct child *child)
 
 void child_terminate(struct child *child)
 {
-    if (child->pid == 0 || child->was_told)
+    if (child->pid == 0 || child->is_terminating)
         return;
-    child->was_told = true;
+    child->is_terminating = true;
     child->deadline = deadline_in_ms(CHILD_KILL_AFTER_MS);
     (void)kill(child->pid, SIGTERM);
 }
@@ -130,7 +130,7 @@ bool child_has_exited(struct child *child)
         return true;
     read_output(child);
     if (deadline_is_over(child->deadline)) {
-        if (child->was_told)
+        if (child->is_terminating)
             (void)kill(child->pid, SIGKILL);
         child_terminate(child);
     }

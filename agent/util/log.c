@@ -23,21 +23,8 @@ void log_setup(enum log_format format, enum log_level level, const char *compone
     logger.component = component;
 }
 
-static const char *level_name(enum log_level level)
-{
-    switch (level) {
-    case LOG_LEVEL_DEBUG:
-        return "debug";
-    case LOG_LEVEL_WARN:
-        return "warn";
-    case LOG_LEVEL_ERROR:
-        return "error";
-    case LOG_LEVEL_INFO:
-    case LOG_LEVEL_UNKNOWN:
-        break;
-    }
-    return "info";
-}
+static const char *const level_names[] = {
+    [LOG_LEVEL_DEBUG] = "debug", [LOG_LEVEL_INFO] = "info", [LOG_LEVEL_WARN] = "warn", [LOG_LEVEL_ERROR] = "error"};
 
 static void time_text(char out[64])
 {
@@ -55,12 +42,12 @@ static void write_json(enum log_level level, const char *reason, json_t *fields,
                        const struct message *message)
 {
     const struct message_parts parts = message_parts(message);
-    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_name(level), "component",
+    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_names[level], "component",
                              logger.component, "message", foreign_text_part(parts.headline));
     char *dump;
 
     if (line == NULL) {
-        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(log line dropped: out of memory)\"}\n", level_name(level));
+        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(log line dropped: out of memory)\"}\n", level_names[level]);
         return;
     }
     if (reason != NULL)
@@ -83,7 +70,7 @@ static void write_text(enum log_level level, const char *reason, const char *tim
 {
     char before[128], after[96] = "";
 
-    snprintf(before, sizeof before, "%s %-5s %s: ", time_of_line, level_name(level), logger.component);
+    snprintf(before, sizeof before, "%s %-5s %s: ", time_of_line, level_names[level], logger.component);
     if (reason != NULL)
         snprintf(after, sizeof after, " [%s]", reason);
     message_print(stderr, before, message, after);

@@ -28,11 +28,9 @@ bool memory_cgroup_parse(const char *text, char out_path[MEMORY_CGROUP_BYTES], b
 /* Lowers *lowest to the limit in the file. UNREADABLE, with err set, also if it contains neither a number nor "max". */
 static enum text_file_state read_limit(const char *path, uint64_t *lowest, struct usher_error *err)
 {
-    enum text_file_state state;
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = FILE_BYTES};
+    enum text_file_state state = text_file_read(path, FILE_BYTES, &text, err);
 
-    bounded_text_init(&text, FILE_BYTES);
-    state = text_file_read(path, FILE_BYTES, &text, err);
     if (state == TEXT_FILE_READ && strcmp(bounded_text_c(&text), "max\n") != 0) {
         char *end;
         uint64_t limit = strtoull(bounded_text_c(&text), &end, 10);
@@ -51,11 +49,10 @@ static bool find_group(const char *root, char out_group[MEMORY_CGROUP_BYTES], bo
 {
     char path[FULL_PATH_BYTES];
     enum text_file_state state;
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = FILE_BYTES};
     bool is_found;
 
     snprintf(path, sizeof path, "%s/proc/self/cgroup", root);
-    bounded_text_init(&text, FILE_BYTES);
     state = text_file_read(path, FILE_BYTES, &text, err);
     is_found = state == TEXT_FILE_READ && memory_cgroup_parse(bounded_text_c(&text), out_group, out_is_v1);
     bounded_text_done(&text);

@@ -54,14 +54,14 @@ void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct
     tcp_clients_finish(out);
 }
 
-void net_clients_refresh(struct net_clients_cache *kept, const char *net_dir, const struct tcp_ports *ports,
+void net_clients_refresh(struct net_clients_cache *cache, const char *net_dir, const struct tcp_ports *ports,
                          int64_t now_ms)
 {
-    if (now_ms < kept->until_ms && kept->ports.client == ports->client && kept->ports.peer == ports->peer)
+    if (now_ms < cache->until_ms && cache->ports.client == ports->client && cache->ports.peer == ports->peer)
         return;
-    net_clients_read(net_dir, ports, &kept->clients);
-    kept->ports = *ports;
-    kept->until_ms = now_ms + NET_CLIENTS_CACHE_MS;
+    net_clients_read(net_dir, ports, &cache->clients);
+    cache->ports = *ports;
+    cache->until_ms = now_ms + NET_CLIENTS_CACHE_MS;
 }
 
 void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *out)

@@ -8,30 +8,25 @@
 #include <string.h>
 #include <time.h>
 
+#include "usher/util/certificate.h"
+
 enum { HOST_BYTES = 256, SERIAL_BITS = 127, DAY_S = 24 * 60 * 60, CLOCK_SKEW_S = 60 * 60 };
 
-struct keyed {
+struct key_pair {
     X509 *certificate;
     EVP_PKEY *key;
 };
 
-static void keyed_done(struct keyed *keyed)
+static void key_pair_done(struct key_pair *parsed)
 {
-    X509_free(keyed->certificate);
-    EVP_PKEY_free(keyed->key);
+    X509_free(parsed->certificate);
+    EVP_PKEY_free(parsed->key);
 }
 
-static X509 *read_certificate(const char *pem)
-{
-    BIO *in = BIO_new_mem_buf(pem, -1);
-    X509 *certificate = in != NULL ? PEM_read_bio_X509(in, NULL, NULL, NULL) : NULL;
+static X509 *read_certificate(const char *pem) { return certificate_parse(pem, strlen(pem)); }
 
-    BIO_free(in);
-    return certificate;
-}
-
-/* False unless the key belongs to the certificate. Call keyed_done() either way. */
-static bool read_pair(const struct pki_pair *pair, struct keyed *out)
+/* False unless the key belongs to the certificate. Call key_pair_done() either way. */
+static bool read_pair(const struct pki_pair *pair, struct key_pair *out)
 {
     char no_passphrase[] = ""; /* or OpenSSL would prompt for one */
     BIO *in = BIO_new_mem_buf(pair->key, -1);
@@ -42,7 +37,7 @@ static bool read_pair(const struct pki_pair *pair, struct keyed *out)
     return out->key != NULL && out->certificate != NULL && X509_check_private_key(out->certificate, out->key) == 1;
 }
 
-static bool drain(BIO *from, char out[PKI_PEM_BYTES])
+static bool read_pem(BIO *from, char out[PKI_PEM_BYTES])
 {
     int length = BIO_read(from, out, PKI_PEM_BYTES - 1);
 
@@ -50,12 +45,12 @@ static bool drain(BIO *from, char out[PKI_PEM_BYTES])
     return length > 0 && length < PKI_PEM_BYTES - 1;
 }
 
-static bool write_pair(const struct keyed *keyed, struct pki_pair *out)
+static bool write_pair(const struct key_pair *parsed, struct pki_pair *out)
 {
     BIO *text = BIO_new(BIO_s_secmem());
     bool is_written =
-        text != NULL && PEM_write_bio_X509(text, keyed->certificate) == 1 && drain(text, out->certificate) &&
-        PEM_write_bio_PrivateKey(text, keyed->key, NULL, NULL, 0, NULL, NULL) == 1 && drain(text, out->key);
+        text != NULL && PEM_write_bio_X509(text, parsed->certificate) == 1 && read_pem(text, out->certificate) &&
+        PEM_write_bio_PrivateKey(text, parsed->key, NULL, NULL, 0, NULL, NULL) == 1 && read_pem(text, out->key);
 
     BIO_free(text);
     return is_written;
@@ -67,8 +62,8 @@ static bool add_to_subject(X509 *certificate, const char *field, const char *tex
                                                       (const unsigned char *)text, -1, -1, 0) == 1;
 }
 
-/* A new key, and its certificate without issuer, extensions and signature. Call keyed_done() either way. */
-static bool begin_certificate(const char *common_name, int days, struct keyed *out)
+/* A new key, and its certificate without issuer, extensions and signature. Call key_pair_done() either way. */
+static bool begin_certificate(const char *common_name, int days, struct key_pair *out)
 {
     BIGNUM *serial = BN_new();
     X509 *certificate = out->certificate = X509_new();
@@ -100,7 +95,7 @@ static bool add_extension(X509 *certificate, X509 *issuer, int nid, const char *
     return is_added;
 }
 
-static bool sign(X509 *certificate, const struct keyed *issuer)
+static bool sign(X509 *certificate, const struct key_pair *issuer)
 {
     return X509_set_issuer_name(certificate, X509_get_subject_name(issuer->certificate)) == 1 &&
            add_extension(certificate, issuer->certificate, NID_subject_key_identifier, "hash") &&
@@ -116,13 +111,13 @@ static bool openssl_failed(const char *what, struct usher_error *err)
 
 bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_error *err)
 {
-    struct keyed ca = {0};
+    struct key_pair ca = {0};
     bool is_done = begin_certificate(common_name, PKI_CA_DAYS, &ca) &&
                    add_extension(ca.certificate, ca.certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
                    add_extension(ca.certificate, ca.certificate, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                    sign(ca.certificate, &ca) && write_pair(&ca, out);
 
-    keyed_done(&ca);
+    key_pair_done(&ca);
     return is_done || openssl_failed("the CA", err);
 }
 
@@ -182,7 +177,7 @@ static bool add_hosts(X509 *certificate, const char *hosts)
     return is_added;
 }
 
-static bool read_ca(const struct pki_pair *pair, struct keyed *out, struct usher_error *err)
+static bool read_ca(const struct pki_pair *pair, struct key_pair *out, struct usher_error *err)
 {
     if (!read_pair(pair, out) || X509_check_ca(out->certificate) != 1)
         return usher_error_set(err, "tls.crt and tls.key are not a CA certificate and its unencrypted key");
@@ -190,7 +185,7 @@ static bool read_ca(const struct pki_pair *pair, struct keyed *out, struct usher
            usher_error_set(err, "the CA certificate has expired");
 }
 
-static bool issue(const struct keyed *ca, const struct pki_request *request, struct keyed *leaf)
+static bool issue(const struct key_pair *ca, const struct pki_request *request, struct key_pair *leaf)
 {
     return begin_certificate(request->common_name, PKI_LEAF_DAYS, leaf) &&
            add_hosts(leaf->certificate, request->hosts) &&
@@ -204,12 +199,12 @@ static bool issue(const struct keyed *ca, const struct pki_request *request, str
 bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out,
                struct usher_error *err)
 {
-    struct keyed issuer = {0}, leaf = {0};
+    struct key_pair issuer = {0}, leaf = {0};
     bool is_done = check_hosts(request->hosts, err) && read_ca(ca, &issuer, err) &&
                    ((issue(&issuer, request, &leaf) && write_pair(&leaf, out)) || openssl_failed("a certificate", err));
 
-    keyed_done(&issuer);
-    keyed_done(&leaf);
+    key_pair_done(&issuer);
+    key_pair_done(&leaf);
     return is_done;
 }
 
@@ -229,18 +224,18 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
 {
     X509 *issuer = read_certificate(ca->certificate);
     time_t renew_by = time(NULL) + (time_t)PKI_RENEW_DAYS * DAY_S;
-    struct keyed keyed = {0};
+    struct key_pair parsed = {0};
     const char *cause = NULL;
 
-    if (!read_pair(leaf, &keyed))
+    if (!read_pair(leaf, &parsed))
         cause = "its certificate or key is unusable";
-    else if (issuer == NULL || X509_verify(keyed.certificate, X509_get0_pubkey(issuer)) != 1)
+    else if (issuer == NULL || X509_verify(parsed.certificate, X509_get0_pubkey(issuer)) != 1)
         cause = "it was signed by another CA";
-    else if (X509_cmp_time(X509_get0_notAfter(keyed.certificate), &renew_by) <= 0)
+    else if (X509_cmp_time(X509_get0_notAfter(parsed.certificate), &renew_by) <= 0)
         cause = "it expires soon";
-    else if (!has_hosts(keyed.certificate, request->hosts))
+    else if (!has_hosts(parsed.certificate, request->hosts))
         cause = "it lacks a host name or address";
-    keyed_done(&keyed);
+    key_pair_done(&parsed);
     X509_free(issuer);
     return cause;
 }

@@ -52,9 +52,9 @@ static void read_last_error(const struct admin_process *process, struct usher_er
     for (char *at = text; *at != '\0'; at++)
         *at = *at == '\n' ? ' ' : *at;
     usher_error_set(err, "%.3000s",
-                    text[0] != '\0'           ? text
-                    : process->child.was_told ? "the process timed out"
-                                              : "the process exited without an error message");
+                    text[0] != '\0'                 ? text
+                    : process->child.is_terminating ? "the process timed out"
+                                                    : "the process exited without an error message");
 }
 
 enum tri admin_process_poll(struct admin_process *process, struct usher_error *err)

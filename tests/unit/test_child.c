@@ -64,7 +64,7 @@ static void at_the_deadline_it_ends(void **state)
         assert_false(child_has_exited(&child));
     child.deadline = deadline_in_ms(0);
     wait_for_end();
-    assert_true(child.was_told);
+    assert_true(child.is_terminating);
     assert_string_equal(child.output, "up\ntold\n");
 }
 

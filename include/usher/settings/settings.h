@@ -18,19 +18,13 @@
 
 enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ADMIN_ARGUMENTS_MAX = 32 };
 
-/* The format that --output selects. */
-enum status_output {
-    STATUS_OUTPUT_UNKNOWN = 0,
-    /* a table on a terminal, else JSON */ STATUS_OUTPUT_TABLE,
-    STATUS_OUTPUT_JSON
-};
+/* The format that --output selects. UNKNOWN is a table on a terminal, else JSON. */
+enum status_output { STATUS_OUTPUT_UNKNOWN = 0, STATUS_OUTPUT_TABLE, STATUS_OUTPUT_JSON };
 
 struct tls_settings {
     char cacert[PATH_BYTES], cert[PATH_BYTES], key[PATH_BYTES], server_name[NAME_BYTES];
-    char user[NAME_BYTES],
-        /* From ETCDCTL_USER ("name:password") or ETCDCTL_PASSWORD, the password goes into `password`. */
-        password_file[PATH_BYTES];
-    char password[NAME_BYTES];
+    char user[NAME_BYTES], password_file[PATH_BYTES];
+    char password[NAME_BYTES]; /* from ETCDCTL_USER ("name:password") or ETCDCTL_PASSWORD */
 };
 
 /* Where a request names the bucket. UNKNOWN is "auto": in the host name at AWS, in the path at any other endpoint. */
@@ -136,12 +130,12 @@ struct settings {
     bool enables_auth; /* --enable-auth */
     /* Positional arguments of an admin command (members, a file); `words` borrows them from argv. */
     size_t word_count;
+    const char *words[ADMIN_ARGUMENTS_MAX];
     struct url_list reach_urls;              /* preflight --reach */
     int64_t listen_for_ms;                   /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
     char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
-    const char *words[ADMIN_ARGUMENTS_MAX];
-    int argument_count; /* the whole command line, for settings_environment(); borrowed */
+    int argument_count;                      /* the whole command line, for settings_environment(); borrowed */
     char *const *arguments;
 };
 

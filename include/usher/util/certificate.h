@@ -9,6 +9,8 @@
 
 enum { CERTIFICATE_DATES_BYTES = 192 };
 
+/* Returns the first certificate of a PEM text, which the caller frees, or NULL. */
+X509 *certificate_parse(const char *pem, size_t pem_bytes);
 USHER_MUST_CHECK bool certificate_times_read(const X509 *certificate, struct certificate_times *out);
 /* Returns true if the certificate is valid now. Otherwise `out` says when it expired or becomes valid, and gives the
  * local time, because the clock may be wrong. */

@@ -17,8 +17,8 @@ struct child {
     pid_t pid; /* 0 = not running */
     int output_fd, errors_fd;
     struct deadline deadline;
-    bool was_told; /* SIGTERM was sent */
-    int status;    /* from waitpid(), once the child has exited */
+    bool is_terminating; /* SIGTERM was sent */
+    int status;          /* from waitpid(), once the child has exited */
     size_t output_bytes, errors_bytes;
     char output[CHILD_OUTPUT_BYTES]; /* the start of its standard output */
     char errors[CHILD_OUTPUT_BYTES]; /* the end of its standard error */

@@ -13,8 +13,8 @@ int64_t monotonic_ms(void);                          /* CLOCK_MONOTONIC */
 struct deadline deadline_in_ms(int64_t from_now_ms); /* negative = already expired */
 struct deadline deadline_never(void);
 struct deadline deadline_earlier(struct deadline a, struct deadline b);
-int64_t
-deadline_left_ms(struct deadline deadline); /* 0 once expired; at most INT32_MAX, the limit of poll() and libcurl */
+/* 0 once expired; at most INT32_MAX, the limit of poll() and libcurl. */
+int64_t deadline_left_ms(struct deadline deadline);
 bool deadline_is_over(struct deadline deadline);
 
 #endif

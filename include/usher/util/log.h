@@ -10,11 +10,8 @@
 struct json_t;
 
 enum log_level { LOG_LEVEL_UNKNOWN = 0, LOG_LEVEL_DEBUG, LOG_LEVEL_INFO, LOG_LEVEL_WARN, LOG_LEVEL_ERROR };
-enum log_format {
-    LOG_FORMAT_UNKNOWN = 0,
-    LOG_FORMAT_TEXT,
-    LOG_FORMAT_JSON
-}; /* LOG_FORMAT_UNKNOWN selects text on a terminal, else JSON */
+/* LOG_FORMAT_UNKNOWN selects text on a terminal, else JSON. */
+enum log_format { LOG_FORMAT_UNKNOWN = 0, LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
 void log_setup(enum log_format format, enum log_level level, const char *component);
 /* Logs a message. In JSON its headline becomes the field "message", and the other parts "seen" and "next"; on a

@@ -22,9 +22,9 @@ struct net_clients_cache { /* zeroed = empty */
     int64_t until_ms;
 };
 
-/* Refreshes `kept->clients` with net_clients_read(), unless the cached result is for the same ports and younger than
+/* Refreshes `cache->clients` with net_clients_read(), unless the cached result is for the same ports and younger than
  * NET_CLIENTS_CACHE_MS. Use it where any remote client can trigger a read. */
-void net_clients_refresh(struct net_clients_cache *kept, const char *net_dir, const struct tcp_ports *ports,
+void net_clients_refresh(struct net_clients_cache *cache, const char *net_dir, const struct tcp_ports *ports,
                          int64_t now_ms);
 
 #endif
