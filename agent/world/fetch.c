@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "usher/store/store.h"
-#include "usher/util/text_parts.h"
 
 /* Retry delay: a missing snapshot or permission may appear later. */
 enum { AGAIN_MS = 15 * 1000 };
@@ -69,9 +68,9 @@ static void join(struct fetch *fetch)
 }
 
 /* Flattens a message's parts into one, because it becomes the evidence of another message. */
-static void flatten_message(const char *text, char out_text[RESTORE_STATUS_BYTES])
+static void flatten_message(const struct message *message, char out_text[RESTORE_STATUS_BYTES])
 {
-    struct text_parts parts = text_parts_read(text);
+    struct message_parts parts = message_parts(message);
 
     snprintf(out_text, RESTORE_STATUS_BYTES, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
              parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.bytes > 0 ? parts.seen.at : "",
@@ -97,7 +96,7 @@ enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct set
     if (!fetch->has_thread && deadline_is_over(fetch->again))
         begin(fetch);
     if (!fetch->has_thread) {
-        flatten_message(fetch->err.text, out_text);
+        flatten_message(&fetch->err.message, out_text);
         return RESTORE_FAILED;
     }
     snprintf(out_text, RESTORE_STATUS_BYTES, "fetching the snapshot from %.600s (%lld s so far)",

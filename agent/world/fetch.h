@@ -8,7 +8,7 @@
 
 struct fetch; /* one per process */
 
-/* Implements `fetch` of struct world. *fetch is initially NULL; the new object borrows `settings`. */
+/* Implements `fetch_snapshot` of struct host_api. *fetch is initially NULL; the new object borrows `settings`. */
 enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *settings, const char *path,
                                   char out_text[RESTORE_STATUS_BYTES]);
 

@@ -1,38 +1,24 @@
-#include "kube_calls.h"
-
+/* Implements struct kube_api, and the set record's store in a ConfigMap. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "calls.h"
 #include "usher/kube/kube_claims.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { RECORD_KEPT_MS = 5000 };
 
-void world_read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
-                    struct usher_error *err)
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
 {
     struct real_world *real = self;
     kube_read_pod(&real->kube, real->settings, name, deadline, out, err);
 }
 
-/* With --render-config, etcd's config file holds exactly our ETCD_* variables. */
-void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *out)
-{
-    struct real_world *real = self;
-
-    if (real->world.has_kubernetes && !real->settings->render_config)
-        kube_read_etcd_flags(&real->kube, real->settings->pod_name, deadline, out);
-    else
-        for (char **variable = environ; *variable != NULL; variable++)
-            etcd_flags_parse_variable(out, *variable);
-    out->is_whole |= real->settings->render_config;
-}
-
-void world_read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
-                    struct usher_error *err)
+static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                     struct usher_error *err)
 {
     struct real_world *real = self;
 
@@ -41,8 +27,8 @@ void world_read_set(void *self, const char *name, struct deadline deadline, stru
     out->is_deleted |= out->answer == API_FOUND && real->events.namespace_is_terminating;
 }
 
-bool world_find_older_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                              struct older_volumes *out)
+static bool find_older_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                               struct older_volumes *out)
 {
     struct real_world *real = self;
     struct pod_facts pod;
@@ -52,7 +38,7 @@ bool world_find_older_volumes(void *self, const struct stateful_set_facts *set, 
            kube_older_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
 }
 
-void world_record_event(void *self, bool is_warning, const char *reason, const char *message)
+static void record_event(void *self, bool is_warning, const char *reason, const char *message)
 {
     struct real_world *real = self;
 
@@ -60,11 +46,19 @@ void world_record_event(void *self, bool is_warning, const char *reason, const c
         kube_event(&real->events, is_warning ? "Warning" : "Normal", reason, message);
 }
 
-void world_set_api_interruptible(void *self, bool is_interruptible)
+static void set_interruptible(void *self, bool is_interruptible)
 {
     struct real_world *real = self;
     real->kube.is_interruptible = is_interruptible;
 }
+
+const struct kube_api kube_calls = {
+    .read_pod = read_pod,
+    .read_set = read_set,
+    .find_older_volumes = find_older_volumes,
+    .record_event = record_event,
+    .set_interruptible = set_interruptible,
+};
 
 static bool config_map_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
@@ -98,10 +92,11 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
     if (!settings->in_kubernetes && !needs_it)
         return true;
     if (!needs_it && !has_token(settings)) {
-        log_line(settings->leave == LEAVE_PROVEN ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, NULL,
-                 "cannot use the Kubernetes API without a service account token, so --leave=proven never removes a "
-                 "member" TEXT_SEEN "no token in %s",
-                 settings->service_account_dir);
+        struct message warning;
+        message_set(&warning, "cannot use the Kubernetes API without a service account token, so --leave=proven never "
+                              "removes a member");
+        message_seen(&warning, "no token in %s", settings->service_account_dir);
+        log_message(settings->leave == LEAVE_PROVEN ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, NULL, &warning);
         return true;
     }
     if (!kube_client_init(&real->kube, settings, wake_fd(real->wake), &problem)) {

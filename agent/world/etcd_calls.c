@@ -1,0 +1,277 @@
+/* Implements struct etcd_api and struct maintenance_api. */
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "calls.h"
+#include "usher/etcd/ask_ports.h"
+#include "usher/etcd/auth_state.h"
+#include "usher/etcd/cluster_version.h"
+#include "usher/etcd/defragment.h"
+#include "usher/etcd/etcd_wire.h"
+#include "usher/etcd/maintenance.h"
+#include "usher/etcd/plain_call.h"
+#include "usher/etcd/v2_keys.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/log.h"
+
+/* The previous certificates exist only in this process's memory, so a restart would lock the agent out. */
+static void warn_of_former_certificates(struct real_world *real)
+{
+    size_t count = http_client_previous_tls_hosts(real->client.http);
+
+    if (count > 0 && !real->warned_of_former_certificates) {
+        struct message warning;
+        message_set(&warning,
+                    "%zu etcd member(s) accept only the certificates from before the rotation, which the agent "
+                    "holds only in memory",
+                    count);
+        message_next(&warning, "%s", reason_remedy(REASON_ACCESS_OUR_CERTIFICATE));
+        log_message(LOG_LEVEL_WARN, reason_name(REASON_ACCESS_OUR_CERTIFICATE), &warning);
+    }
+    real->warned_of_former_certificates = count > 0;
+}
+
+static void warn_of_unusable_files(struct real_world *real)
+{
+    bool is_unusable = http_client_files_are_unusable(real->client.http);
+
+    if (is_unusable && !real->warned_of_unusable_files) {
+        struct message warning;
+        message_set(&warning, "the client certificate and key are not a usable pair: after its next restart, the agent "
+                              "cannot connect to etcd");
+        message_next(&warning, "replace the files of --cert and --key with a matching certificate and key");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+    real->warned_of_unusable_files = is_unusable;
+}
+
+static void report_statuses(const struct real_world *real, const char *const *addresses, size_t count,
+                            const struct etcd_status *statuses, const bool *known)
+{
+    for (size_t i = 0; i < count && real->on_status != NULL; i++)
+        real->on_status(real->on_status_self, addresses[i], known[i] ? &statuses[i] : NULL);
+}
+
+static void add_member(struct real_world *real, const char *address, const struct url_list *peer_urls, const char *end,
+                       struct deadline deadline, struct etcd_answer *out, struct member_list *out_list)
+{
+    struct bounded_text body;
+
+    bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
+    etcd_wire_write_urls(&body, "{\"peerURLs\":", peer_urls, end);
+    etcd_client_add(&real->client, address, bounded_text_c(&body), deadline, out, out_list);
+    bounded_text_done(&body);
+}
+
+static void call_with_id(struct real_world *real, const char *address, const char *path, const char *key,
+                         struct member_id id, enum reply_kind kind, struct deadline deadline, struct etcd_answer *out)
+{
+    char body[96];
+
+    snprintf(body, sizeof body, "{\"%s\":\"%llu\"}", key, (unsigned long long)id.value);
+    etcd_client_call(&real->client, address, path, body, kind, deadline, out);
+}
+
+static bool poll_cluster(void *self, const struct poll_request *request, struct deadline deadline,
+                         struct cluster_view *out_view, struct usher_error *err)
+{
+    struct real_world *real = self;
+    bool is_done = etcd_client_poll(&real->client, request, deadline, out_view, err);
+
+    warn_of_former_certificates(real);
+    warn_of_unusable_files(real);
+    return is_done;
+}
+
+static void read_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                          struct etcd_status *out_statuses, bool *out_known)
+{
+    struct real_world *real = self;
+    etcd_client_statuses(&real->client, addresses, count, deadline, out_statuses, out_known);
+    report_statuses(real, addresses, count, out_statuses, out_known);
+}
+
+static bool read_local_members(void *self, const char *address, struct deadline deadline,
+                               struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
+{
+    return etcd_client_own_list(client_of(self), address, deadline, out_cluster, out_from, out_list);
+}
+
+static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings)
+{
+    etcd_client_peer_metrics(client_of(self), addresses, count, target, deadline, out_readings);
+}
+
+static void read_statuses_and_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                                      struct peer_metrics *out_readings)
+{
+    struct real_world *real = self;
+    etcd_client_statuses_with_peer_metrics(&real->client, addresses, count, target, deadline, out_statuses, out_known,
+                                           out_readings);
+    report_statuses(real, addresses, count, out_statuses, out_known);
+}
+
+static void read_cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                                 char out[VERSION_BYTES])
+{
+    etcd_cluster_version(client_of(self), addresses, count, deadline, out);
+}
+
+static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                       struct member_settings *out)
+{
+    etcd_read_flags(client_of(self), addresses, count, deadline, out);
+}
+
+static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
+                        struct etcd_answer *out, struct member_list *out_list)
+{
+    add_member(self, address, peer_urls, ",\"isLearner\":true}", deadline, out, out_list);
+}
+
+static void add_voter(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
+                      struct etcd_answer *out, struct member_list *out_list)
+{
+    add_member(self, address, peer_urls, "}", deadline, out, out_list);
+}
+
+static void promote(void *self, const char *address, struct member_id id, struct deadline deadline,
+                    struct etcd_answer *out)
+{
+    call_with_id(self, address, "/v3/cluster/member/promote", "ID", id, REPLY_HEADER, deadline, out);
+}
+
+static void remove_member(void *self, const char *address, struct member_id id, struct deadline deadline,
+                          struct etcd_answer *out)
+{
+    call_with_id(self, address, "/v3/cluster/member/remove", "ID", id, REPLY_HEADER, deadline, out);
+}
+
+static void update_peer_urls(void *self, const char *address, struct member_id id, const struct url_list *peer_urls,
+                             struct deadline deadline, struct etcd_answer *out)
+{
+    struct bounded_text body;
+    char prefix[96];
+
+    assert(peer_urls->count > 0); /* an empty list makes etcd panic, also on every restart */
+    snprintf(prefix, sizeof prefix, "{\"ID\":\"%llu\",\"peerURLs\":", (unsigned long long)id.value);
+    bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
+    etcd_wire_write_urls(&body, prefix, peer_urls, "}");
+    etcd_client_call(client_of(self), address, "/v3/cluster/member/update", bounded_text_c(&body), REPLY_HEADER,
+                     deadline, out);
+    bounded_text_done(&body);
+}
+
+static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
+                        struct etcd_answer *out)
+{
+    call_with_id(self, address, "/v3/maintenance/transfer-leadership", "targetID", to, REPLY_BARE, deadline, out);
+}
+
+static void propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+{
+    etcd_client_call(client_of(self), address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_HEADER, deadline,
+                     out);
+}
+
+const struct etcd_api etcd_calls = {
+    .poll = poll_cluster,
+    .read_statuses = read_statuses,
+    .read_local_members = read_local_members,
+    .read_peer_metrics = read_peer_metrics,
+    .read_statuses_and_metrics = read_statuses_and_metrics,
+    .read_cluster_version = read_cluster_version,
+    .read_flags = read_flags,
+    .add_learner = add_learner,
+    .add_voter = add_voter,
+    .promote = promote,
+    .remove = remove_member,
+    .update_peer_urls = update_peer_urls,
+    .move_leader = move_leader,
+    .propose_noop = propose_noop,
+};
+
+static bool snapshot(void *self, const char *address, const struct snapshot_sink *taker, struct deadline deadline,
+                     struct usher_error *err)
+{
+    struct real_world *real = self;
+    const struct snapshot_limits limits = {deadline, SNAPSHOT_SILENCE_MS, real->world.clock.is_stopping, real};
+
+    return etcd_client_snapshot(&real->client, address, taker, &limits, err);
+}
+
+static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                      struct key_hash *out)
+{
+    etcd_client_hash_keys(client_of(self), address, revision, deadline, out);
+}
+
+static void compact(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                    struct etcd_answer *out)
+{
+    etcd_client_compact(client_of(self), address, revision, deadline, out);
+}
+
+static void refresh_free_pages(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+{
+    etcd_client_call(client_of(self), address, "/v3/lease/grant", "{\"TTL\":\"1\"}", REPLY_HEADER, deadline, out);
+}
+
+static void defragment(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+{
+    etcd_client_defragment(client_of(self), address, deadline, out);
+}
+
+static void disarm_alarm(void *self, const char *address, struct alarm alarm, struct deadline deadline,
+                         struct etcd_answer *out)
+{
+    char body[96];
+
+    snprintf(body, sizeof body, "{\"action\":\"DEACTIVATE\",\"memberID\":\"%llu\",\"alarm\":\"%s\"}",
+             (unsigned long long)alarm.member.value, alarm_type_name(alarm.type));
+    /* etcd 3.4 answers without a header. */
+    etcd_client_call(client_of(self), address, "/v3/maintenance/alarm", body, REPLY_BARE, deadline, out);
+}
+
+static enum tri has_v2_keys(void *self, const char *const *addresses, size_t count, struct deadline deadline)
+{
+    return etcd_has_v2_keys(client_of(self), addresses, count, deadline);
+}
+
+static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                        struct plain_response *out)
+{
+    etcd_client_plain_call(client_of(self), address, path, body, deadline, out);
+}
+
+static enum tri auth_is_enabled(void *self, const char *address, struct deadline deadline)
+{
+    return etcd_auth_is_enabled(client_of(self), address, deadline);
+}
+
+static bool enable_auth(void *self, const char *address, struct deadline deadline, struct usher_error *err)
+{
+    return etcd_auth_enable(client_of(self), address, deadline, err);
+}
+
+static void renew_token(void *self, const char *address, struct deadline deadline)
+{
+    etcd_auth_renew_token(client_of(self), address, deadline);
+}
+
+const struct maintenance_api maintenance_calls = {
+    .snapshot = snapshot,
+    .hash_keys = hash_keys,
+    .compact = compact,
+    .refresh_free_pages = refresh_free_pages,
+    .defragment = defragment,
+    .disarm_alarm = disarm_alarm,
+    .has_v2_keys = has_v2_keys,
+    .raw_request = raw_request,
+    .auth_is_enabled = auth_is_enabled,
+    .enable_auth = enable_auth,
+    .renew_token = renew_token,
+};
