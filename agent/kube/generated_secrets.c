@@ -10,7 +10,6 @@
 #include "usher/kube/kube_data.h"
 #include "usher/util/log.h"
 #include "usher/util/pki.h"
-#include "usher/util/text_parts.h"
 
 enum { PASSWORD_BYTES = 24, SERVER = 0, PEER, LEAVES };
 
@@ -32,10 +31,12 @@ static bool refuse(struct usher_error *err)
 static bool refuse_deleted(const struct run *run, const struct kube_data *secret, struct usher_error *err)
 {
     usher_error_set(
+        err, "the Secret %s was generated earlier and is now missing; a new one would lock out the running members",
+        secret->name);
+    usher_error_next(
         err,
-        "the Secret %s was generated earlier and is now missing; a new one would lock out the running members" TEXT_NEXT
         "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
-        secret->name, run->inventory.name);
+        run->inventory.name);
     return refuse(err);
 }
 
@@ -48,13 +49,13 @@ static bool add_to_inventory(struct run *run, const struct kube_data *secret, co
 
 static bool refuse_untrusted(const struct run *run, struct usher_error *err)
 {
-    usher_error_set(
+    usher_error_set(err,
+                    "the Secret %s has a CA that the members do not trust yet; members would reject its certificates",
+                    run->ca.name);
+    usher_error_next(
         err,
-        "the Secret %s has a CA that the members do not trust yet; members would reject its certificates" TEXT_NEXT
         "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and "
-        "restart "
-        "the members",
-        run->ca.name);
+        "restart the members");
     return refuse(err);
 }
 
@@ -97,8 +98,8 @@ static bool ensure_password(struct run *run, struct usher_error *err)
     if (action == SECRET_REFUSE_DELETED)
         return refuse_deleted(run, secret, err);
     if (action == SECRET_REFUSE_INCOMPLETE) {
-        usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret",
-                        secret->name);
+        usher_error_set(err, "the Secret %s has no key `password`", secret->name);
+        usher_error_next(err, "add that key, or use another Secret");
         return refuse(err);
     }
     return add_to_inventory(run, secret, "in use", err);
@@ -122,9 +123,9 @@ static bool refuse_ca_missing(const struct run *run, struct usher_error *err)
 {
     usher_error_set(err,
                     "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject "
-                    "certificates of a new CA" TEXT_NEXT
-                    "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
+                    "certificates of a new CA",
                     run->leaves[run->leaves[SERVER].exists ? SERVER : PEER].name, run->ca.name);
+    usher_error_next(err, "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)");
     return refuse(err);
 }
 
@@ -169,9 +170,8 @@ static bool ensure_ca(struct run *run, struct usher_error *err)
     if (action == SECRET_REFUSE_DELETED)
         return refuse_deleted(run, &run->ca, err);
     if (action == SECRET_REFUSE_INCOMPLETE) {
-        usher_error_set(
-            err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt" TEXT_NEXT "add it there",
-            run->ca.name);
+        usher_error_set(err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt", run->ca.name);
+        usher_error_next(err, "add it there");
         return refuse(err);
     }
     return action != SECRET_REFUSE_UNTRUSTED || refuse_untrusted(run, err);

@@ -195,3 +195,13 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
     reply->body = NULL;
     return false;
 }
+
+bool kube_get(struct kube_client *client, const char *group, const char *resource, const char *name,
+              struct deadline deadline, struct kube_reply *reply, struct usher_error *err)
+{
+    char path[HTTP_URL_BYTES];
+
+    *reply = (struct kube_reply){0};
+    return kube_path(path, group, client->namespace, resource, name, err) &&
+           kube_call(client, "GET", path, NULL, deadline, reply, err);
+}

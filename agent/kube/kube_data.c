@@ -9,12 +9,7 @@
 
 enum { VALUE_BYTES = 1024 * 1024 };
 
-static bool path_of(const struct kube_client *client, const struct kube_data *data, char out[HTTP_URL_BYTES],
-                    struct usher_error *err)
-{
-    return kube_path(out, "/api/v1", client->namespace, data->kind == KUBE_CONFIG_MAP ? "configmaps" : "secrets",
-                     data->name, err);
-}
+static const char *resource_of(enum kube_data_kind kind) { return kind == KUBE_CONFIG_MAP ? "configmaps" : "secrets"; }
 
 static json_t *new_object(enum kube_data_kind kind, const char *name)
 {
@@ -28,18 +23,14 @@ static json_t *new_object(enum kube_data_kind kind, const char *name)
 bool kube_data_read(struct kube_client *client, enum kube_data_kind kind, const char *name, struct kube_data *out,
                     struct usher_error *err)
 {
-    char path[HTTP_URL_BYTES];
-    struct kube_reply reply = {0};
+    struct kube_reply reply;
 
     *out = (struct kube_data){.kind = kind, .name = name};
-    if (!path_of(client, out, path, err))
-        return false;
-    out->exists = kube_call(client, "GET", path, NULL, deadline_never(), &reply, err);
+    out->exists = kube_get(client, "/api/v1", resource_of(kind), name, deadline_never(), &reply, err);
     if (out->exists) {
         out->object = reply.body;
         return true;
     }
-    json_decref(reply.body);
     if (!reply.is_missing)
         return false;
     out->object = new_object(kind, name);
@@ -95,7 +86,7 @@ bool kube_data_write(struct kube_client *client, struct kube_data *data, struct 
     struct kube_reply reply = {0};
     bool is_written;
 
-    if (!path_of(client, data, path, err))
+    if (!kube_path(path, "/api/v1", client->namespace, resource_of(data->kind), data->name, err))
         return false;
     if (!data->exists) /* an object is created in its collection */
         path[strlen(path) - strlen(data->name) - 1] = '\0';

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "calls.h"
-#include "usher/kube/kube_claims.h"
 #include "usher/util/log.h"
 
 enum { RECORD_KEPT_MS = 5000 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "kube_bench.h"
-#include "usher/kube/kube_claims.h"
+#include "usher/kube/kube_objects.h"
 
 #define CLAIM(created, phase)                                                                                          \
     SAY(200, "{\"kind\":\"PersistentVolumeClaim\",\"metadata\":{\"creationTimestamp\":\"2026-11-25T" created           \

@@ -48,6 +48,10 @@ USHER_MUST_CHECK bool kube_path(char out[HTTP_URL_BYTES], const char *group, con
 USHER_MUST_CHECK bool kube_call(struct kube_client *client, const char *method, const char *path, const char *body,
                                 struct deadline deadline, struct kube_reply *reply, struct usher_error *err);
 
+/* Reads one object in the client's namespace, as kube_call() does. */
+USHER_MUST_CHECK bool kube_get(struct kube_client *client, const char *group, const char *resource, const char *name,
+                               struct deadline deadline, struct kube_reply *reply, struct usher_error *err);
+
 /* Exposed for tests. Returns true if this body of a 404 is a Status that names the object at `path`. */
 bool kube_status_is_not_found(const json_t *body, const char *path);
 

@@ -1,5 +1,5 @@
-/* Reads Pods and StatefulSets into the facts that decisions use. A malformed object is API_UNKNOWN, because a partial
- * object proves nothing. */
+/* Reads Pods, StatefulSets and PersistentVolumeClaims into the facts that decisions use. A malformed object is
+ * API_UNKNOWN, because a partial object proves nothing. */
 #ifndef USHER_KUBE_KUBE_OBJECTS_H
 #define USHER_KUBE_KUBE_OBJECTS_H
 
@@ -21,8 +21,15 @@ void kube_read_stateful_set(struct kube_client *client, const char *name, struct
 void kube_read_etcd_flags(struct kube_client *client, const char *pod_name, struct deadline deadline,
                           struct etcd_flags *out);
 
-/* Returns an object's creationTimestamp in Unix seconds, or -1 if it is missing or invalid. */
-int64_t kube_created_s(const json_t *object);
+/* Finds the pods of `set` whose volume is older than this pod's. A new StatefulSet has none: the controller creates the
+ * first pod's claim first, and only the first pod bootstraps. Unbound claims do not count. `own_claim` is
+ * pod_facts.data_claim.
+ *
+ * Returns true with an empty result if this pod has no claim, or an older Role forbids reading claims. Returns false,
+ * with `out` untouched, if the API gives no usable response. */
+USHER_MUST_CHECK bool kube_older_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
+                                         const struct stateful_set_facts *set, struct deadline deadline,
+                                         struct older_volumes *out, struct usher_error *err);
 
 /* The parsers, exposed for tests. `now_s` is the wall clock. */
 void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal_dir, int64_t now_s,
