@@ -7,12 +7,11 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
+#include "usher/command/help.h"
 #include "usher/operate/migrate.h"
-#include "usher/util/text_parts.h"
 #include "usher/world/real_world.h"
 
 struct parts {
-    struct settings settings;
     struct real_world real;
     struct admin_command admin;
 };
@@ -41,16 +40,16 @@ static bool confirm(void *self, const char *question)
 }
 
 /* A NULL `kind` prints the next step of a migration, which the caller of the command carries out. */
-static enum usher_exit run(struct parts *parts, const struct admin_ops *kind, struct usher_error *err)
+static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *kind,
+                           struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
     struct wake *wake = NULL;
 
     if (!wake_new(&wake, err))
         return result;
-    if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        admin_init(&parts->admin, &parts->settings, &parts->real.world,
-                   parts->real.store.read != NULL ? &parts->real.store : NULL);
+    if (real_world_init(&parts->real, settings, wake, err)) {
+        admin_init(&parts->admin, settings, &parts->real.world, real_world_store(&parts->real));
         parts->admin.say = print_line;
         parts->admin.callback_self = &parts->real.world;
         parts->admin.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
@@ -61,74 +60,46 @@ static enum usher_exit run(struct parts *parts, const struct admin_ops *kind, st
     return result;
 }
 
-static enum usher_exit command(const char *name, enum settings_command which, const struct admin_ops *kind, int argc,
-                               char *argv[])
+static const struct {
+    const char *log_name;
+    const struct admin_ops *ops;
+} commands[] = {
+    [SETTINGS_FOR_TRANSFER_LEADER] = {"handover", &admin_transfer_leader_ops},
+    [SETTINGS_FOR_REMOVE_MEMBER] = {"retire", &admin_remove_member_ops},
+    [SETTINGS_FOR_REPLACE] = {"replace", &admin_replace_ops},
+    [SETTINGS_FOR_DEFRAG] = {"shrink", &admin_defrag_ops},
+    [SETTINGS_FOR_MIGRATE] = {"move", NULL},
+    [SETTINGS_FOR_SNAPSHOT] = {"snapshot", &admin_snapshot_ops},
+    [SETTINGS_FOR_RESCUE] = {"rescue", &admin_rescue_ops},
+    [SETTINGS_FOR_RESTORE] = {"restore", &admin_restore_ops},
+    [SETTINGS_FOR_IMPORT_V2] = {"import-v2", &admin_import_v2_ops},
+    [SETTINGS_FOR_VERIFY] = {"verify", &admin_verify_ops},
+};
+
+static enum usher_exit run_command(const struct settings *settings, const char *name)
 {
+    const struct admin_ops *ops = commands[command_find(name)->settings].ops;
+    struct admin_ops retire = admin_remove_member_ops;
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
     char before[64];
 
-    if (parts != NULL && !command_settings(which, name, argc, argv, &parts->settings, &result)) {
-        free(parts);
-        return result;
-    }
-    if (parts != NULL) {
-        command_harden();
-        result = run(parts, kind, &err);
-    }
+    /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
+    retire.done_prefix = "who was to go is out: ";
+    command_harden();
+    if (parts != NULL)
+        result = run(parts, settings, strcmp(name, "retire") == 0 ? &retire : ops, &err);
     free(parts);
-    snprintf(before, sizeof before, "etcd-usher %s: ", argv[0]);
+    snprintf(before, sizeof before, "etcd-usher %s: ", name);
     if (result != USHER_EXIT_DONE)
-        text_parts_print(stderr, before, err.text, "");
+        message_print(stderr, before, &err.message, "");
     return result;
 }
 
-enum usher_exit command_transfer_leader(int argc, char *argv[])
+enum usher_exit command_admin(int argc, char *argv[])
 {
-    return command("handover", SETTINGS_FOR_TRANSFER_LEADER, &admin_transfer_leader_ops, argc, argv);
-}
+    enum settings_command which = command_find(argv[0])->settings;
 
-/* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
-enum usher_exit command_remove_member(int argc, char *argv[])
-{
-    struct admin_ops kind = admin_remove_member_ops;
-
-    if (strcmp(argv[0], "retire") == 0)
-        kind.done_prefix = "who was to go is out: ";
-    return command("retire", SETTINGS_FOR_REMOVE_MEMBER, &kind, argc, argv);
-}
-
-enum usher_exit command_replace(int argc, char *argv[])
-{
-    return command("replace", SETTINGS_FOR_REPLACE, &admin_replace_ops, argc, argv);
-}
-enum usher_exit command_defrag(int argc, char *argv[])
-{
-    return command("shrink", SETTINGS_FOR_DEFRAG, &admin_defrag_ops, argc, argv);
-}
-
-enum usher_exit command_migrate(int argc, char *argv[])
-{
-    return command("move", SETTINGS_FOR_MIGRATE, NULL, argc, argv);
-}
-enum usher_exit command_snapshot(int argc, char *argv[])
-{
-    return command("snapshot", SETTINGS_FOR_SNAPSHOT, &admin_snapshot_ops, argc, argv);
-}
-enum usher_exit command_rescue(int argc, char *argv[])
-{
-    return command("rescue", SETTINGS_FOR_RESCUE, &admin_rescue_ops, argc, argv);
-}
-enum usher_exit command_restore(int argc, char *argv[])
-{
-    return command("restore", SETTINGS_FOR_RESTORE, &admin_restore_ops, argc, argv);
-}
-enum usher_exit command_import_v2(int argc, char *argv[])
-{
-    return command("import-v2", SETTINGS_FOR_IMPORT_V2, &admin_import_v2_ops, argc, argv);
-}
-enum usher_exit command_verify(int argc, char *argv[])
-{
-    return command("verify", SETTINGS_FOR_VERIFY, &admin_verify_ops, argc, argv);
+    return command_run(which, commands[which].log_name, argc, argv, run_command);
 }

@@ -10,7 +10,6 @@
 #include "usher/disk/wal_header.h"
 #include "usher/serve/control.h"
 #include "usher/util/foreign_text.h"
-#include "usher/util/text_parts.h"
 
 enum { STATUS_LIMIT_MS = 5000 };
 
@@ -133,45 +132,47 @@ static void print_rows(const struct archive_list *list)
     }
 }
 
-static void summarize(const struct settings *settings, const struct archive_list *list, char *out, size_t out_bytes)
+static void summarize(const struct settings *settings, const struct archive_list *list, struct message *out)
 {
     struct archive_usage usage = archive_list_usage(list);
     const char *plural = list->count == 1 ? "" : "s";
 
     if (is_deleting(settings))
-        snprintf(out, out_bytes, "%s %zu archive%s (%.1f MB)",
-                 settings->is_dry_run ? "dry run: would delete" : "deleted", list->count, plural, MB(usage.bytes));
+        message_set(out, "%s %zu archive%s (%.1f MB)", settings->is_dry_run ? "dry run: would delete" : "deleted",
+                    list->count, plural, MB(usage.bytes));
     else if (usage.replaced_count > 0)
-        snprintf(out, out_bytes, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB",
-                 list->count, plural, MB(usage.bytes), MB(usage.replaced_bytes));
+        message_set(out, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB", list->count,
+                    plural, MB(usage.bytes), MB(usage.replaced_bytes));
     else
-        snprintf(out, out_bytes, "%zu archive%s (%.1f MB)", list->count, plural, MB(usage.bytes));
+        message_set(out, "%zu archive%s (%.1f MB)", list->count, plural, MB(usage.bytes));
 }
 
-static enum usher_exit run(const struct settings *settings)
+static enum usher_exit run(const struct settings *settings, const char *name)
 {
     struct archive_list list = {0};
     struct usher_error err = {0};
     enum reason reason = REASON_ARCHIVES_FAILED;
     enum usher_exit result;
-    char message[sizeof err.text + 512];
+    struct message message;
+    char before[64];
 
     if (archive_list_read(settings->data_dir, settings->wal_dir, &list, &err))
         reason = is_deleting(settings) ? delete_archives(settings, &list, &err) : REASON_ARCHIVES_LISTED;
     if (reason == REASON_ARCHIVES_LISTED || reason == REASON_ARCHIVES_DELETED) {
         result = USHER_EXIT_DONE;
-        summarize(settings, &list, message, sizeof message);
+        summarize(settings, &list, &message);
     } else {
         result = reason == REASON_ARCHIVES_FAILED ? USHER_EXIT_FAILED : USHER_EXIT_REFUSED;
-        snprintf(message, sizeof message, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), err.text,
-                 reason_remedy(reason));
-        text_parts_print(stderr, "etcd-usher archives: ", message, "");
+        message_set_reason(&message, reason);
+        message_seen(&message, "%s", err.text);
+        snprintf(before, sizeof before, "etcd-usher %s: ", name);
+        message_print(stderr, before, &message, "");
     }
     if (settings->output != STATUS_OUTPUT_JSON) {
         print_rows(&list);
         if (result == USHER_EXIT_DONE)
-            puts(message);
-    } else if (!print_json(settings, &list, reason, message)) {
+            puts(message.text);
+    } else if (!print_json(settings, &list, reason, message.text)) {
         result = USHER_EXIT_FAILED;
     }
     archive_list_done(&list);
@@ -180,11 +181,5 @@ static enum usher_exit run(const struct settings *settings)
 
 enum usher_exit command_archives(int argc, char *argv[])
 {
-    struct settings *settings = calloc(1, sizeof *settings);
-    enum usher_exit result = USHER_EXIT_FAILED;
-
-    if (settings != NULL && command_settings(SETTINGS_FOR_ARCHIVES, "archives", argc, argv, settings, &result))
-        result = run(settings);
-    free(settings);
-    return result;
+    return command_run(SETTINGS_FOR_ARCHIVES, "archives", argc, argv, run);
 }

@@ -2,12 +2,11 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-#include "usher/util/text_parts.h"
 
 bool command_wants_help(int argc, char *const argv[])
 {
@@ -20,27 +19,38 @@ bool command_wants_help(int argc, char *const argv[])
 /* An unknown variable is only a warning: other software may set such names, as Kubernetes does for a Service. */
 static void warn_of_typos(void)
 {
+    struct message warning;
     char meant[64];
 
-    for (char *const *variable = environ; *variable != NULL; variable++)
-        if (settings_is_typo(*variable, meant))
-            log_warn("%.*s is set, but etcd-usher has no such setting" TEXT_NEXT "did you mean %s?",
-                     (int)strcspn(*variable, "="), *variable, meant);
+    for (char *const *variable = environ; *variable != NULL; variable++) {
+        if (!settings_is_typo(*variable, meant))
+            continue;
+        message_set(&warning, "%.*s is set, but etcd-usher has no such setting", (int)strcspn(*variable, "="),
+                    *variable);
+        message_next(&warning, "did you mean %s?", meant);
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
 }
 
-bool command_settings(enum settings_command command, const char *name, int argc, char *argv[], struct settings *out,
-                      enum usher_exit *out_exit)
+enum usher_exit command_run(enum settings_command command, const char *name, int argc, char *argv[],
+                            enum usher_exit (*run)(const struct settings *settings, const char *name))
 {
+    struct settings *settings = calloc(1, sizeof *settings);
     struct usher_error err = {0};
+    enum usher_exit result;
 
-    if (!settings_read(command, argc, argv, environ, out, &err)) {
+    if (settings == NULL)
+        return command_out_of_memory(argv[0]);
+    if (settings_read(command, argc, argv, environ, settings, &err)) {
+        log_setup(settings->log_format, settings->log_level, name);
         warn_of_typos();
-        *out_exit = command_end(argv[0], err.exit, &err);
-        return false;
+        result = run(settings, argv[0]);
+    } else {
+        warn_of_typos();
+        result = command_end(argv[0], err.exit, &err);
     }
-    log_setup(out->log_format, out->log_level, name);
-    warn_of_typos();
-    return true;
+    free(settings);
+    return result;
 }
 
 void command_harden(void)
@@ -59,7 +69,7 @@ enum usher_exit command_end(const char *name, enum usher_exit exit, const struct
     if (exit == USHER_EXIT_DONE)
         return exit;
     snprintf(before, sizeof before, "etcd-usher %s: ", name);
-    text_parts_print(stderr, before, err->text, "");
+    message_print(stderr, before, &err->message, "");
     fd = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC);
     if (fd >= 0) {
         ssize_t written = write(fd, err->text, strnlen(err->text, sizeof err->text));
@@ -67,4 +77,9 @@ enum usher_exit command_end(const char *name, enum usher_exit exit, const struct
         close(fd);
     }
     return exit;
+}
+
+enum usher_exit command_out_of_memory(const char *name)
+{
+    return command_end(name, USHER_EXIT_FAILED, &(struct usher_error){.text = "out of memory"});
 }

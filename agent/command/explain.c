@@ -41,12 +41,13 @@ static bool explain_reason(const char *word)
 {
     for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++) {
         enum reason reason = reason_at(i);
-        char number[16], text[1024];
+        struct message message;
+        char number[16];
         snprintf(number, sizeof number, "%d", (int)reason);
         if (strcmp(word, reason_name(reason)) != 0 && strcmp(word, number) != 0)
             continue;
-        snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(reason), reason_remedy(reason));
-        text_parts_print(stdout, "", text, "");
+        message_set_reason(&message, reason);
+        message_print(stdout, "", &message, "");
         return true;
     }
     return false;

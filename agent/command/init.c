@@ -11,14 +11,13 @@
 #include "usher/world/real_world.h"
 
 struct init_parts {
-    struct settings settings;
     struct real_world real;
     struct usher usher;
 };
 
-static enum usher_exit run(struct init_parts *parts, struct wake *wake, struct usher_error *err)
+static enum usher_exit join(struct init_parts *parts, const struct settings *settings, struct wake *wake,
+                            struct usher_error *err)
 {
-    struct settings *settings = &parts->settings;
     struct deadline deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
     enum usher_exit result;
 
@@ -31,29 +30,25 @@ static enum usher_exit run(struct init_parts *parts, struct wake *wake, struct u
         real_world_done(&parts->real);
         return USHER_EXIT_FAILED;
     }
-    usher_init(&parts->usher, settings, &parts->real.world, parts->real.store.read != NULL ? &parts->real.store : NULL);
+    usher_init(&parts->usher, settings, &parts->real.world, real_world_store(&parts->real));
     result = join_run(&parts->usher, deadline, err);
     real_world_done(&parts->real);
     return result;
 }
 
-enum usher_exit command_init(int argc, char *argv[])
+static enum usher_exit run(const struct settings *settings, const char *name)
 {
     struct init_parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
     struct wake *wake = NULL;
 
-    if (parts == NULL)
-        return command_end("init", result, &err);
-    if (!command_settings(SETTINGS_FOR_INIT, "init", argc, argv, &parts->settings, &result)) {
-        free(parts);
-        return result;
-    }
     command_harden();
-    if (wake_new(&wake, &err))
-        result = run(parts, wake, &err);
+    if (parts != NULL && wake_new(&wake, &err))
+        result = join(parts, settings, wake, &err);
     wake_free(wake);
     free(parts);
-    return command_end("init", result, &err);
+    return command_end(name, result, &err);
 }
+
+enum usher_exit command_init(int argc, char *argv[]) { return command_run(SETTINGS_FOR_INIT, "init", argc, argv, run); }

@@ -9,7 +9,7 @@
 #include "usher/world/real_world.h"
 
 struct parts {
-    struct settings settings;
+    const struct settings *settings;
     struct real_world real;
     struct preflight preflight;
 };
@@ -27,7 +27,7 @@ static bool print(const struct parts *parts, struct usher_error *err)
     bool is_done = true;
 
     bounded_text_init(&text, REPORT_BYTES);
-    if (parts->settings.output == STATUS_OUTPUT_JSON)
+    if (parts->settings->output == STATUS_OUTPUT_JSON)
         is_done = preflight_report_json(&parts->preflight, &text);
     else
         preflight_report(&parts->preflight, &text);
@@ -36,16 +36,15 @@ static bool print(const struct parts *parts, struct usher_error *err)
     return is_done || usher_error_set(err, "cannot write the report");
 }
 
-static enum usher_exit run(struct parts *parts, struct usher_error *err)
+static enum usher_exit check(struct parts *parts, struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
     struct wake *wake = NULL;
 
     if (!wake_new(&wake, err))
         return result;
-    if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        preflight_init(&parts->preflight, &parts->settings, &parts->real.world,
-                       parts->real.store.read != NULL ? &parts->real.store : NULL);
+    if (real_world_init(&parts->real, parts->settings, wake, err)) {
+        preflight_init(&parts->preflight, parts->settings, &parts->real.world, real_world_store(&parts->real));
         parts->preflight.order.say = print_progress;
         result = preflight_run(&parts->preflight, err);
         if ((result == USHER_EXIT_DONE || result == USHER_EXIT_REFUSED) && !print(parts, err))
@@ -56,25 +55,26 @@ static enum usher_exit run(struct parts *parts, struct usher_error *err)
     return result;
 }
 
-enum usher_exit command_preflight(int argc, char *argv[])
+static enum usher_exit run(const struct settings *settings, const char *name)
 {
     struct parts *parts = calloc(1, sizeof *parts);
-    struct usher_error err = {.text = "out of memory"};
-    enum usher_exit result = USHER_EXIT_FAILED;
+    struct usher_error err = {0};
+    enum usher_exit result;
 
-    if (parts != NULL &&
-        !command_settings(SETTINGS_FOR_PREFLIGHT, "preflight", argc, argv, &parts->settings, &result)) {
-        free(parts);
-        return result;
-    }
-    if (parts != NULL) {
-        if (parts->settings.log_level != LOG_LEVEL_DEBUG) /* the warnings of `init` are reported as findings instead */
-            log_setup(parts->settings.log_format, LOG_LEVEL_ERROR, "preflight");
-        command_harden();
-        result = run(parts, &err);
-    }
+    if (parts == NULL)
+        return command_out_of_memory(name);
+    parts->settings = settings;
+    if (settings->log_level != LOG_LEVEL_DEBUG) /* the warnings of `init` are reported as findings instead */
+        log_setup(settings->log_format, LOG_LEVEL_ERROR, "preflight");
+    command_harden();
+    result = check(parts, &err);
     free(parts);
     if (result != USHER_EXIT_DONE && result != USHER_EXIT_REFUSED)
-        fprintf(stderr, "etcd-usher preflight: %s\n", err.text);
+        fprintf(stderr, "etcd-usher %s: %s\n", name, err.text);
     return result;
+}
+
+enum usher_exit command_preflight(int argc, char *argv[])
+{
+    return command_run(SETTINGS_FOR_PREFLIGHT, "preflight", argc, argv, run);
 }

@@ -7,7 +7,7 @@
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 
-static enum usher_exit print_question(const struct settings *settings)
+static enum usher_exit print_question(const struct settings *settings, const char *name)
 {
     struct usher_error err = {0};
     struct bounded_text text;
@@ -18,18 +18,12 @@ static enum usher_exit print_question(const struct settings *settings)
     if (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT)
         puts(state == TEXT_FILE_READ ? bounded_text_c(&text) : "{\"permit\":null}");
     else
-        fprintf(stderr, "etcd-usher question: %s\n", err.text);
+        fprintf(stderr, "etcd-usher %s: %s\n", name, err.text);
     bounded_text_done(&text);
     return state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT ? USHER_EXIT_DONE : USHER_EXIT_FAILED;
 }
 
 enum usher_exit command_question(int argc, char *argv[])
 {
-    struct settings *settings = calloc(1, sizeof *settings);
-    enum usher_exit result = USHER_EXIT_FAILED;
-
-    if (settings != NULL && command_settings(SETTINGS_FOR_LEAVE, "question", argc, argv, settings, &result))
-        result = print_question(settings);
-    free(settings);
-    return result;
+    return command_run(SETTINGS_FOR_LEAVE, "question", argc, argv, print_question);
 }

@@ -5,7 +5,7 @@
 #include "usher/command/common.h"
 #include "usher/kube/generated_secrets.h"
 
-static enum usher_exit run(const struct settings *settings)
+static enum usher_exit run_secrets(const struct settings *settings, const char *name)
 {
     struct usher_error err = {0};
     struct kube_client client;
@@ -15,7 +15,7 @@ static enum usher_exit run(const struct settings *settings)
     is_done =
         kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
     kube_client_done(&client);
-    return command_end("secrets",
+    return command_end(name,
                        is_done                          ? USHER_EXIT_DONE
                        : err.exit == USHER_EXIT_REFUSED ? USHER_EXIT_REFUSED
                                                         : USHER_EXIT_FAILED,
@@ -24,11 +24,5 @@ static enum usher_exit run(const struct settings *settings)
 
 enum usher_exit command_secrets(int argc, char *argv[])
 {
-    struct settings *settings = calloc(1, sizeof *settings);
-    enum usher_exit result = USHER_EXIT_FAILED;
-
-    if (settings != NULL && command_settings(SETTINGS_FOR_SECRETS, "secrets", argc, argv, settings, &result))
-        result = run(settings);
-    free(settings);
-    return result;
+    return command_run(SETTINGS_FOR_SECRETS, "secrets", argc, argv, run_secrets);
 }

@@ -19,15 +19,15 @@
 enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };
 
 struct parts {
-    struct settings settings;
+    const struct settings *settings;
     struct real_world real;
     struct sidecar sidecar;
-    struct published_status snapshot;
+    struct published_status status;
     struct wake *wake;
     struct leave_request *leave;
     struct status_board *board;
     struct serve *serve;
-    struct cluster_poll *rounds;
+    struct cluster_poll *poller;
     int64_t trimmed_at_ms;
 };
 
@@ -64,22 +64,22 @@ static void trim_heap(struct parts *parts)
 static void publish(void *self, const struct sidecar *sidecar)
 {
     struct parts *parts = self;
-    struct published_status *snapshot = &parts->snapshot;
+    struct published_status *status = &parts->status;
 
-    publish_fill(sidecar, snapshot);
-    for (size_t i = 0; i < snapshot->member_count; i++) {
-        bool is_own = member_id_equals(snapshot->members[i].id, snapshot->member);
-        snapshot->members[i].is_asked_by_grpc = http_client_speaks_grpc(
-            parts->real.client.http, is_own ? parts->settings.local_endpoint : snapshot->members[i].client_url);
+    publish_fill(sidecar, status);
+    for (size_t i = 0; i < status->member_count; i++) {
+        bool is_own = member_id_equals(status->members[i].id, status->member);
+        status->members[i].is_asked_by_grpc = http_client_speaks_grpc(
+            parts->real.client.http, is_own ? parts->settings->local_endpoint : status->members[i].client_url);
     }
-    status_board_publish(parts->board, &parts->snapshot);
+    status_board_publish(parts->board, &parts->status);
     trim_heap(parts);
 }
 
 static void on_status(void *self, const char *address, const struct etcd_status *status_or_null)
 {
     struct parts *parts = self;
-    publish_note_status(&parts->snapshot, address, status_or_null, monotonic_ms());
+    publish_note_status(&parts->status, address, status_or_null, monotonic_ms());
 }
 
 static bool take_poke(void *self)
@@ -96,7 +96,7 @@ static bool take_prompt(void *self)
 
 static bool start(struct parts *parts, struct usher_error *err)
 {
-    const struct settings *settings = &parts->settings;
+    const struct settings *settings = parts->settings;
     struct leave_channel leave_callbacks = {parts, is_asked, report_progress, done};
     struct serve_parts serve = {
         .listen = settings->listen,
@@ -116,7 +116,7 @@ static bool start(struct parts *parts, struct usher_error *err)
     serve.leave = parts->leave;
     if (!serve_start(&serve, &parts->serve, err) || !real_world_init(&parts->real, settings, parts->wake, err))
         return false;
-    if (!cluster_poll_start(settings, parts->board, &parts->rounds, err))
+    if (!cluster_poll_start(settings, parts->board, &parts->poller, err))
         return false;
     parts->real.on_status = on_status;
     parts->real.on_status_self = parts;
@@ -124,8 +124,8 @@ static bool start(struct parts *parts, struct usher_error *err)
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
         return false;
-    if (!sidecar_init(&parts->sidecar, settings, &parts->real.world,
-                      parts->real.store.read != NULL ? &parts->real.store : NULL, &leave_callbacks, err))
+    if (!sidecar_init(&parts->sidecar, settings, &parts->real.world, real_world_store(&parts->real), &leave_callbacks,
+                      err))
         return false;
     parts->sidecar.publish = publish;
     parts->sidecar.take_poke = take_poke;
@@ -137,7 +137,7 @@ static bool start(struct parts *parts, struct usher_error *err)
 static void stop(struct parts *parts)
 {
     serve_stop(parts->serve);
-    cluster_poll_stop(parts->rounds);
+    cluster_poll_stop(parts->poller);
     sidecar_done(&parts->sidecar);
     real_world_done(&parts->real);
     status_board_free(parts->board);
@@ -145,21 +145,23 @@ static void stop(struct parts *parts)
     wake_free(parts->wake);
 }
 
-enum usher_exit command_sidecar(int argc, char *argv[])
+static enum usher_exit run(const struct settings *settings, const char *name)
 {
     struct parts *parts = calloc(1, sizeof *parts);
-    struct usher_error err = {.text = "out of memory"};
-    enum usher_exit result = USHER_EXIT_FAILED;
+    struct usher_error err = {0};
+    enum usher_exit result;
 
     if (parts == NULL)
-        return command_end("sidecar", result, &err);
-    if (!command_settings(SETTINGS_FOR_SIDECAR, "sidecar", argc, argv, &parts->settings, &result)) {
-        free(parts);
-        return result;
-    }
+        return command_out_of_memory(name);
+    parts->settings = settings;
     command_harden();
     result = start(parts, &err) ? sidecar_run(&parts->sidecar, &err) : err.exit;
     stop(parts);
     free(parts);
-    return command_end("sidecar", result, &err);
+    return command_end(name, result, &err);
+}
+
+enum usher_exit command_sidecar(int argc, char *argv[])
+{
+    return command_run(SETTINGS_FOR_SIDECAR, "sidecar", argc, argv, run);
 }

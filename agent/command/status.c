@@ -1,6 +1,5 @@
 /* `etcd-usher status`: prints the sidecar's status, as a table on a terminal and otherwise as the sidecar's JSON. */
 #include <langinfo.h>
-#include <locale.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +81,13 @@ static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdic
     }
 }
 
+static bool wants_json(const struct settings *settings)
+{
+    if (settings->output == STATUS_OUTPUT_UNKNOWN)
+        return isatty(STDOUT_FILENO) != 1;
+    return settings->output == STATUS_OUTPUT_JSON;
+}
+
 /* Fetches the status and formats it as JSON or as a table. */
 static enum usher_exit ask(const struct settings *settings, const struct screen *screen, struct bounded_text *out,
                            struct usher_error *err)
@@ -94,7 +100,7 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
     bounded_text_init(&text, CONTROL_ANSWER_BYTES);
     if (!ask_sidecar(settings->plan_dir, &verdict, &text, err)) {
         result = err->exit;
-    } else if (settings->output == STATUS_OUTPUT_JSON || verdict.exit != USHER_EXIT_DONE) {
+    } else if (wants_json(settings) || verdict.exit != USHER_EXIT_DONE) {
         result = verdict.exit;
         (void)bounded_text_printf(out, "%s\n", bounded_text_c(&text));
     } else {
@@ -135,7 +141,7 @@ static bool wait_for_signal(const sigset_t *signals)
 
 static enum usher_exit watch(const struct settings *settings, struct usher_error *err)
 {
-    bool paints = settings->output == STATUS_OUTPUT_TABLE && isatty(STDOUT_FILENO) == 1, is_first = true;
+    bool paints = !wants_json(settings) && isatty(STDOUT_FILENO) == 1, is_first = true;
     struct bounded_text now, before;
     enum usher_exit result;
     sigset_t signals;
@@ -189,20 +195,15 @@ static enum usher_exit show_once(const struct settings *settings, struct usher_e
     return result;
 }
 
+static enum usher_exit run(const struct settings *settings, const char *name)
+{
+    struct usher_error err = {0};
+    enum usher_exit result = settings->watches ? watch(settings, &err) : show_once(settings, &err);
+
+    return err.text[0] != '\0' ? command_end(name, result, &err) : result;
+}
+
 enum usher_exit command_status(int argc, char *argv[])
 {
-    struct settings *settings = calloc(1, sizeof *settings);
-    enum usher_exit result = USHER_EXIT_FAILED;
-    struct usher_error err = {.text = ""};
-
-    if (settings == NULL || !command_settings(SETTINGS_FOR_STATUS, "status", argc, argv, settings, &result)) {
-        free(settings);
-        return result;
-    }
-    (void)setlocale(LC_CTYPE, "");
-    if (settings->output == STATUS_OUTPUT_UNKNOWN)
-        settings->output = isatty(STDOUT_FILENO) == 1 ? STATUS_OUTPUT_TABLE : STATUS_OUTPUT_JSON;
-    result = settings->watches ? watch(settings, &err) : show_once(settings, &err);
-    free(settings);
-    return err.text[0] != '\0' ? command_end("status", result, &err) : result;
+    return command_run(SETTINGS_FOR_STATUS, "status", argc, argv, run);
 }

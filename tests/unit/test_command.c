@@ -38,8 +38,8 @@ static void restore(int fd, int kept)
 /* `words` are separated by blanks, `@` in them is the test's folder. */
 static enum usher_exit run(enum usher_exit (*command)(int, char **), const char *folder, const char *words)
 {
-    static char name[] = "command", text[4096];
-    char *argv[16] = {name};
+    static char name[] = "command", admin_name[] = "remove-member", text[4096];
+    char *argv[16] = {command == command_admin ? admin_name : name};
     const char *out = scratch_path("%s/.out", folder), *err = scratch_path("%s/.err", folder), *rest = words;
     int argc = 1, kept_out, kept_err;
     enum usher_exit result;
@@ -88,9 +88,9 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
         {command_status, "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
         {command_init, "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
-        {command_remove_member, "", USHER_EXIT_USAGE, "MEMBER is missing"},
-        {command_remove_member, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
-        {command_remove_member, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
+        {command_admin, "", USHER_EXIT_USAGE, "MEMBER is missing"},
+        {command_admin, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
+        {command_admin, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
         {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
          "--listen: '2383'"},
     };
