@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/command/commands.h"
+
 static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
 {
     for (const char *line = lines; line != NULL; line = strchr(line, '\n') != NULL ? strchr(line, '\n') + 1 : NULL)
@@ -68,4 +70,13 @@ void help_print_command(FILE *to, const struct command *command)
     }
     settings_print_flags(to, command->settings, command->flags);
     fputs("\nThe names in brackets are environment variables. A flag overrides them.\n", to);
+}
+
+enum usher_exit command_version(int argc, char *argv[])
+{
+    (void)argv;
+    if (argc > 1)
+        return help_usage_error("version");
+    puts("etcd-usher " USHER_VERSION);
+    return USHER_EXIT_DONE;
 }

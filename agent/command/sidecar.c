@@ -5,8 +5,6 @@
 #include <malloc.h>
 #endif
 
-#include "cluster_poll.h"
-#include "publish.h"
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 #include "usher/disk/data_dir.h"
@@ -14,6 +12,8 @@
 #include "usher/join/plan.h"
 #include "usher/serve/serve.h"
 #include "usher/sidecar/sidecar.h"
+#include "usher/status/cluster_poll.h"
+#include "usher/status/publish.h"
 #include "usher/world/real_world.h"
 
 enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };

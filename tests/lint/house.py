@@ -7,7 +7,7 @@ import sys
 
 # Floors from the ground. A room includes its own headers and those of rooms that stand lower, never those of a neighbour on its own floor.
 FLOOR = {"core": 1, "util": 2, "settings": 3, "record": 3, "disk": 4, "io": 5, "http": 5, "store": 5, "serve": 5, "join": 6, "sidecar": 7, "operate": 7,
-         "etcd": 7, "kube": 7, "import": 8, "world": 8, "command": 9, "main": 10}
+         "etcd": 7, "kube": 7, "import": 8, "world": 8, "status": 8, "command": 9, "main": 10}
 # The launcher links libc alone; these words are all that it shares with the sidecar.
 LAUNCHER_MAY_INCLUDE = {"usher/core/net/url.h",
                         "usher/serve/control_protocol.h", "usher/compiler.h", "usher/core/cluster/version.h", "usher/core/cluster/etcd_releases.h", "usher/core/cluster/etcd_flags.h",

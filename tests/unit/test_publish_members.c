@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "../../agent/command/publish.h"
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/status/publish.h"
 
 enum { LONG_MS = 100 * 1000 };
 

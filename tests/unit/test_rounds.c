@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "../../agent/command/cluster_poll.h"
 #include "cluster_scene.h"
 #include "fake_server.h"
+#include "usher/status/cluster_poll.h"
 #include "usher/util/deadline.h"
 
 enum { ETCDS = 3, GENEROUS_MS = 60 * 1000, METRICS_BYTES_MAX = 2048 };

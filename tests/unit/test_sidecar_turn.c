@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "../../agent/command/publish.h"
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/status/publish.h"
 
 enum { TURNS = 12 };
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "publish.h"
+#include "usher/status/publish.h"
 
 enum { RESPONSE_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
 

@@ -1,6 +1,6 @@
 /* Copies the main loop's state into the published status, which the HTTP server and the control socket read. */
-#ifndef USHER_COMMAND_PUBLISH_H
-#define USHER_COMMAND_PUBLISH_H
+#ifndef USHER_STATUS_PUBLISH_H
+#define USHER_STATUS_PUBLISH_H
 
 #include "usher/serve/published_status.h"
 #include "usher/sidecar/sidecar.h"

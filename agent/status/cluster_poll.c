@@ -1,4 +1,4 @@
-#include "cluster_poll.h"
+#include "usher/status/cluster_poll.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -2,8 +2,8 @@
  * Each etcd's metrics, which need no token, give its health, progress and peer connections. Each sidecar's /status
  * gives its client connections and learner progress. Polling has its own thread, so that an unresponsive member delays
  * neither probes nor the main loop. The results are only displayed; no decision uses them. */
-#ifndef USHER_COMMAND_CLUSTER_POLL_H
-#define USHER_COMMAND_CLUSTER_POLL_H
+#ifndef USHER_STATUS_CLUSTER_POLL_H
+#define USHER_STATUS_CLUSTER_POLL_H
 
 #include "usher/serve/published_status.h"
 #include "usher/settings/settings.h"

@@ -1,4 +1,4 @@
-#include "publish.h"
+#include "usher/status/publish.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,0 +1,156 @@
+/* The commands that the charts' init containers, Jobs and helper pods run. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "usher/command/commands.h"
+#include "usher/command/common.h"
+#include "usher/command/help.h"
+#include "usher/etcd/auth_state.h"
+#include "usher/kube/generated_secrets.h"
+#include "usher/util/text_file.h"
+
+/* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which other containers share.
+ */
+enum { LAUNCHER_BYTES = 4 * 1024 * 1024, INSTALLED_MODE = 0755 };
+
+static bool install(const char *directory, struct usher_error *err)
+{
+    char own[PATH_BYTES], from[PATH_BYTES + 32], to[PATH_BYTES + 32];
+    ssize_t length = readlink("/proc/self/exe", own, sizeof own - 1);
+    struct bounded_text text;
+    struct stat entry;
+    char *slash;
+    bool is_done = false;
+
+    if (stat(directory, &entry) == 0 && !S_ISDIR(entry.st_mode))
+        return usher_error_set(err, "%s is not a directory", directory);
+    if (length < 0)
+        return usher_error_errno(err, errno, "cannot determine the path of this executable");
+    own[length] = '\0';
+    slash = strrchr(own, '/');
+    if (slash != NULL)
+        *slash = '\0';
+    snprintf(from, sizeof from, "%s/etcd-usher-exec", own);
+    snprintf(to, sizeof to, "%s/etcd-usher-exec", directory);
+    bounded_text_init(&text, LAUNCHER_BYTES);
+    switch (text_file_read(from, LAUNCHER_BYTES, &text, err)) {
+    case TEXT_FILE_READ:
+        is_done = text_file_write(to, bounded_text_c(&text), text.length_bytes, INSTALLED_MODE, false, err);
+        break;
+    case TEXT_FILE_ABSENT:
+        is_done = usher_error_set(err, "the launcher %s is missing", from);
+        break;
+    case TEXT_FILE_UNREADABLE:
+    case TEXT_FILE_UNKNOWN:
+        is_done = false;
+        break;
+    }
+    bounded_text_done(&text);
+    if (!is_done || access(to, X_OK) == 0 || errno != EACCES)
+        return is_done;
+    return usher_error_set(
+        err,
+        "%s cannot be executed: %s is mounted noexec, possibly inherited from the node's /var/lib/kubelet. Use "
+        "`emptyDir: {medium: Memory}` for this volume, which is a separate mount",
+        to, directory);
+}
+
+enum usher_exit command_install(int argc, char *argv[])
+{
+    struct usher_error err = {0};
+
+    if (argc != 2 || argv[1][0] == '-')
+        return help_usage_error("install");
+    return command_end("install", install(argv[1], &err) ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
+}
+
+/* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/generated_secrets.h). */
+static enum usher_exit run_secrets(const struct settings *settings, const char *name)
+{
+    struct usher_error err = {0};
+    struct kube_client client;
+    bool is_done;
+
+    command_harden();
+    is_done =
+        kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
+    kube_client_done(&client);
+    return command_end(name,
+                       is_done                          ? USHER_EXIT_DONE
+                       : err.exit == USHER_EXIT_REFUSED ? USHER_EXIT_REFUSED
+                                                        : USHER_EXIT_FAILED,
+                       &err);
+}
+
+enum usher_exit command_secrets(int argc, char *argv[])
+{
+    return command_run(SETTINGS_FOR_SECRETS, "secrets", argc, argv, run_secrets);
+}
+
+/* `etcd-usher check-auth`: does every endpoint refuse a client without credentials? `helm test` runs it. */
+enum { REQUEST_MS = 10 * 1000 };
+
+static enum usher_exit check_endpoint(struct etcd_client *client, const char *address, struct usher_error *err)
+{
+    enum tri is_enabled = etcd_auth_is_enabled(client, address, deadline_in_ms(REQUEST_MS));
+
+    if (is_enabled == TRI_YES) {
+        printf("%s refuses clients without credentials\n", address);
+        return USHER_EXIT_DONE;
+    }
+    if (is_enabled == TRI_NO) {
+        usher_error_reason(err, REASON_AUTH_DISABLED);
+        usher_error_seen(err, "%s accepted a read without credentials", address);
+        return USHER_EXIT_REFUSED;
+    }
+    usher_error_set(err, "not checked: %s neither accepted nor refused a read", address);
+    usher_error_next(err, "run `etcd-usher status` to check that member");
+    return USHER_EXIT_FAILED;
+}
+
+static enum usher_exit run_check_auth(const struct settings *settings, const char *name)
+{
+    struct etcd_client *client = calloc(1, sizeof *client);
+    struct usher_error err = {.text = "out of memory"};
+    enum usher_exit result = USHER_EXIT_FAILED;
+
+    command_harden();
+    if (client != NULL && etcd_client_init(client, settings, -1, &err)) {
+        result = check_endpoint(client,
+                                settings->endpoint_count > 0 ? settings->endpoints[0] : settings->local_endpoint, &err);
+        for (size_t i = 1; i < settings->endpoint_count && result == USHER_EXIT_DONE; i++)
+            result = check_endpoint(client, settings->endpoints[i], &err);
+        etcd_client_done(client);
+    }
+    free(client);
+    return command_end(name, result, &err);
+}
+
+enum usher_exit command_check_auth(int argc, char *argv[])
+{
+    return command_run(SETTINGS_FOR_CHECK_AUTH, "check-auth", argc, argv, run_check_auth);
+}
+
+/* `etcd-usher errand`: waits for a signal. It keeps a helper pod running, so that admin commands can be run at a
+ * migration site that has no member yet. */
+enum usher_exit command_errand(int argc, char *argv[])
+{
+    sigset_t signals;
+    int number;
+
+    (void)argv;
+    if (argc > 1)
+        return help_usage_error("errand");
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGHUP);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigwait(&signals, &number);
+    return USHER_EXIT_DONE;
+}
