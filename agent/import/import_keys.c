@@ -5,7 +5,6 @@
 
 #include "import_parts.h"
 #include "usher/core/fnv1a.h"
-#include "usher/util/text_parts.h"
 
 int import_name_compare(const struct import_name *a, const struct import_name *b)
 {
@@ -38,17 +37,18 @@ uint64_t import_digest(uint64_t seed, const char *bytes, size_t count)
     return fnv1a(seed ^ FNV1A_INITIAL, bytes, count);
 }
 
-bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err)
+void import_key_list_add(struct import_key_list *list, const struct import_name *name)
 {
-    struct bounded_text list;
+    if (list->count++ < IMPORT_NAMES_SHOWN)
+        text_append(list->text, sizeof list->text, ", ", "%.200s", name->text);
+}
 
-    bounded_text_init(&list, ADMIN_TEXT_BYTES);
-    for (size_t i = 0; i < count && i < IMPORT_NAMES_SHOWN; i++)
-        (void)bounded_text_printf(&list, "%s%.200s", i > 0 ? ", " : TEXT_SEEN, names[i].text);
-    if (count > IMPORT_NAMES_SHOWN)
-        (void)bounded_text_printf(&list, " and %zu more", count - IMPORT_NAMES_SHOWN);
-    usher_error_set(err, "%s%s" TEXT_NEXT "%s", reason_sentence(reason), bounded_text_c(&list), reason_remedy(reason));
-    bounded_text_done(&list);
+bool import_refuse(enum reason reason, const struct import_key_list *keys, struct usher_error *err)
+{
+    usher_error_reason(err, reason);
+    usher_error_seen(err, "%s", keys->text);
+    if (keys->count > IMPORT_NAMES_SHOWN)
+        usher_error_seen(err, " and %zu more", keys->count - IMPORT_NAMES_SHOWN);
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }

@@ -14,7 +14,6 @@
 #include "usher/util/log.h"
 #include "usher/util/memory_limit.h"
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 enum {
     MIB = 1024 * 1024,
@@ -38,13 +37,17 @@ static uint64_t budget_of(uint64_t limit_bytes)
 uint64_t import_memory_limit(const char *root)
 {
     struct usher_error err = {0};
+    struct message warning;
     uint64_t limit_bytes;
 
-    if (!memory_limit_read(root, &limit_bytes, &err))
-        log_warn("cannot determine the cgroup memory limit, so a large import may be killed for exceeding it" TEXT_SEEN
-                 "%s" TEXT_NEXT "if there is a limit, state it with `ulimit -m` (in KiB) before the command, or import "
-                 "in parts with --prefix",
-                 err.text);
+    if (!memory_limit_read(root, &limit_bytes, &err)) {
+        message_set(&warning,
+                    "cannot determine the cgroup memory limit, so a large import may be killed for exceeding it");
+        message_seen(&warning, "%s", err.text);
+        message_next(&warning, "if there is a limit, state it with `ulimit -m` (in KiB) before the command, or import "
+                               "in parts with --prefix");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
     return limit_bytes;
 }
 
@@ -62,14 +65,14 @@ bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, s
             usage->file_bytes <=
         budget_of(limit_bytes))
         return true;
-    usher_error_set(
+    usher_error_set(err, "the import does not fit into the memory limit of %" PRIu64 " MiB", limit_bytes / MIB);
+    usher_error_seen(err, "reading stopped at %" PRIu64 " keys, with values of up to %" PRIu64 " kB", usage->entries,
+                     (usage->largest_value_bytes + 999) / 1000);
+    if (usage->file_bytes > 0)
+        usher_error_seen(err, "; all values are in memory, because TMPDIR is not a writable directory on a disk");
+    usher_error_next(
         err,
-        "the import does not fit into the memory limit of %" PRIu64 " MiB" TEXT_SEEN "reading stopped at %" PRIu64
-        " keys, with values of up to %" PRIu64 " kB%s" TEXT_NEXT
-        "raise the container's memory limit, run the command on another machine, or import in parts with --prefix",
-        limit_bytes / MIB, usage->entries, (usage->largest_value_bytes + 999) / 1000,
-        usage->file_bytes > 0 ? "; all values are in memory, because TMPDIR is not a writable directory on a disk"
-                              : "");
+        "raise the container's memory limit, run the command on another machine, or import in parts with --prefix");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -147,11 +150,10 @@ static bool cannot_write(const struct import_spool *spool, int number, struct us
     if (spool->directory == NULL || (number != ENOSPC && number != EDQUOT))
         return usher_error_errno(err, number, "cannot write a temporary file in %s",
                                  spool->directory != NULL ? spool->directory : "memory");
-    usher_error_set(err,
-                    "%.1000s has too little free space for a temporary copy of the v2 values" TEXT_SEEN "%" PRIu64
-                    " MiB were written, and %d MiB must stay free" TEXT_NEXT
-                    "set TMPDIR to a directory with more space, or import in parts with --prefix",
-                    spool->directory, spool->bytes / MIB, ATOMIC_FILE_SPARE_BYTES / MIB);
+    usher_error_set(err, "%.1000s has too little free space for a temporary copy of the v2 values", spool->directory);
+    usher_error_seen(err, "%" PRIu64 " MiB were written, and %d MiB must stay free", spool->bytes / MIB,
+                     ATOMIC_FILE_SPARE_BYTES / MIB);
+    usher_error_next(err, "set TMPDIR to a directory with more space, or import in parts with --prefix");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }

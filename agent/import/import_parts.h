@@ -89,9 +89,16 @@ int import_name_compare(const struct import_name *a, const struct import_name *b
 void *import_grow(void *array, size_t count, size_t *capacity, size_t size);
 uint64_t import_digest(uint64_t seed, const char *bytes, size_t count);
 bool import_is_below(const struct import_name *name, const char *prefix);
+
+/* The keys that a refusal is about. Starts zeroed. */
 enum { IMPORT_NAMES_SHOWN = 3 };
+struct import_key_list {
+    size_t count;
+    char text[IMPORT_NAMES_SHOWN * 204]; /* the first names, shortened */
+};
+void import_key_list_add(struct import_key_list *list, const struct import_name *name);
 /* Sets err to the reason's message, the affected keys and the remedy, with exit REFUSED. Returns false. */
-bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err);
+bool import_refuse(enum reason reason, const struct import_key_list *keys, struct usher_error *err);
 
 /* Reads the current v2 index with a quorum read, after which this member has applied all changes up to it. Fails with
  * exit REFUSED if the member does not serve the v2 API. */

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/util/text_parts.h"
 
 /* A key that differs from its progress record. */
 struct step {
@@ -159,16 +158,12 @@ static bool is_undecided(const struct step *step) { return decide(step) == IMPOR
 
 static bool refuse_conflicts(const struct steps *steps, struct usher_error *err)
 {
-    struct import_name names[IMPORT_NAMES_SHOWN] = {{0}};
-    size_t count = 0;
+    struct import_key_list conflicts = {0};
 
     for (size_t i = 0; i < steps->count; i++)
-        if (steps->of[i].action == IMPORT_REFUSE) {
-            if (count < sizeof names / sizeof names[0])
-                names[count] = *steps->of[i].name;
-            count++;
-        }
-    return count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, names, count, err);
+        if (steps->of[i].action == IMPORT_REFUSE)
+            import_key_list_add(&conflicts, steps->of[i].name);
+    return conflicts.count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, &conflicts, err);
 }
 
 /* etcd checks a request's size before its comparisons, so a transaction whose comparison never holds shows whether the
@@ -177,6 +172,7 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
 {
     const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     const struct import_key *largest = NULL;
+    struct import_key_list too_large = {0};
     struct import_batch batch;
     bool is_done = false, fits;
 
@@ -193,13 +189,15 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
     import_batch_done(&batch);
     if (fits || (strstr(err->text, "too large") == NULL && strstr(err->text, "larger than max") == NULL))
         return fits;
-    return import_refuse(REASON_IMPORT_TOO_LARGE, &largest->name, 1, err);
+    import_key_list_add(&too_large, &largest->name);
+    return import_refuse(REASON_IMPORT_TOO_LARGE, &too_large, err);
 }
 
 /* A user who clears v2 before the import has completed must not lose the keys that were copied to v3. */
 static bool guard_mass_deletion(const struct import *import, struct steps *steps, size_t *out_kept,
                                 struct usher_error *err)
 {
+    struct import_key_list example = {0};
     struct import_name name = {0};
     size_t count = 0;
 
@@ -210,8 +208,10 @@ static bool guard_mass_deletion(const struct import *import, struct steps *steps
         }
     if (!import_is_mass_deletion(count, import->records.count))
         return true;
-    if (!import->admin->settings->writers_moved)
-        return import_refuse(REASON_IMPORT_MOST_GONE, &name, 1, err);
+    if (!import->admin->settings->writers_moved) {
+        import_key_list_add(&example, &name);
+        return import_refuse(REASON_IMPORT_MOST_GONE, &example, err);
+    }
     for (size_t i = 0; i < steps->count; i++)
         if (steps->of[i].action == IMPORT_DELETE)
             steps->of[i].action = IMPORT_LEAVE;
@@ -355,11 +355,9 @@ static bool check_claim(struct import *import, const char *flags, struct import_
     bool is_done = true;
 
     if (claim_revision != 0 && strcmp(import->records.flags, flags) != 0) {
-        usher_error_set(err,
-                        "an import with different flags is in progress; nothing was written" TEXT_SEEN
-                        "etcd-usher import-v2%.1000s" TEXT_NEXT
-                        "finish that import first, or resume it with the same flags",
-                        import->records.flags);
+        usher_error_set(err, "an import with different flags is in progress; nothing was written");
+        usher_error_seen(err, "etcd-usher import-v2%.1000s", import->records.flags);
+        usher_error_next(err, "finish that import first, or resume it with the same flags");
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
@@ -422,30 +420,27 @@ bool import_pass(struct import *import, const char *flags, struct import_counts 
 
 /* --- Completion --- */
 static bool is_wanted(const struct step *step) { return step->key != NULL; }
-static bool is_different(const struct step *step) { return step->key != NULL && step->is_same == TRI_NO; }
 
 bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err)
 {
     struct steps steps = {0};
-    struct import_name wrong[IMPORT_NAMES_SHOWN] = {{0}};
-    size_t wrong_count = 0;
+    struct import_key_list wrong = {0};
     bool is_read = import_read_records(import, err) && find_steps(import, true, &steps, err) &&
                    compare_values(import, &steps, is_wanted, err) && read_revisions(import, &steps, err);
 
     *out_counts = (struct import_counts){.wanted = import->tree.count};
     for (size_t i = 0; i < steps.count && is_read; i++) {
         const struct step *step = &steps.of[i];
-        if (!is_different(step)) {
-            out_counts->same += step->key != NULL ? 1 : 0;
-        } else if (step->record != NULL && (step->revision == 0 || step->revision > step->record->revision)) {
+        if (step->key == NULL)
+            continue;
+        if (step->is_same != TRI_NO)
+            out_counts->same++;
+        else if (step->record != NULL && (step->revision == 0 || step->revision > step->record->revision))
             out_counts->changed_in_v3++;
-        } else {
-            if (wrong_count < sizeof wrong / sizeof wrong[0])
-                wrong[wrong_count] = *step->name;
-            wrong_count++;
-        }
+        else
+            import_key_list_add(&wrong, step->name);
     }
-    is_read = is_read && (wrong_count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, wrong, wrong_count, err));
+    is_read = is_read && (wrong.count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, &wrong, err));
     free(steps.of);
     return is_read;
 }

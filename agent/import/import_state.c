@@ -6,7 +6,6 @@
 
 #include "import_parts.h"
 #include "usher/util/base64.h"
-#include "usher/util/text_parts.h"
 
 enum { PAGE = 1000, NAME_MAX_BYTES = 2 * 1024 * 1024 /* more than any key */ };
 static const char first_key[] = IMPORT_STATE_KEY, range_end[] = IMPORT_STATE_KEY "0"; /* '0' follows '/' */
@@ -73,8 +72,7 @@ static bool take(struct import_records *records, const char *key, size_t key_byt
     return true;
 }
 
-/* Returns false if an entry cannot be parsed. */
-static bool take_page(struct import_records *records, const json_t *page)
+static bool take_page(struct import_records *records, const json_t *page, struct usher_error *err)
 {
     const json_t *entry;
     size_t i;
@@ -88,8 +86,11 @@ static bool take_page(struct import_records *records, const json_t *page)
             key != NULL && value != NULL && take(records, key, key_bytes, value, number_of(entry, "mod_revision"));
         free(key);
         free(value);
-        if (!is_taken)
-            return false;
+        if (!is_taken) {
+            usher_error_set(err,
+                            "a key under the reserved prefix " IMPORT_STATE_KEY " is not an import-v2 progress record");
+            return usher_error_next(err, "delete the keys under that prefix that import-v2 did not write");
+        }
     }
     return true;
 }
@@ -124,10 +125,7 @@ bool import_read_records(struct import *import, struct usher_error *err)
         bounded_text_reset(&request);
         is_read = (write_range_request(&import->records, &request) || usher_error_set(err, "out of memory")) &&
                   import_request(import, "/v3/kv/range", bounded_text_c(&request), &reply, err) &&
-                  (take_page(&import->records, json_object_get(reply, "kvs")) ||
-                   usher_error_set(err, "a key under the reserved prefix " IMPORT_STATE_KEY
-                                        " is not an import-v2 progress record" TEXT_NEXT
-                                        "delete the keys under that prefix that import-v2 did not write")) &&
+                  take_page(&import->records, json_object_get(reply, "kvs"), err) &&
                   import_usage_fits(&import->records.usage, import->memory_limit_bytes, err);
         has_more = json_is_true(json_object_get(reply, "more"));
         json_decref(reply);

@@ -9,7 +9,6 @@
 #include "etcd_calls.pb-c.h"
 #include "import_parts.h"
 #include "usher/util/child.h"
-#include "usher/util/text_parts.h"
 
 enum {
     PAIRS_BYTES = 1024 * 1024 * 1024,
@@ -200,12 +199,11 @@ static bool failed(const struct admin_command *admin, const struct child *child,
         err->exit = USHER_EXIT_TIMEOUT;
         return false;
     }
-    usher_error_set(err,
-                    "the transformer failed; nothing was written" TEXT_SEEN "%.200s %s%s" TEXT_NEXT
-                    "fix the transformer, and run the same command again",
-                    admin->settings->transformer,
-                    child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
-                    child->errors + from);
+    usher_error_set(err, "the transformer failed; nothing was written");
+    usher_error_seen(err, "%.200s %s%s", admin->settings->transformer,
+                     child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
+                     child->errors + from);
+    usher_error_next(err, "fix the transformer, and run the same command again");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -271,10 +269,8 @@ static bool has_made_keys(size_t values, const struct import_tree *tree, struct 
 {
     if (tree->count > 0 || values == 0)
         return true;
-    usher_error_set(err,
-                    "the transformer produced no key-value pairs from %zu keys; nothing was written" TEXT_NEXT
-                    "fix the transformer, and run the same command again",
-                    values);
+    usher_error_set(err, "the transformer produced no key-value pairs from %zu keys; nothing was written", values);
+    usher_error_next(err, "fix the transformer, and run the same command again");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }

@@ -6,9 +6,8 @@
 
 #include "import_parts.h"
 #include "usher/import/v2_stream.h"
-#include "usher/util/text_parts.h"
 
-enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
+enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000 };
 
 /* --- Requests --- */
 /* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
@@ -19,12 +18,11 @@ static bool read_failed(const struct plain_response *answer, const json_t *reply
                *cause = json_string_value(json_object_get(reply, "cause"));
 
     if (answer->status == 404 && message == NULL) /* the path is not served at all */
-        return import_refuse(REASON_IMPORT_V2_OFF, NULL, 0, err);
+        return import_refuse(REASON_IMPORT_V2_OFF, &(struct import_key_list){0}, err);
     if (answer->status == 401 || answer->status == 403) {
-        usher_error_set(err,
-                        "the v2 API denies read access to its keys: %.100s" TEXT_NEXT
-                        "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API",
-                        message != NULL ? message : "");
+        usher_error_set(err, "the v2 API denies read access to its keys: %.100s", message != NULL ? message : "");
+        usher_error_next(err,
+                         "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API");
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
@@ -62,8 +60,7 @@ struct reading {
     struct v2_stream *stream;
     bool has_transformer;
     struct import_nodes list; /* for the transformer */
-    size_t lost_count;        /* of keys that are not UTF-8 */
-    char lost[IMPORT_NAMES_SHOWN][SHOWN_NAME_BYTES];
+    struct import_key_list not_utf8;
     size_t depth;
     struct {
         struct import_node node;
@@ -122,11 +119,8 @@ static bool take_node(struct reading *reading, const json_t *json, const struct 
 
     if (node->ttl_s < 0 || !import_is_below(&pair.name, import->admin->settings->prefix))
         return true;
-    if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes)) {
-        if (reading->lost_count < IMPORT_NAMES_SHOWN)
-            snprintf(reading->lost[reading->lost_count], SHOWN_NAME_BYTES, "%s", pair.name.text);
-        reading->lost_count++;
-    }
+    if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes))
+        import_key_list_add(&reading->not_utf8, &pair.name);
     if (pair.value != NULL && node->modified > import->tree.last_write_index)
         import->tree.last_write_index = node->modified;
     if (!reading->has_transformer) /* as in `etcdctl migrate`, a directory is not a key */
@@ -141,11 +135,10 @@ static bool visit(void *self, const json_t *json, bool was_entered)
     const struct import_node *entered = was_entered ? &reading->directories[reading->depth--].node : NULL;
     const struct import_node node = describe(json, &reading->directories[reading->depth].node);
 
-    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) /* its keys would never expire */
-        return usher_error_set(reading->err,
-                               "the v2 API sent the TTL of %.200s after its keys" TEXT_NEXT
-                               "connect to etcd without a proxy",
-                               pair_of(json).name.text);
+    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) { /* its keys would not expire */
+        usher_error_set(reading->err, "the v2 API sent the TTL of %.200s after its keys", pair_of(json).name.text);
+        return usher_error_next(reading->err, "connect to etcd without a proxy");
+    }
     return take_node(reading, json, &node, was_entered);
 }
 
@@ -158,14 +151,16 @@ static int compare_keys(const void *a, const void *b)
 
 static bool check_names(const struct import_tree *tree, struct usher_error *err)
 {
-    bool is_nameless = tree->count > 0 && tree->keys[0].name.bytes == 0;
+    const char *duplicate = NULL;
 
     for (size_t i = 1; i < tree->count; i++)
         if (import_name_compare(&tree->keys[i - 1].name, &tree->keys[i].name) == 0)
-            usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", tree->keys[i].name.text);
-    if (is_nameless)
+            duplicate = tree->keys[i].name.text;
+    if (tree->count > 0 && tree->keys[0].name.bytes == 0)
         usher_error_set(err, "a v2 key maps to an empty v3 key");
-    if (err->text[0] == '\0')
+    else if (duplicate != NULL)
+        usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", duplicate);
+    else
         return true;
     err->exit = USHER_EXIT_REFUSED;
     return false;
@@ -174,17 +169,13 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
 static bool finish_keys(struct reading *reading, struct usher_error *err)
 {
     struct import_tree *tree = &reading->import->tree;
-    struct import_name lost[IMPORT_NAMES_SHOWN];
 
-    for (size_t i = 0; i < IMPORT_NAMES_SHOWN; i++)
-        lost[i] = (struct import_name){reading->lost[i], strlen(reading->lost[i])};
-    if (reading->lost_count > 0)
-        return import_refuse(REASON_IMPORT_NO_TEXT, lost, reading->lost_count, err);
+    if (reading->not_utf8.count > 0)
+        return import_refuse(REASON_IMPORT_NO_TEXT, &reading->not_utf8, err);
     if (reading->has_transformer && !import_transform(reading->import, &reading->list, err))
         return false;
     if (tree->count > 0)
         qsort(tree->keys, tree->count, sizeof *tree->keys, compare_keys);
-    err->text[0] = '\0';
     return check_names(tree, err);
 }
 
@@ -196,11 +187,10 @@ static bool check_response(const struct reading *reading, const struct plain_res
     if (state == V2_STREAM_STOPPED)
         return false;
     if (state == V2_STREAM_TOO_LARGE) {
-        usher_error_set(err,
-                        "a value in the v2 API is too large for the available memory" TEXT_SEEN
-                        "its JSON exceeds %zu kB" TEXT_NEXT
-                        "raise the container's memory limit, or run the command on another machine",
-                        import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
+        usher_error_set(err, "a value in the v2 API is too large for the available memory");
+        usher_error_seen(err, "its JSON exceeds %zu kB",
+                         import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
+        usher_error_next(err, "raise the container's memory limit, or run the command on another machine");
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }

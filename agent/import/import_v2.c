@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/util/text_parts.h"
 
 /* Each pass reads all v2 keys, so the pauses limit passes to a quarter of the time under constant writes. */
 enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, REPORT_EVERY_MS = 60 * 1000 };
@@ -134,12 +133,12 @@ static enum usher_exit report_completed(const struct import *import, const char 
         return USHER_EXIT_DONE;
     }
     import_completed_key(flags, key);
-    usher_error_set(err,
-                    "this import is already complete, but a client has written through the v2 API since; nothing was "
-                    "written" TEXT_NEXT "switch that client to v3. To import again, which also brings back keys that "
-                    "v3 clients have deleted, first run "
-                    "`ETCDCTL_API=3 etcdctl del %s`",
-                    key);
+    usher_error_set(
+        err, "this import is already complete, but a client has written through the v2 API since; nothing was written");
+    usher_error_next(err,
+                     "switch that client to v3. To import again, which also brings back keys that v3 clients have "
+                     "deleted, first run `ETCDCTL_API=3 etcdctl del %s`",
+                     key);
     return err->exit = USHER_EXIT_REFUSED;
 }
 
@@ -190,17 +189,18 @@ static enum usher_exit follow(struct import *import, const char *flags, struct u
     }
     if (!is_stopped(admin))
         return err->exit;
-    usher_error_set(err, "the import stopped while following changes: further v2 writes are not copied to v3" TEXT_NEXT
-                         "run the same command again to resume");
+    usher_error_set(err, "the import stopped while following changes: further v2 writes are not copied to v3");
+    usher_error_next(err, "run the same command again to resume");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
 static enum usher_exit report_incomplete(bool is_taken_over, struct usher_error *err)
 {
-    usher_error_set(err, "%s; the import is not complete" TEXT_NEXT "%s, and run the same command again",
+    usher_error_set(err, "%s; the import is not complete",
                     is_taken_over ? "other import-v2 processes keep taking over this import"
-                                  : "a client still writes through the v2 API",
-                    is_taken_over ? "stop those processes" : "switch that client to v3");
+                                  : "a client still writes through the v2 API");
+    usher_error_next(err, "%s, and run the same command again",
+                     is_taken_over ? "stop those processes" : "switch that client to v3");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
