@@ -1,5 +1,5 @@
 /* Private to `etcd-usher import-v2`: import_v2.c (the command), import_pass.c (plans and applies one pass),
- * import_tree.c (reads the v2 API), import_transform.c (runs the user's transformer), import_state.c and import_store.c
+ * import_tree.c (reads the v2 API), import_transform.c (runs the user's transformer), import_v3.c
  * (the v3 side), import_keys.c (key helpers) and import_memory.c (memory limits). */
 #ifndef USHER_IMPORT_IMPORT_PARTS_H
 #define USHER_IMPORT_IMPORT_PARTS_H
@@ -24,6 +24,8 @@ struct import_name {
     char *text;
     size_t bytes;
 };
+
+extern const struct import_name import_claim_key; /* IMPORT_STATE_KEY */
 
 /* A key with its value in memory; both are borrowed. */
 struct import_pair {
@@ -151,8 +153,8 @@ void import_batch_init(struct import_batch *batch);
 void import_batch_done(struct import_batch *batch);
 void import_batch_reset(struct import_batch *batch);
 bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes);
-/* Adds a comparison of the key's mod_revision. With `is_record`, it applies to the key's progress record. */
-void import_if_revision(struct import_batch *batch, bool is_record, const struct import_name *name, uint64_t revision);
+/* Adds a comparison of the key's mod_revision. */
+void import_if_revision(struct import_batch *batch, const struct import_name *name, uint64_t revision);
 void import_get(struct import_batch *batch, const struct import_name *name);
 void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease);
 /* These two read the key's value from the tree's temporary file. */
@@ -161,13 +163,14 @@ USHER_MUST_CHECK bool import_put_key(struct import_batch *batch, const struct im
 USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct import_tree *tree,
                                       const struct import_key *key, struct usher_error *err);
 void import_put_record(struct import_batch *batch, const struct import_name *name, const char *text);
+/* With `is_record`, deletes the key's progress record instead. */
 void import_delete(struct import_batch *batch, bool is_record, const struct import_name *name);
 /* Sends the transaction. *out_is_done is true if all comparisons held and the operations were applied. The caller
  * releases the reply with json_decref(). */
 USHER_MUST_CHECK bool import_commit(const struct import *import, struct import_batch *batch, bool *out_is_done,
                                     json_t **out_reply_or_null, struct usher_error *err);
-USHER_MUST_CHECK bool import_request(const struct import *import, const char *path, const char *body,
-                                     json_t **out_reply, struct usher_error *err);
+/* Reads a 64-bit field, which etcd's JSON has as a string; 0 if it is absent. */
+uint64_t import_json_number(const json_t *object, const char *field);
 /* Grants a lease that lasts at least `ttl_s` seconds. */
 USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease,
                                    struct usher_error *err);

@@ -66,9 +66,8 @@ static bool take_revisions(const json_t *reply, struct step *steps, size_t count
         return usher_error_set(err, "etcd returned responses to %zu of the %zu requests in a transaction",
                                json_array_size(responses), count);
     for (size_t i = 0; i < count; i++) {
-        const json_t *found = json_object_get(json_object_get(json_array_get(responses, i), "response_range"), "kvs");
-        const char *revision = json_string_value(json_object_get(json_array_get(found, 0), "mod_revision"));
-        steps[i].revision = revision != NULL ? strtoull(revision, NULL, 10) : 0;
+        const json_t *pairs = json_object_get(json_object_get(json_array_get(responses, i), "response_range"), "kvs");
+        steps[i].revision = import_json_number(json_array_get(pairs, 0), "mod_revision");
     }
     return true;
 }
@@ -170,7 +169,6 @@ static bool refuse_conflicts(const struct steps *steps, struct usher_error *err)
  * largest value fits. */
 static bool try_largest(const struct import *import, const struct steps *steps, struct usher_error *err)
 {
-    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     const struct import_key *largest = NULL;
     struct import_key_list too_large = {0};
     struct import_batch batch;
@@ -183,7 +181,7 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
     if (largest == NULL)
         return true;
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &claim_key, INT64_MAX);
+    import_if_revision(&batch, &import_claim_key, INT64_MAX);
     import_put_record(&batch, &largest->name, "0123456789abcdef");
     fits = import_put_key(&batch, &import->tree, largest, 0, err) && import_commit(import, &batch, &is_done, NULL, err);
     import_batch_done(&batch);
@@ -275,7 +273,7 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
              step->action == IMPORT_ADOPT ? IMPORT_ADOPTED : "");
     if (step->action == IMPORT_WRITE && !lease_for(import, leases, step->key->ttl_s, &lease, err))
         return false;
-    import_if_revision(batch, false, step->name, step->revision);
+    import_if_revision(batch, step->name, step->revision);
     if (step->action == IMPORT_WRITE && !import_put_key(batch, &import->tree, step->key, lease, err))
         return false;
     if (step->action == IMPORT_DELETE)
@@ -291,20 +289,17 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
 /* Writes the claim key. All other writes are conditional on its revision. */
 static bool claim(struct import *import, const char *flags, bool *out_is_done, struct usher_error *err)
 {
-    const struct import_pair key = {
-        .name = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)}, .value = flags, .value_bytes = strlen(flags)};
+    const struct import_pair key = {.name = import_claim_key, .value = flags, .value_bytes = strlen(flags)};
     struct import_batch batch;
     json_t *reply = NULL;
-    const char *revision;
     bool is_run;
 
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &key.name, import->records.claim_revision);
+    import_if_revision(&batch, &key.name, import->records.claim_revision);
     import_put(&batch, &key, 0);
     is_run = import_commit(import, &batch, out_is_done, &reply, err);
-    revision = json_string_value(json_object_get(json_object_get(reply, "header"), "revision"));
-    if (is_run && *out_is_done && revision != NULL)
-        import->claim = strtoull(revision, NULL, 10);
+    if (is_run && *out_is_done)
+        import->claim = import_json_number(json_object_get(reply, "header"), "revision");
     json_decref(reply);
     import_batch_done(&batch);
     return is_run;
@@ -321,7 +316,6 @@ static void count_step(struct import_counts *counts, const struct step *step)
 static bool apply_steps(struct import *import, const struct steps *steps, struct import_counts *counts,
                         struct usher_error *err)
 {
-    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     struct leases leases = {0};
     struct import_batch batch;
     bool is_done = true, is_run = true;
@@ -330,7 +324,7 @@ static bool apply_steps(struct import *import, const struct steps *steps, struct
     for (size_t i = 0; i < steps->count && is_run && is_done;) {
         size_t first = i;
         import_batch_reset(&batch);
-        import_if_revision(&batch, false, &claim_key, import->claim);
+        import_if_revision(&batch, &import_claim_key, import->claim);
         for (; i < steps->count && is_run; i++) {
             const struct step *step = &steps->of[i];
             if (import_batch_is_full(&batch, step->key != NULL ? step->key->value_bytes : 0))
@@ -447,7 +441,6 @@ bool import_verify(struct import *import, struct import_counts *out_counts, stru
 
 bool import_end(const struct import *import, const char *flags, bool *out_is_done, struct usher_error *err)
 {
-    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     const struct import_tree *tree = &import->tree;
     char key[IMPORT_COMPLETED_KEY_BYTES], index[24];
     struct import_batch batch;
@@ -457,7 +450,7 @@ bool import_end(const struct import *import, const char *flags, bool *out_is_don
     snprintf(index, sizeof index, "%" PRIu64,
              tree->last_write_index > tree->index ? tree->last_write_index : tree->index);
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &claim_key, import->claim);
+    import_if_revision(&batch, &import_claim_key, import->claim);
     import_delete_records(&batch);
     import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)},
                0);
@@ -468,12 +461,11 @@ bool import_end(const struct import *import, const char *flags, bool *out_is_don
 
 bool import_holds_claim(const struct import *import)
 {
-    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     struct import_batch batch;
     bool is_ours = true;
 
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &claim_key, import->claim);
+    import_if_revision(&batch, &import_claim_key, import->claim);
     if (!import_commit(import, &batch, &is_ours, NULL, &(struct usher_error){0}))
         is_ours = true; /* a failed call does not show that the claim was lost */
     import_batch_done(&batch);
