@@ -86,11 +86,11 @@ bool import_add_key(struct import *import, const struct import_pair *pair, const
                     struct usher_error *err)
 {
     struct import_tree *tree = &import->tree;
-    struct import_key key = {
-        .value_offset = UINT64_MAX,
-        .value_bytes = pair->value_bytes,
-        .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
-        .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
+    struct import_key key = {.value_offset = UINT64_MAX,
+                             .value_bytes = pair->value_bytes,
+                             .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
+                             .digest = import_digest(node_or_null != NULL ? node_or_null->expiry_digest : 0,
+                                                     pair->value, pair->value_bytes)};
     const struct import_record *record;
     struct import_key *grown;
 

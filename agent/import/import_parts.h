@@ -113,7 +113,7 @@ void import_tree_done(struct import_tree *tree);
 struct import_node {
     uint64_t modified; /* its modifiedIndex, which a directory shares with the key that created it */
     int64_t ttl_s;
-    uint64_t end; /* digest of its expiration time; constant unless that time changes */
+    uint64_t expiry_digest; /* of its expiration time; constant unless that time changes */
     /* With --transformer: where its JSON is in the list's `texts`. 0 bytes = it is not imported. */
     uint64_t text_offset;
     size_t text_bytes;
@@ -144,7 +144,7 @@ USHER_MUST_CHECK bool import_transform(struct import *import, struct import_node
 /* --- The v3 API --- */
 /* One transaction, as the JSON of its comparisons and its operations. */
 struct import_batch {
-    struct bounded_text conditions, steps;
+    struct bounded_text conditions, operations;
     size_t count;
 };
 enum { IMPORT_BATCH_KEYS = 60, IMPORT_BATCH_BYTES = 512 * 1024 };

@@ -58,7 +58,7 @@ static bool find_steps(const struct import *import, bool wants_all, struct steps
 }
 
 /* --- Reading v3 --- */
-static bool take_revisions(const json_t *reply, struct step *steps, size_t count, struct usher_error *err)
+static bool parse_revisions(const json_t *reply, struct step *steps, size_t count, struct usher_error *err)
 {
     const json_t *responses = json_object_get(reply, "responses");
 
@@ -85,7 +85,7 @@ static bool read_revisions(const struct import *import, struct steps *steps, str
         for (import_batch_reset(&batch); i < steps->count && !import_batch_is_full(&batch, 0); i++)
             import_get(&batch, steps->of[i].name);
         is_read = import_commit(import, &batch, &is_done, &reply, err) &&
-                  take_revisions(reply, &steps->of[first], i - first, err);
+                  parse_revisions(reply, &steps->of[first], i - first, err);
         json_decref(reply);
     }
     import_batch_done(&batch);
@@ -141,10 +141,10 @@ static bool compare_values(const struct import *import, struct steps *steps, boo
 static enum import_action decide(const struct step *step)
 {
     struct import_facts facts = {
-        .is_wanted = step->key != NULL,
-        .has_note = step->record != NULL,
-        .is_noted = step->key != NULL && step->record != NULL && step->key->digest == step->record->digest,
-        .is_there = step->revision > 0,
+        .is_in_v2 = step->key != NULL,
+        .has_record = step->record != NULL,
+        .matches_record = step->key != NULL && step->record != NULL && step->key->digest == step->record->digest,
+        .is_in_v3 = step->revision > 0,
         .is_changed = step->record != NULL && step->revision > step->record->revision,
         .is_adopted = step->record != NULL && step->record->is_adopted,
         .is_same = step->is_same,
@@ -292,17 +292,17 @@ static bool claim(struct import *import, const char *flags, bool *out_is_done, s
     const struct import_pair key = {.name = import_claim_key, .value = flags, .value_bytes = strlen(flags)};
     struct import_batch batch;
     json_t *reply = NULL;
-    bool is_run;
+    bool is_sent;
 
     import_batch_init(&batch);
     import_if_revision(&batch, &key.name, import->records.claim_revision);
     import_put(&batch, &key, 0);
-    is_run = import_commit(import, &batch, out_is_done, &reply, err);
-    if (is_run && *out_is_done)
+    is_sent = import_commit(import, &batch, out_is_done, &reply, err);
+    if (is_sent && *out_is_done)
         import->claim = import_json_number(json_object_get(reply, "header"), "revision");
     json_decref(reply);
     import_batch_done(&batch);
-    return is_run;
+    return is_sent;
 }
 
 static void count_step(struct import_counts *counts, const struct step *step)
@@ -318,28 +318,28 @@ static bool apply_steps(struct import *import, const struct steps *steps, struct
 {
     struct leases leases = {0};
     struct import_batch batch;
-    bool is_done = true, is_run = true;
+    bool is_done = true, is_sent = true;
 
     import_batch_init(&batch);
-    for (size_t i = 0; i < steps->count && is_run && is_done;) {
+    for (size_t i = 0; i < steps->count && is_sent && is_done;) {
         size_t first = i;
         import_batch_reset(&batch);
         import_if_revision(&batch, &import_claim_key, import->claim);
-        for (; i < steps->count && is_run; i++) {
+        for (; i < steps->count && is_sent; i++) {
             const struct step *step = &steps->of[i];
             if (import_batch_is_full(&batch, step->key != NULL ? step->key->value_bytes : 0))
                 break;
             if (step->action != IMPORT_LEAVE)
-                is_run = add_to_batch(import, &batch, &leases, step, err);
+                is_sent = add_to_batch(import, &batch, &leases, step, err);
         }
-        is_run = is_run && (batch.count == 0 || import_commit(import, &batch, &is_done, NULL, err));
-        for (size_t k = first; k < i && is_run && is_done; k++)
+        is_sent = is_sent && (batch.count == 0 || import_commit(import, &batch, &is_done, NULL, err));
+        for (size_t k = first; k < i && is_sent && is_done; k++)
             count_step(counts, &steps->of[k]);
     }
     import_batch_done(&batch);
     free(leases.of);
     counts->has_conflict = !is_done;
-    return is_run;
+    return is_sent;
 }
 
 /* Returns true if this run may act on the progress records that it has read. */
@@ -444,7 +444,7 @@ bool import_end(const struct import *import, const char *flags, bool *out_is_don
     const struct import_tree *tree = &import->tree;
     char key[IMPORT_COMPLETED_KEY_BYTES], index[24];
     struct import_batch batch;
-    bool is_run;
+    bool is_sent;
 
     import_completed_key(flags, key);
     snprintf(index, sizeof index, "%" PRIu64,
@@ -454,9 +454,9 @@ bool import_end(const struct import *import, const char *flags, bool *out_is_don
     import_delete_records(&batch);
     import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)},
                0);
-    is_run = import_commit(import, &batch, out_is_done, NULL, err);
+    is_sent = import_commit(import, &batch, out_is_done, NULL, err);
     import_batch_done(&batch);
-    return is_run;
+    return is_sent;
 }
 
 bool import_holds_claim(const struct import *import)

@@ -125,8 +125,8 @@ static bool malformed_output(struct usher_error *err)
     return false;
 }
 
-static bool take_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed,
-                      struct usher_error *err)
+static bool add_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed,
+                     struct usher_error *err)
 {
     struct import_node wanted = {.modified = (uint64_t)parsed->mod_revision};
     const struct import_node *node =
@@ -166,11 +166,11 @@ static bool read_length(const struct import *import, const struct import_spool *
 static bool read_pairs(struct import *import, const struct import_nodes *list, const struct import_spool *output,
                        struct usher_error *err)
 {
-    bool is_taken = true;
+    bool is_added = true;
     size_t length = 0;
 
     import->tree.usage.file_bytes += import_spool_memory_bytes(output);
-    for (uint64_t offset = 0; offset < output->bytes && is_taken; offset += LENGTH_BYTES + length) {
+    for (uint64_t offset = 0; offset < output->bytes && is_added; offset += LENGTH_BYTES + length) {
         char *bytes = read_length(import, output, offset, &length, err)
                           ? import_spool_read(output, offset + LENGTH_BYTES, length, err)
                           : NULL;
@@ -181,10 +181,10 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
         free(bytes);
         if (parsed == NULL)
             return malformed_output(err);
-        is_taken = take_pair(import, list, parsed, err);
+        is_added = add_pair(import, list, parsed, err);
         etcdserverpb__key_value__free_unpacked(parsed, NULL);
     }
-    return is_taken;
+    return is_added;
 }
 
 /* --- The process --- */
@@ -265,7 +265,7 @@ static bool run_program(const struct import *import, struct transformer_files *f
 
 /* A transformer that fails silently also produces no keys, and all keys from its earlier runs would then be deleted in
  * v3. */
-static bool has_made_keys(size_t values, const struct import_tree *tree, struct usher_error *err)
+static bool check_has_output(size_t values, const struct import_tree *tree, struct usher_error *err)
 {
     if (tree->count > 0 || values == 0)
         return true;
@@ -284,7 +284,8 @@ bool import_transform(struct import *import, struct import_nodes *list, struct u
     import_spool_done(&files.input);
     if (is_done) {
         list->count = sort_nodes(list->nodes, list->count);
-        is_done = read_pairs(import, list, &files.output, err) && has_made_keys(list->value_count, &import->tree, err);
+        is_done =
+            read_pairs(import, list, &files.output, err) && check_has_output(list->value_count, &import->tree, err);
     }
     import_spool_done(&files.output);
     return is_done;

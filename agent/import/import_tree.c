@@ -12,14 +12,14 @@ enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000 };
 /* --- Requests --- */
 /* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
  * out","index":7}. */
-static bool read_failed(const struct plain_response *answer, const json_t *reply, struct usher_error *err)
+static bool read_failed(const struct plain_response *response, const json_t *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply, "message")),
                *cause = json_string_value(json_object_get(reply, "cause"));
 
-    if (answer->status == 404 && message == NULL) /* the path is not served at all */
+    if (response->status == 404 && message == NULL) /* the path is not served at all */
         return import_refuse(REASON_IMPORT_V2_OFF, &(struct import_key_list){0}, err);
-    if (answer->status == 401 || answer->status == 403) {
+    if (response->status == 401 || response->status == 403) {
         usher_error_set(err, "the v2 API denies read access to its keys: %.100s", message != NULL ? message : "");
         usher_error_next(err,
                          "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API");
@@ -27,34 +27,36 @@ static bool read_failed(const struct plain_response *answer, const json_t *reply
         return false;
     }
     return usher_error_set(err, "cannot read the keys from the v2 API: %.100s %.100s",
-                           message != NULL ? message : bounded_text_c(&answer->text), cause != NULL ? cause : "");
+                           message != NULL ? message : bounded_text_c(&response->text), cause != NULL ? cause : "");
 }
 
 /* Requests a key that does not exist: the "Key not found" error also contains the index. */
 bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    struct plain_response answer = {0};
+    struct plain_response response = {0};
     json_t *reply;
     bool is_read;
 
     world->maintenance.raw_request(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true",
-                                   NULL, deadline_earlier(import->admin->deadline, deadline_in_ms(INDEX_MS)), &answer);
-    reply = answer.status == 0 ? NULL : json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
+                                   NULL, deadline_earlier(import->admin->deadline, deadline_in_ms(INDEX_MS)),
+                                   &response);
+    reply =
+        response.status == 0 ? NULL : json_loadb(bounded_text_c(&response.text), response.text.length_bytes, 0, NULL);
     is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 &&
               json_is_integer(json_object_get(reply, "index"));
     if (is_read)
         *out_index = (uint64_t)json_integer_value(json_object_get(reply, "index"));
     else
-        (void)read_failed(&answer, reply, err);
+        (void)read_failed(&response, reply, err);
     json_decref(reply);
-    bounded_text_done(&answer.text);
+    bounded_text_done(&response.text);
     return is_read;
 }
 
 /* --- Converting nodes to keys --- */
 /* The response is one consistent copy of the store, and is processed node by node while it arrives. */
-struct reading {
+struct tree_reader {
     struct import *import;
     struct usher_error *err;
     struct v2_stream *stream;
@@ -73,7 +75,7 @@ static struct import_node describe(const json_t *json, const struct import_node 
 {
     struct import_node node = {.modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")),
                                .ttl_s = above->ttl_s,
-                               .end = above->end};
+                               .expiry_digest = above->expiry_digest};
     const json_t *expiration = json_object_get(json, "expiration");
     int64_t own_s = json_integer_value(json_object_get(json, "ttl"));
 
@@ -81,7 +83,8 @@ static struct import_node describe(const json_t *json, const struct import_node 
         return node;
     if (node.ttl_s == 0 || own_s < node.ttl_s)
         node.ttl_s = own_s > 0 ? own_s : -1; /* already expired; etcd deletes it within half a second */
-    node.end = import_digest(node.end, json_string_value(expiration), json_string_length(expiration));
+    node.expiry_digest =
+        import_digest(node.expiry_digest, json_string_value(expiration), json_string_length(expiration));
     return node;
 }
 
@@ -103,43 +106,44 @@ static struct import_pair pair_of(const json_t *json)
 
 static bool enter(void *self, const json_t *json)
 {
-    struct reading *reading = self;
-    size_t depth = ++reading->depth;
+    struct tree_reader *reader = self;
+    size_t depth = ++reader->depth;
 
-    reading->directories[depth].node = describe(json, &reading->directories[depth - 1].node);
-    return !reading->has_transformer ||
-           import_nodes_reserve(reading->import, &reading->list, &reading->directories[depth].index, reading->err);
+    reader->directories[depth].node = describe(json, &reader->directories[depth - 1].node);
+    return !reader->has_transformer ||
+           import_nodes_reserve(reader->import, &reader->list, &reader->directories[depth].index, reader->err);
 }
 
-static bool take_node(struct reading *reading, const json_t *json, const struct import_node *node, bool was_entered)
+static bool add_node(struct tree_reader *reader, const json_t *json, const struct import_node *node, bool was_entered)
 {
-    struct import *import = reading->import;
+    struct import *import = reader->import;
     const struct import_pair pair = pair_of(json);
-    size_t index = was_entered ? reading->directories[reading->depth + 1].index : 0;
+    size_t index = was_entered ? reader->directories[reader->depth + 1].index : 0;
 
     if (node->ttl_s < 0 || !import_is_below(&pair.name, import->admin->settings->prefix))
         return true;
     if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes))
-        import_key_list_add(&reading->not_utf8, &pair.name);
+        import_key_list_add(&reader->not_utf8, &pair.name);
     if (pair.value != NULL && node->modified > import->tree.last_write_index)
         import->tree.last_write_index = node->modified;
-    if (!reading->has_transformer) /* as in `etcdctl migrate`, a directory is not a key */
-        return pair.value == NULL || import_add_key(import, &pair, node, reading->err);
-    return (was_entered || import_nodes_reserve(import, &reading->list, &index, reading->err)) &&
-           import_nodes_set(import, &reading->list, index, node, json, reading->err);
+    if (!reader->has_transformer) /* as in `etcdctl migrate`, a directory is not a key */
+        return pair.value == NULL || import_add_key(import, &pair, node, reader->err);
+    return (was_entered || import_nodes_reserve(import, &reader->list, &index, reader->err)) &&
+           import_nodes_set(import, &reader->list, index, node, json, reader->err);
 }
 
 static bool visit(void *self, const json_t *json, bool was_entered)
 {
-    struct reading *reading = self;
-    const struct import_node *entered = was_entered ? &reading->directories[reading->depth--].node : NULL;
-    const struct import_node node = describe(json, &reading->directories[reading->depth].node);
+    struct tree_reader *reader = self;
+    const struct import_node *entered = was_entered ? &reader->directories[reader->depth--].node : NULL;
+    const struct import_node node = describe(json, &reader->directories[reader->depth].node);
 
-    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) { /* its keys would not expire */
-        usher_error_set(reading->err, "the v2 API sent the TTL of %.200s after its keys", pair_of(json).name.text);
-        return usher_error_next(reading->err, "connect to etcd without a proxy");
+    if (entered != NULL && (entered->ttl_s != node.ttl_s ||
+                            entered->expiry_digest != node.expiry_digest)) { /* its keys would not expire */
+        usher_error_set(reader->err, "the v2 API sent the TTL of %.200s after its keys", pair_of(json).name.text);
+        return usher_error_next(reader->err, "connect to etcd without a proxy");
     }
-    return take_node(reading, json, &node, was_entered);
+    return add_node(reader, json, &node, was_entered);
 }
 
 static bool take_piece(void *self, const char *piece, size_t bytes) { return v2_stream_add(self, piece, bytes); }
@@ -166,22 +170,23 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
     return false;
 }
 
-static bool finish_keys(struct reading *reading, struct usher_error *err)
+static bool finish_keys(struct tree_reader *reader, struct usher_error *err)
 {
-    struct import_tree *tree = &reading->import->tree;
+    struct import_tree *tree = &reader->import->tree;
 
-    if (reading->not_utf8.count > 0)
-        return import_refuse(REASON_IMPORT_NO_TEXT, &reading->not_utf8, err);
-    if (reading->has_transformer && !import_transform(reading->import, &reading->list, err))
+    if (reader->not_utf8.count > 0)
+        return import_refuse(REASON_IMPORT_NO_TEXT, &reader->not_utf8, err);
+    if (reader->has_transformer && !import_transform(reader->import, &reader->list, err))
         return false;
     if (tree->count > 0)
         qsort(tree->keys, tree->count, sizeof *tree->keys, compare_keys);
     return check_names(tree, err);
 }
 
-static bool check_response(const struct reading *reading, const struct plain_response *answer, struct usher_error *err)
+static bool check_response(const struct tree_reader *reader, const struct plain_response *response,
+                           struct usher_error *err)
 {
-    enum v2_stream_state state = v2_stream_state(reading->stream);
+    enum v2_stream_state state = v2_stream_state(reader->stream);
     json_t *reply;
 
     if (state == V2_STREAM_STOPPED)
@@ -189,16 +194,17 @@ static bool check_response(const struct reading *reading, const struct plain_res
     if (state == V2_STREAM_TOO_LARGE) {
         usher_error_set(err, "a value in the v2 API is too large for the available memory");
         usher_error_seen(err, "its JSON exceeds %zu kB",
-                         import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
+                         import_largest_node_bytes(reader->import->memory_limit_bytes) / 1000);
         usher_error_next(err, "raise the container's memory limit, or run the command on another machine");
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
-    if (state == V2_STREAM_MALFORMED || answer->status == 200)
+    if (state == V2_STREAM_MALFORMED || response->status == 200)
         return state == V2_STREAM_COMPLETE ||
                usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
-    reply = answer->status != 0 ? json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL) : NULL;
-    (void)read_failed(answer, reply, err);
+    reply = response->status != 0 ? json_loadb(bounded_text_c(&response->text), response->text.length_bytes, 0, NULL)
+                                  : NULL;
+    (void)read_failed(response, reply, err);
     json_decref(reply);
     return false;
 }
@@ -206,43 +212,43 @@ static bool check_response(const struct reading *reading, const struct plain_res
 /* Normally a local read, which delays no other member: this one has applied everything up to the preceding quorum read.
  * With --writers-moved it is a quorum read, which briefly stalls all members, because a proxy may route each request to
  * a different member. */
-static bool read_keys(struct reading *reading, struct usher_error *err)
+static bool read_keys(struct tree_reader *reader, struct usher_error *err)
 {
     static const char path[] = "/v2/keys/?recursive=true&sorted=true",
                       quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
-    struct import *import = reading->import;
+    struct import *import = reader->import;
     const struct world *world = import->admin->world;
-    struct plain_response answer = {.take_piece = take_piece, .self = reading->stream};
+    struct plain_response response = {.take_piece = take_piece, .self = reader->stream};
     bool is_read;
 
     import->tree.read_at_ms = world_now_ms(world);
     world->maintenance.raw_request(world->self, import->address,
                                    import->admin->settings->writers_moved ? quorum_path : path, NULL,
-                                   deadline_earlier(import->admin->deadline, deadline_in_ms(TREE_MS)), &answer);
-    is_read = check_response(reading, &answer, err);
-    bounded_text_done(&answer.text);
-    return is_read && finish_keys(reading, err);
+                                   deadline_earlier(import->admin->deadline, deadline_in_ms(TREE_MS)), &response);
+    is_read = check_response(reader, &response, err);
+    bounded_text_done(&response.text);
+    return is_read && finish_keys(reader, err);
 }
 
 bool import_read_tree(struct import *import, bool omits_unchanged, struct usher_error *err)
 {
-    struct reading *reading = calloc(1, sizeof *reading);
+    struct tree_reader *reader = calloc(1, sizeof *reader);
     bool is_read;
 
     import_tree_done(&import->tree);
     import->tree.omits_unchanged = omits_unchanged;
-    if (reading == NULL)
+    if (reader == NULL)
         return usher_error_set(err, "out of memory");
-    reading->import = import;
-    reading->err = err;
-    reading->has_transformer = import->admin->settings->transformer[0] != '\0';
-    reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading},
-                                    import_largest_node_bytes(import->memory_limit_bytes));
-    is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) &&
-              import_read_index(import, &import->tree.index, err) && read_keys(reading, err);
-    v2_stream_free(reading->stream);
-    import_nodes_done(&reading->list);
-    free(reading);
+    reader->import = import;
+    reader->err = err;
+    reader->has_transformer = import->admin->settings->transformer[0] != '\0';
+    reader->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reader},
+                                   import_largest_node_bytes(import->memory_limit_bytes));
+    is_read = (reader->stream != NULL || usher_error_set(err, "out of memory")) &&
+              import_read_index(import, &import->tree.index, err) && read_keys(reader, err);
+    v2_stream_free(reader->stream);
+    import_nodes_done(&reader->list);
+    free(reader);
     return is_read;
 }
 

@@ -15,7 +15,7 @@ enum { MMAP_FROM_BYTES = 1024 * 1024 };
 /* --- Choosing a member --- */
 static struct admin_decision await_members(struct admin_command *admin, void *self)
 {
-    return import_awaits(&admin->usher.view, self);
+    return import_decide_start(&admin->usher.view, self);
 }
 
 /* Any other address may be a load balancer for several members. */
@@ -204,12 +204,12 @@ static enum usher_exit report_incomplete(bool is_taken_over, struct usher_error 
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
-static void print_summary(const struct admin_command *admin, const struct import_counts *found, size_t kept)
+static void print_summary(const struct admin_command *admin, const struct import_counts *verified, size_t kept)
 {
     if (kept > 0)
         admin_print(admin, "%zu keys disappeared from the v2 API, most of them at once; they were kept in v3", kept);
-    admin_print(admin, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
-                found->changed_in_v3 == 0
+    admin_print(admin, "compared all %zu v2 keys: %zu are identical in v3%s", verified->wanted, verified->same,
+                verified->changed_in_v3 == 0
                     ? ""
                     : "; v3 clients have changed or deleted the others since, and those changes were kept");
 }
@@ -220,8 +220,8 @@ static enum usher_exit finish(struct import *import, const char *flags, struct u
 {
     struct admin_command *admin = import->admin;
     struct retry retry = {.by = deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)};
-    struct import_counts changes, found = {0};
-    bool is_verified = false, is_ended = false, was_asked = false;
+    struct import_counts changes, verified = {0};
+    bool is_verified = false, is_ended = false, was_end_sent = false;
 
     while (pass(import, flags, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS), &changes, err)) {
         bool is_quiet =
@@ -229,13 +229,13 @@ static enum usher_exit finish(struct import *import, const char *flags, struct u
         if (import->completed_index != 0)
             return report_completed(import, flags, err);
         if (is_quiet && import->claim != 0) {
-            was_asked = true;
+            was_end_sent = true;
             if (!import_end(import, flags, &is_ended, err) && !prepare_retry(import, &retry, err))
                 break;
         }
         /* In the last case, the response to import_end() was lost. */
-        if (is_ended || (is_quiet && import->claim == 0) || (was_asked && import->records.claim_revision == 0)) {
-            print_summary(admin, &found, changes.kept);
+        if (is_ended || (is_quiet && import->claim == 0) || (was_end_sent && import->records.claim_revision == 0)) {
+            print_summary(admin, &verified, changes.kept);
             return USHER_EXIT_DONE;
         }
         if ((is_verified || changes.is_taken_over) && !may_retry(admin, &retry))
@@ -244,7 +244,7 @@ static enum usher_exit finish(struct import *import, const char *flags, struct u
             continue;
         if (changes.is_taken_over)
             import->claim = 0;
-        is_verified = !changes.is_taken_over && import_verify(import, &found, err);
+        is_verified = !changes.is_taken_over && import_verify(import, &verified, err);
         if (!is_verified && !changes.is_taken_over && !prepare_retry(import, &retry, err))
             break;
     }

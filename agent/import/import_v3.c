@@ -73,16 +73,16 @@ bool import_if_value(struct import_batch *batch, const struct import_tree *tree,
 
 void import_get(struct import_batch *batch, const struct import_name *name)
 {
-    begin(&batch->steps, "{\"request_range\":{\"keys_only\":true,", false, name);
-    (void)bounded_text_add_c(&batch->steps, "}}");
+    begin(&batch->operations, "{\"request_range\":{\"keys_only\":true,", false, name);
+    (void)bounded_text_add_c(&batch->operations, "}}");
     batch->count++;
 }
 
 void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease)
 {
-    begin(&batch->steps, "{\"request_put\":{", false, &pair->name);
-    add_bytes_field(&batch->steps, "value", pair->value, pair->value_bytes);
-    (void)bounded_text_printf(&batch->steps, ",\"lease\":\"%" PRId64 "\"}}", lease);
+    begin(&batch->operations, "{\"request_put\":{", false, &pair->name);
+    add_bytes_field(&batch->operations, "value", pair->value, pair->value_bytes);
+    (void)bounded_text_printf(&batch->operations, ",\"lease\":\"%" PRId64 "\"}}", lease);
 }
 
 bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
@@ -99,40 +99,40 @@ bool import_put_key(struct import_batch *batch, const struct import_tree *tree, 
 
 void import_put_record(struct import_batch *batch, const struct import_name *name, const char *text)
 {
-    begin(&batch->steps, "{\"request_put\":{", true, name);
-    add_bytes_field(&batch->steps, "value", text, strlen(text));
-    (void)bounded_text_add_c(&batch->steps, "}}");
+    begin(&batch->operations, "{\"request_put\":{", true, name);
+    add_bytes_field(&batch->operations, "value", text, strlen(text));
+    (void)bounded_text_add_c(&batch->operations, "}}");
 }
 
 void import_delete(struct import_batch *batch, bool is_record, const struct import_name *name)
 {
-    begin(&batch->steps, "{\"request_delete_range\":{", is_record, name);
-    (void)bounded_text_add_c(&batch->steps, "}}");
+    begin(&batch->operations, "{\"request_delete_range\":{", is_record, name);
+    (void)bounded_text_add_c(&batch->operations, "}}");
 }
 
 void import_delete_records(struct import_batch *batch)
 {
-    begin(&batch->steps, "{\"request_delete_range\":{", false, &import_claim_key);
-    add_bytes_field(&batch->steps, "range_end", records_end, strlen(records_end));
-    (void)bounded_text_add_c(&batch->steps, "}}");
+    begin(&batch->operations, "{\"request_delete_range\":{", false, &import_claim_key);
+    add_bytes_field(&batch->operations, "range_end", records_end, strlen(records_end));
+    (void)bounded_text_add_c(&batch->operations, "}}");
 }
 
 /* --- Transactions --- */
 void import_batch_init(struct import_batch *batch)
 {
-    *batch = (struct import_batch){.conditions.max_bytes = BODY_BYTES, .steps.max_bytes = BODY_BYTES};
+    *batch = (struct import_batch){.conditions.max_bytes = BODY_BYTES, .operations.max_bytes = BODY_BYTES};
 }
 
 void import_batch_done(struct import_batch *batch)
 {
     bounded_text_done(&batch->conditions);
-    bounded_text_done(&batch->steps);
+    bounded_text_done(&batch->operations);
 }
 
 void import_batch_reset(struct import_batch *batch)
 {
     bounded_text_reset(&batch->conditions);
-    bounded_text_reset(&batch->steps);
+    bounded_text_reset(&batch->operations);
     batch->count = 0;
 }
 
@@ -140,32 +140,32 @@ bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes)
 {
     return batch->count >= IMPORT_BATCH_KEYS ||
            (batch->count > 0 &&
-            batch->conditions.length_bytes + batch->steps.length_bytes + more_bytes > IMPORT_BATCH_BYTES);
+            batch->conditions.length_bytes + batch->operations.length_bytes + more_bytes > IMPORT_BATCH_BYTES);
 }
 
 static bool send_request(const struct import *import, const char *path, const char *body, json_t **out_reply,
                          struct usher_error *err)
 {
     const struct world *world = import->admin->world;
-    struct plain_response answer = {0};
+    struct plain_response response = {0};
     const char *message;
     json_t *reply;
 
     *out_reply = NULL;
     world->maintenance.raw_request(world->self, import->address, path, body,
-                                   deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &answer);
-    reply = json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
+                                   deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &response);
+    reply = json_loadb(bounded_text_c(&response.text), response.text.length_bytes, 0, NULL);
     message = json_string_value(json_object_get(reply, "message"));
-    if (answer.status == 0)
-        usher_error_set(err, "etcd does not respond: %.200s", bounded_text_c(&answer.text));
-    else if (answer.status != 200)
+    if (response.status == 0)
+        usher_error_set(err, "etcd does not respond: %.200s", bounded_text_c(&response.text));
+    else if (response.status != 200)
         usher_error_set(err, "etcd rejected the request: %.200s",
-                        message != NULL ? message : bounded_text_c(&answer.text));
+                        message != NULL ? message : bounded_text_c(&response.text));
     else if (!json_is_object(reply))
         usher_error_set(err, "etcd's response is not a JSON object");
     else
         *out_reply = json_incref(reply);
-    bounded_text_done(&answer.text);
+    bounded_text_done(&response.text);
     json_decref(reply);
     return *out_reply != NULL;
 }
@@ -175,17 +175,17 @@ bool import_commit(const struct import *import, struct import_batch *batch, bool
 {
     struct bounded_text body = {.max_bytes = 2 * (size_t)BODY_BYTES};
     json_t *reply = NULL;
-    bool is_complete, is_answered;
+    bool is_complete, has_reply;
 
     is_complete = bounded_text_add_c(&body, "{\"compare\":[") &&
                   bounded_text_add(&body, bounded_text_c(&batch->conditions), batch->conditions.length_bytes) &&
                   bounded_text_add_c(&body, "],\"success\":[") &&
-                  bounded_text_add(&body, bounded_text_c(&batch->steps), batch->steps.length_bytes) &&
-                  bounded_text_add_c(&body, "]}") && !batch->conditions.overflowed && !batch->steps.overflowed;
-    is_answered = is_complete ? send_request(import, "/v3/kv/txn", bounded_text_c(&body), &reply, err)
-                              : usher_error_set(err, "not enough memory for one transaction");
+                  bounded_text_add(&body, bounded_text_c(&batch->operations), batch->operations.length_bytes) &&
+                  bounded_text_add_c(&body, "]}") && !batch->conditions.overflowed && !batch->operations.overflowed;
+    has_reply = is_complete ? send_request(import, "/v3/kv/txn", bounded_text_c(&body), &reply, err)
+                            : usher_error_set(err, "not enough memory for one transaction");
     bounded_text_done(&body);
-    if (!is_answered)
+    if (!has_reply)
         return false;
     *out_is_done = json_is_true(json_object_get(reply, "succeeded"));
     if (out_reply_or_null != NULL)

@@ -48,10 +48,10 @@ static void what_becomes_of_a_key(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *seen = rows[i].seen;
         struct import_facts facts = {
-            .is_wanted = seen[0] == 'v',
-            .has_note = seen[1] != '-',
-            .is_noted = seen[1] == 'n',
-            .is_there = seen[2] != '-',
+            .is_in_v2 = seen[0] == 'v',
+            .has_record = seen[1] != '-',
+            .matches_record = seen[1] == 'n',
+            .is_in_v3 = seen[2] != '-',
             .is_changed = seen[1] != '-' && seen[2] == 'c',
             .is_adopted = seen[1] == 'a',
             .is_same = seen[3] == '='   ? TRI_YES
@@ -96,7 +96,7 @@ static struct admin_decision await(uint64_t a, uint64_t b, uint64_t c, uint64_t 
                                                        .raft_term = 2,
                                                        .raft_index = indexes[i]};
     }
-    return import_awaits(&view, seen);
+    return import_decide_start(&view, seen);
 }
 
 static void it_begins_when_all_agree(void **state)
@@ -117,7 +117,7 @@ static void it_begins_when_all_agree(void **state)
     assert_int_equal(await(100, 100, 0, &seen).reason, REASON_VERIFY_SILENT);
     assert_int_equal(await(100, 100, 0, &seen).target.value, 3);
     assert_int_equal(await(0, 100, 100, &seen).reason, REASON_ORDER_NO_LEADER);
-    assert_int_equal(import_awaits(&(struct cluster_view){0}, &seen).action, ADMIN_WAIT);
+    assert_int_equal(import_decide_start(&(struct cluster_view){0}, &seen).action, ADMIN_WAIT);
 }
 
 int main(void)
