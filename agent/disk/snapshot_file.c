@@ -3,17 +3,22 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "usher/core/join/restore_objection.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/data_health.h"
 #include "usher/disk/snapshot_checksum.h"
 #include "usher/util/text_file.h"
 
 #define STAGED_PREFIX ".usher-request-"
+
+enum { MB = 1000 * 1000 };
 
 void snapshot_file_read(const char *path, struct snapshot_file *out)
 {
@@ -78,4 +83,20 @@ void snapshot_file_discard_staged(const char *data_dir, const char *keep_id)
             (keep_id[0] == '\0' || strncmp(entry->d_name + prefix_bytes, keep_id, strlen(keep_id)) != 0))
             (void)unlinkat(dirfd(directory), entry->d_name, 0);
     closedir(directory);
+}
+
+bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err)
+{
+    uint64_t free_bytes, needed_bytes = 2 * snapshot_bytes + RESTORE_LOG_BYTES;
+    struct statvfs disk;
+
+    if (statvfs(data_dir, &disk) != 0)
+        return true;
+    free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    if (free_bytes >= needed_bytes)
+        return true;
+    usher_error_set(err, "there is no room to restore it here"); /* installed kubectl plugins match this */
+    usher_error_seen(err, "the restore needs %" PRIu64 " MB in %s, and %" PRIu64 " MB are free", needed_bytes / MB,
+                     data_dir, free_bytes / MB);
+    return usher_error_next(err, "expand this volume");
 }

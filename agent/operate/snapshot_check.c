@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/disk/restore_space.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/store/result_json.h"
 
 /* Converts a local path, absolute or relative, into a backup location. */

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "s3.h"
-#include "usher/disk/restore_space.h"
+#include "usher/disk/snapshot_file.h"
 
 bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
 {

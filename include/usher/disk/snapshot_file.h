@@ -19,4 +19,9 @@ USHER_MUST_CHECK bool snapshot_file_offer(const char *data_dir, const char *id, 
 /* Deletes every staged file except that of the request `keep_id` ("" = all). Best effort. */
 void snapshot_file_discard_staged(const char *data_dir, const char *keep_id);
 
+/* Call before the existing cluster is abandoned. Requires free space for the snapshot, the restored database and the
+ * WAL. Also returns true if the free space is unknown; the restore itself then reports a shortage. */
+USHER_MUST_CHECK bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes,
+                                                  struct usher_error *err);
+
 #endif
