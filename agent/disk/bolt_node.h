@@ -6,7 +6,7 @@
 #include "bolt_format.h"
 
 enum {
-    KEY_PREFIX_BYTES = 64 /* longer keys are compared by this prefix */,
+    KEY_PREFIX_BYTES = 64, /* longer keys are compared by this prefix */
     NODE_ELEMENTS_MAX = PAGE_BYTES_MAX / ELEMENT_BYTES
 };
 

@@ -26,9 +26,9 @@ USHER_MUST_CHECK struct bolt_stream *bolt_stream_new(struct usher_error *err);
 void bolt_stream_add(struct bolt_stream *stream, const void *piece, size_t bytes);
 
 /* Call once, after the last piece. err is set unless the result is DATA_INTACT.
- *   DATA_DAMAGED         "the database is corrupt: ..." or "the database is truncated: ...".
- *   DATA_HEALTH_UNKNOWN  It could not be verified within the memory limit (more than 2^24 pages, which is 64 GiB, or
- * millions of stale references). That is no evidence of damage: warn, and do not call the database verified. */
+ * - DATA_DAMAGED: "the database is corrupt: ..." or "the database is truncated: ...".
+ * - DATA_HEALTH_UNKNOWN: it could not be verified within the memory limit (more than 2^24 pages, which is 64 GiB, or
+ *   millions of stale references). That is no evidence of damage: warn, and do not call the database verified. */
 USHER_MUST_CHECK enum data_health bolt_stream_end(struct bolt_stream *stream, struct usher_error *err);
 
 /* NULL is allowed. */

@@ -10,8 +10,7 @@
 
 /* Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
  * DATA_DIR_WAL_IS_MOUNT. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
- * root mount
- * (/proc/self/mountinfo). */
+ * root mount (/proc/self/mountinfo). */
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
                                             char *out_detail, size_t detail_bytes);
 /* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the
