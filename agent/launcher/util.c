@@ -16,7 +16,7 @@ static struct iovec bytes(const char *text, size_t length)
     return (struct iovec){(void *)(unsigned long)text, length};
 }
 
-/* Finds the separator before the evidence or the remedy of a message (usher/util/text_parts.h). */
+/* Finds the separator before the evidence or the remedy of a message (usher/util/message.h). */
 static const char *find_separator(const char *text)
 {
     while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", SEPARATOR_BYTES) != 0 &&
