@@ -12,7 +12,7 @@ examples:
 flags:
   --members N                  how many pods to list for a StatefulSet with 0 replicas (default: 3)
 
-$(sides_help)
+$(site_flags_help)
 
 $(output_help)
 TEXT

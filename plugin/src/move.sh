@@ -111,7 +111,7 @@ not_taken() { # EXIT-CODE of the step
 }
 
 # Prints a command of this plugin with the flags that name both sites.
-sides_command() { # COMMAND
+command_for_sites() { # COMMAND
     printf 'kubectl usher %s%s %s' "$1" "$(printed_kubectl_flags)" "$(shell_words --from "$from" --to "$to")"
     [ -z "$from_space" ] || printf ' --from-namespace %s' "$from_space"
     [ -z "$to_space" ] || printf ' --to-namespace %s' "$to_space"

@@ -33,7 +33,7 @@ knock_with_etcdctl() { # POD URL
     case $(old exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
         *'no such host'*)
             finding name-unknown "$severity" "the source cannot reach the target: its DNS does not resolve the host name in $2" \
-                "Add the name to the DNS of the source: $(sides_command hosts)"
+                "Add the name to the DNS of the source: $(command_for_sites hosts)"
             [ "$severity" = stop ] || say '    "ignored": true'
             ;;
         *'executable file not found'*) finding way-back-not-checked note "not checked: whether this pod can reach $2" "The pod has neither etcd-usher nor etcdctl" ;;

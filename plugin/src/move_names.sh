@@ -45,7 +45,7 @@ leave_names() {
     warning=$({ unmaintained_names old; unmaintained_names new; } | sort -r | sed -n 1p)
     [ -n "$warning" ] || return 0
     say "WARNING: $warning" >&2
-    say "  To keep them current, run this on a machine that stays on: $(sides_command names) --keep" >&2
+    say "  To keep them current, run this on a machine that stays on: $(command_for_sites names) --keep" >&2
     say "  To make them permanent, give each pod a load balancer: docs/migrate-between-clusters.md" >&2
     for site in old new; do
         record_warning_event "$site" "$warning" 2>/dev/null || warn "cannot record this warning as an event in context $(context_of "$site")"
@@ -62,7 +62,7 @@ addresses_reach() {
     say "  Allow that traffic in your routes, firewalls and NetworkPolicies, or give each pod its own Service."
     say "  These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."
     say "  WARNING: other providers may give them PUBLIC addresses, which exposes etcd. Read the manifests before you apply them."
-    say "    $(sides_command names) --services source | $(line_of old apply -f -)"
-    say "    $(sides_command names) --services target | $(line_of new apply -f -)"
+    say "    $(command_for_sites names) --services source | $(line_of old apply -f -)"
+    say "    $(command_for_sites names) --services target | $(line_of new apply -f -)"
     return 1
 }

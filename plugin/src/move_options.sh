@@ -28,7 +28,7 @@ flags:
   -y, --yes                    has no effect; use --clients=moved to skip the question
   --dry-run                    print the plan, and change nothing
 
-$(sides_help)
+$(site_flags_help)
 
 $(output_help)
 TEXT

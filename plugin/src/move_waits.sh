@@ -60,7 +60,7 @@ explain_wait() { # REASON QUORUM
     [ -n "$network" ] || return 0
     say "As seen from $pod:"
     say "$network" | sed 's/^/  /'
-    [ -n "$is_explained" ] || say "Check that these names resolve and that their ports are open. To list the required names and addresses: $(sides_command hosts)"
+    [ -n "$is_explained" ] || say "Check that these names resolve and that their ports are open. To list the required names and addresses: $(command_for_sites hosts)"
 }
 
 # One iteration of a wait. Every 20 s it looks for the cause, and prints it if it has changed.

@@ -22,7 +22,7 @@ flags:
   --services source|target     only print manifests for an internal load balancer per pod
   --sets                       only print the names of the two StatefulSets
 
-$(sides_help)
+$(site_flags_help)
 
 $(output_help)
 TEXT

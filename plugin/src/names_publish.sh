@@ -52,7 +52,7 @@ metadata:
   name: $2
   namespace: $1
   labels: {$label: $3}
-  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(kubectl_flags=(); sides_command names)")}
+  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(kubectl_flags=(); command_for_sites names)")}
 spec: {clusterIP: None, ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}
 ---
 apiVersion: discovery.k8s.io/v1
@@ -146,7 +146,7 @@ keep_renewing() {
         status=$?
         case $last/$status in
             */4) exit 4 ;;
-            0/[!0]*) warn "cannot update the DNS names; retrying. To see the cause, run: $(sides_command names)" ;;
+            0/[!0]*) warn "cannot update the DNS names; retrying. To see the cause, run: $(command_for_sites names)" ;;
             [!0]*/0) say "The DNS names are current again." ;;
         esac
         last=$status

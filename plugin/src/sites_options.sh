@@ -1,7 +1,7 @@
 # The flags that name the source and the target, for `move`, `names` and `hosts`.
 from_named='' to_named=''
 
-sides_help() {
+site_flags_help() {
     cat <<'TEXT'
 source and target flags:
   --from CONTEXT               the kubectl context of the source

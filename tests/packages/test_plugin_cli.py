@@ -93,6 +93,7 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
 
 @pytest.mark.parametrize("line, message", [
     ("", "no command was given"), ("stauts", 'unknown command "stauts". Did you mean "status"?'), ("-n prod snap", 'Did you mean "snapshot"?'),
+    ("sides", "unknown command"), ("sites", "unknown command"),
     ("xyzzy", 'unknown command "xyzzy".\n'), ("own", "unknown command"), ("move --form west", '--form: no such flag for migrate. Did you mean "--from"?'),
     ("verify -namespace prod", "a long flag begins with two dashes"), ("verify -n", "-n needs a value"), ("move --from --to east", "--from needs a value"),
     ("verify -o yaml", '"yaml" is not allowed: use table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", 'argument "etcd-0"'),
