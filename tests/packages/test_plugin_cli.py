@@ -114,7 +114,7 @@ def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
 
 def test_every_command_has_help_completion_and_a_man_page(user):
     commands = re.findall(r"^  ([a-z]+)  ", user.run("--help")[1], re.M)
-    assert set(commands) == set(re.findall(r"^([a-z]+)_flag\(\)", user.plugin.read_text(), re.M)) - {"side", "target", "store"}
+    assert set(commands) == set(re.findall(r"^([a-z]+)_flag\(\)", user.plugin.read_text(), re.M)) - {"site", "target", "store"}
     assert user.completes("''") == [*commands, ":4"]
     page = subprocess.run([ROOT / "manual/page", user.plugin], capture_output=True, text=True, check=True).stdout
     for command in commands:
