@@ -1,11 +1,11 @@
 #include "usher/etcd/agent_port.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "client_parts.h"
 #include "usher/record/taken_snapshot_json.h"
 
 enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
@@ -19,13 +19,6 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
         return false;
     length = snprintf(out_url, HTTP_URL_BYTES, "http://%.*s:%lu/status?own", host_bytes, url.authority.start, port);
     return length > 0 && length < HTTP_URL_BYTES;
-}
-
-/* Returns NULL unless the reply is a 200 with valid JSON. */
-static json_t *status_of(const struct http_reply *reply)
-{
-    return reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
-                                                                   : NULL;
 }
 
 /* Returns 0 if the ID is missing or invalid. */
@@ -45,117 +38,124 @@ static unsigned long mapped_agent_port(const char *member_url, const struct sett
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
-/* Tries three ports: this agent's port; the default port, in case --listen is being changed one machine at a time; and
- * the port that a container port mapping would give. */
-static void request_status_with(struct http_batch *batch, const char *member_url, const char *argument,
-                                const struct settings *settings, void *tag)
+/* The response of one port of the agent with this index. */
+struct agent_reply {
+    size_t index;
+    const json_t *status; /* NULL unless the response is a 200 with valid JSON */
+    /* The agent reports the ID of the member that was queried. Another agent may listen on a mapped port. */
+    bool is_from_member;
+    const struct http_reply *http;
+};
+
+struct agent_query {
+    void (*on_reply)(void *out, const struct agent_reply *reply); /* called for each port of each agent */
+    void *out;
+    bool rereads;                           /* the agent reads its volume again */
+    const struct member_list *list_or_null; /* by index; sets is_from_member */
+};
+
+static void on_http_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *http)
+{
+    const struct agent_query *query = self;
+    json_t *status = etcd_reply_json(http, 0);
+    struct agent_reply reply = {.index = (size_t)(uintptr_t)tag, .status = status, .http = http};
+    uint64_t id = status_id(status, "member_id");
+
+    (void)batch;
+    reply.is_from_member =
+        query->list_or_null != NULL && id != 0 && id == query->list_or_null->members[reply.index].id.value;
+    query->on_reply(query->out, &reply);
+    json_decref(status);
+}
+
+/* Tries three ports: this agent's port, which other agents normally use too; the default port, in case --listen is
+ * being changed one machine at a time; and the port that a container port mapping would give. */
+static void request_status(struct http_batch *batch, const char *member_url, const struct settings *settings,
+                           bool rereads, size_t index)
 {
     const unsigned long ports[] = {url_port(settings->listen), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
     char url[HTTP_URL_BYTES];
-    const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = tag};
+    const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = (void *)(uintptr_t)index};
 
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++)
         if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url)) {
-            snprintf(url + strlen(url), sizeof url - strlen(url), "%s", argument);
+            snprintf(url + strlen(url), sizeof url - strlen(url), "%s", rereads ? "&reread" : "");
             http_batch_add(batch, &request);
         }
 }
 
-static void request_status(struct http_batch *batch, const char *member_url, const struct settings *settings, void *tag)
+/* Queries the agent on the host of each URL, in parallel. Returns false if memory is too short to start. */
+static bool query_agents(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
+                         struct agent_query query)
 {
-    request_status_with(batch, member_url, "", settings, tag);
+    struct http_batch *batch;
+
+    if (!http_batch_begin(client->http, deadline, on_http_reply, &query, &batch, NULL))
+        return false;
+    for (size_t i = 0; i < count; i++)
+        request_status(batch, urls[i], client->settings, query.rereads, i);
+    (void)http_batch_run(batch, false);
+    return true;
 }
 
-struct query {
-    const struct member_list *list;
-    bool *has; /* by index */
-};
-
-static void on_member_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void query_member_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                                struct agent_query query)
 {
-    const struct query *query = self;
-    bool *has = tag;
-    json_t *status = status_of(reply);
-    uint64_t id = status_id(status, "member_id");
+    const char *urls[MEMBERS_MAX] = {NULL};
 
-    (void)batch;
-    json_decref(status);
-    *has |= id != 0 && id == query->list->members[has - query->has].id.value;
-}
-
-/* Queries the agent on each member's host. The tag of member i is `tags` + i * `tag_bytes`. */
-static void query_member_agents(struct http_batch *batch, const struct settings *settings,
-                                const struct member_list *list, void *tags, size_t tag_bytes)
-{
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const struct url_list *urls = member_is_started(member) ? &member->client_urls : &member->peer_urls;
-        if (urls->count > 0)
-            request_status(batch, urls->url[0], settings, (char *)tags + i * tag_bytes);
+        const struct url_list *own = member_is_started(member) ? &member->client_urls : &member->peer_urls;
+        urls[i] = own->count > 0 ? own->url[0] : "";
     }
-    (void)http_batch_run(batch, false);
+    query.list_or_null = list;
+    (void)query_agents(client, urls, list->count, deadline, query);
+}
+
+static void on_member_reply(void *out, const struct agent_reply *reply)
+{
+    bool *has_agent = out;
+    has_agent[reply->index] |= reply->is_from_member;
 }
 
 void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                  bool out_has[MEMBERS_MAX])
 {
-    struct query query = {list, out_has};
-    struct http_batch *batch;
-
     memset(out_has, 0, MEMBERS_MAX * sizeof *out_has);
-    if (http_batch_begin(client->http, deadline, on_member_reply, &query, &batch, NULL))
-        query_member_agents(batch, client->settings, list, out_has, sizeof *out_has);
+    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_member_reply, .out = out_has});
 }
 
-static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_snapshot_reply(void *out, const struct agent_reply *reply)
 {
-    struct reported_snapshot *out = tag;
-    json_t *status = status_of(reply);
-    const json_t *snapshots = json_object_get(status, "snapshots");
+    struct reported_snapshot *report = (struct reported_snapshot *)out + reply->index;
+    const json_t *snapshots = json_object_get(reply->status, "snapshots");
 
-    (void)self, (void)batch;
-    if (taken_snapshot_read(json_object_get(snapshots, "last"), &out->last))
-        out->last.cluster.value = status_id(status, "cluster_id");
-    out->is_taking |= json_is_true(json_object_get(snapshots, "is_taking"));
-    json_decref(status);
+    if (taken_snapshot_read(json_object_get(snapshots, "last"), &report->last))
+        report->last.cluster.value = status_id(reply->status, "cluster_id");
+    report->is_taking |= json_is_true(json_object_get(snapshots, "is_taking"));
 }
 
 void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                            struct reported_snapshot out[MEMBERS_MAX])
 {
-    struct http_batch *batch;
-
     memset(out, 0, MEMBERS_MAX * sizeof *out);
-    if (http_batch_begin(client->http, deadline, on_snapshot_reply, NULL, &batch, NULL))
-        query_member_agents(batch, client->settings, list, out, sizeof *out);
+    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_snapshot_reply, .out = out});
 }
 
-struct spaces {
-    const struct member_list *list;
-    int64_t *bytes; /* by index */
-};
-
-static void on_free_space_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_free_space_reply(void *out, const struct agent_reply *reply)
 {
-    const struct spaces *spaces = self;
-    int64_t *out = tag;
-    json_t *status = status_of(reply);
-    const json_t *bytes = json_object_get(status, "volume_free_bytes");
+    int64_t *free_bytes = out;
+    const json_t *bytes = json_object_get(reply->status, "volume_free_bytes");
 
-    (void)batch;
-    if (json_is_integer(bytes) && status_id(status, "member_id") == spaces->list->members[out - spaces->bytes].id.value)
-        *out = json_integer_value(bytes);
-    json_decref(status);
+    if (reply->is_from_member && json_is_integer(bytes))
+        free_bytes[reply->index] = json_integer_value(bytes);
 }
 
 void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX])
 {
-    struct spaces spaces = {list, out_bytes};
-    struct http_batch *batch;
-
-    if (http_batch_begin(client->http, deadline, on_free_space_reply, &spaces, &batch, NULL))
-        query_member_agents(batch, client->settings, list, out_bytes, sizeof *out_bytes);
+    query_member_agents(client, list, deadline,
+                        (struct agent_query){.on_reply = on_free_space_reply, .out = out_bytes});
 }
 
 static void copy_text(const json_t *status, const char *key, char *out, size_t out_bytes)
@@ -166,40 +166,25 @@ static void copy_text(const json_t *status, const char *key, char *out, size_t o
         memcpy(out, text, strlen(text) + 1);
 }
 
-struct terminations {
-    const struct member_list *list;
-    struct termination_report *reported; /* by index */
-};
-
-/* Accepts only the agent of this member, because another agent may listen on a mapped port. */
-static void on_termination_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_termination_reply(void *out, const struct agent_reply *reply)
 {
-    const struct terminations *terminations = self;
-    struct termination_report *out = tag;
-    json_t *status = status_of(reply);
-    const json_t *leave = json_object_get(status, "leave");
-    uint64_t id = status_id(status, "member_id");
+    struct termination_report *report = (struct termination_report *)out + reply->index;
+    const json_t *leave = json_object_get(reply->status, "leave");
 
-    (void)batch;
-    if (id != 0 && id == terminations->list->members[out - terminations->reported].id.value) {
-        out->was_heard = true;
-        out->end.is_ending = json_is_true(json_object_get(leave, "pod_is_ending"));
-        copy_text(leave, "set_uid", out->end.set_uid, sizeof out->end.set_uid);
-        out->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
-        out->wants_to_lead = json_is_true(json_object_get(status, "wants_to_lead"));
-    }
-    json_decref(status);
+    if (!reply->is_from_member)
+        return;
+    report->was_heard = true;
+    report->end.is_ending = json_is_true(json_object_get(leave, "pod_is_ending"));
+    copy_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
+    report->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
+    report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
 }
 
 void etcd_agents_terminations(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX])
 {
-    struct terminations terminations = {list, out};
-    struct http_batch *batch;
-
     memset(out, 0, MEMBERS_MAX * sizeof *out);
-    if (http_batch_begin(client->http, deadline, on_termination_reply, &terminations, &batch, NULL))
-        query_member_agents(batch, client->settings, list, out, sizeof *out);
+    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_termination_reply, .out = out});
 }
 
 /* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
@@ -223,12 +208,11 @@ static enum tri tri_from_json(const json_t *reported)
 
 /* Keeps the most informative result of the ports tried. A port that accepts the connection but does not respond
  * outweighs the absence of an agent on all others. */
-static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_neighbour_reply(void *out, const struct agent_reply *reply)
 {
-    struct peer_agent *neighbour = tag, reported = {.word = PEER_AGENT_ABSENT};
-    json_t *status = status_of(reply);
+    struct peer_agent *neighbour = (struct peer_agent *)out + reply->index, reported = {.word = PEER_AGENT_ABSENT};
+    const json_t *status = reply->status;
 
-    (void)self, (void)batch;
     if (status != NULL && json_is_string(json_object_get(status, "version"))) {
         reported.word = neighbour_state_of(status);
         reported.cluster.value = status_id(status, "cluster_id");
@@ -237,10 +221,9 @@ static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, 
         copy_text(status, "slot", reported.slot, sizeof reported.slot);
         reported.stands_first = tri_from_json(json_object_get(status, "stands_first"));
         copy_text(status, "record_reader", reported.reader, sizeof reported.reader);
-    } else if (reply->outcome != HTTP_ANSWERED && reply->tcp_accepted && !reply->was_hung_up) {
+    } else if (reply->http->outcome != HTTP_ANSWERED && reply->http->tcp_accepted && !reply->http->was_hung_up) {
         reported.word = PEER_AGENT_UNKNOWN;
     }
-    json_decref(status);
     if (reported.word != PEER_AGENT_ABSENT && (neighbour->word == PEER_AGENT_ABSENT || reported.word > neighbour->word))
         *neighbour = reported;
 }
@@ -248,32 +231,32 @@ static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, 
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct peer_agent *out_neighbours)
 {
-    struct http_batch *batch;
+    const struct agent_query query = {.on_reply = on_neighbour_reply, .out = out_neighbours};
 
-    memset(out_neighbours, 0, count * sizeof *out_neighbours);
-    if (!http_batch_begin(client->http, deadline, on_neighbour_reply, NULL, &batch, NULL))
-        return;
-    for (size_t i = 0; i < count; i++) {
-        out_neighbours[i].word = PEER_AGENT_ABSENT;
-        request_status(batch, client_urls[i], client->settings, &out_neighbours[i]);
-    }
-    (void)http_batch_run(batch, false);
+    for (size_t i = 0; i < count; i++)
+        out_neighbours[i] = (struct peer_agent){.word = PEER_AGENT_ABSENT};
+    if (!query_agents(client, client_urls, count, deadline, query))
+        memset(out_neighbours, 0, count * sizeof *out_neighbours); /* unknown, not absent */
     for (size_t i = 0; i < count; i++)
         if (out_neighbours[i].word == PEER_AGENT_EMPTY && !url_equals(out_neighbours[i].client_url, client_urls[i]))
             out_neighbours[i].word = PEER_AGENT_NO_CLUSTER;
 }
 
-static void on_identity_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+struct identity_query {
+    struct cluster_id ours;
+    struct agent_identity *out;
+};
+
+static void on_identity_reply(void *self, const struct agent_reply *reply)
 {
-    const struct cluster_id *ours = self;
-    struct agent_identity *out = tag;
-    json_t *status = status_of(reply);
+    const struct identity_query *query = self;
+    struct agent_identity *out = query->out;
+    const json_t *status = reply->status;
     const json_t *former = json_object_get(status, "former_cluster_ids");
     const char *ready_reason = json_string_value(json_object_get(status, "ready_reason"));
     struct cluster_id cluster = {status_id(status, "cluster_id")};
 
-    (void)batch;
-    if (cluster_id_differs(cluster, *ours)) {
+    if (cluster_id_differs(cluster, query->ours)) {
         *out = (struct agent_identity){.cluster = cluster, .former.is_known = json_is_array(former)};
         out->is_ready = ready_reason != NULL && strcmp(ready_reason, reason_name(REASON_READY)) == 0;
         for (size_t i = 0; i < json_array_size(former) && out->former.count < FORGOTTEN_MAX; i++) {
@@ -282,19 +265,16 @@ static void on_identity_reply(void *self, struct http_batch *batch, void *tag, c
                 out->former.count++;
         }
     }
-    json_decref(status);
 }
 
 void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
                          struct deadline deadline, struct agent_identity *out)
 {
-    struct http_batch *batch;
+    struct identity_query query = {ours, out};
 
     *out = (struct agent_identity){0};
-    if (!http_batch_begin(client->http, deadline, on_identity_reply, &ours, &batch, NULL))
-        return;
-    request_status(batch, client_url, client->settings, out);
-    (void)http_batch_run(batch, false);
+    (void)query_agents(client, &client_url, 1, deadline,
+                       (struct agent_query){.on_reply = on_identity_reply, .out = &query});
 }
 
 static void parse_last_data(const json_t *reported, struct last_data *out)
@@ -339,14 +319,13 @@ static void parse_restore(const json_t *restore, struct volume_report *out)
 }
 
 /* Keeps the most informative result of the ports tried. Older agents report only the IDs of their data. */
-static void on_volume_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_volume_reply(void *reports, const struct agent_reply *reply)
 {
-    struct volume_report *out = tag, reported = {0};
-    json_t *status = status_of(reply);
+    struct volume_report *out = (struct volume_report *)reports + reply->index, reported = {0};
+    const json_t *status = reply->status;
     const char *volume = json_string_value(json_object_get(status, "volume"));
     const json_t *quorum_age = json_object_get(json_object_get(status, "age_seconds"), "quorum_read");
 
-    (void)self, (void)batch;
     reported.cluster.value = status_id(status, "cluster_id");
     reported.member.value = status_id(status, "member_id");
     reported.is_empty = volume != NULL && strcmp(volume, "empty") == 0;
@@ -359,7 +338,6 @@ static void on_volume_reply(void *self, struct http_batch *batch, void *tag, con
     reported.free_bytes = json_integer_value(json_object_get(status, "volume_free_bytes"));
     reported.has_agent = json_is_string(json_object_get(status, "version"));
     parse_restore(json_object_get(status, "restore"), &reported);
-    json_decref(status);
     if (member_id_is_known(reported.member) ? reported.data.applied_index >= out->data.applied_index
                                             : reported.has_agent && !member_id_is_known(out->member))
         *out = reported;
@@ -368,11 +346,6 @@ static void on_volume_reply(void *self, struct http_batch *batch, void *tag, con
 void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
                          struct deadline deadline, struct volume_report *out)
 {
-    struct http_batch *batch;
-
-    if (!http_batch_begin(client->http, deadline, on_volume_reply, NULL, &batch, NULL))
-        return;
-    for (size_t i = 0; i < count; i++)
-        request_status_with(batch, client_urls[i], "&reread", client->settings, &out[i]);
-    (void)http_batch_run(batch, false);
+    const struct agent_query query = {.on_reply = on_volume_reply, .out = out, .rereads = true};
+    (void)query_agents(client, client_urls, count, deadline, query);
 }

@@ -1,11 +1,10 @@
 #include "usher/etcd/ask_ports.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "usher/etcd/etcd_wire.h"
+#include "client_parts.h"
 
 static int64_t clock_ms(void)
 {
@@ -59,20 +58,14 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
 static void probe_pending(struct etcd_client *client, const char *const *urls, size_t count,
                           const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
+    const struct etcd_request request = {.path = "/version", .is_anonymous = true, .tls = tls_or_null};
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, on_version_reply, NULL, &batch, NULL))
         return;
-    for (size_t i = 0; i < count; i++) {
-        char url[HTTP_URL_BYTES];
-        struct http_request request = etcd_client_request(client, urls[i], "/version", NULL, url);
-        request.authorization = NULL;
-        request.tag = &out_answers[i];
-        if (tls_or_null != NULL)
-            request.tls = tls_or_null;
+    for (size_t i = 0; i < count; i++)
         if (out_answers[i].word <= PORT_SILENT)
-            http_batch_add(batch, &request);
-    }
+            etcd_batch_add(client, batch, urls[i], &request, &out_answers[i]);
     http_batch_run(batch, false);
 }
 
@@ -93,27 +86,19 @@ void etcd_probe_ports(struct etcd_client *client, const char *const *urls, size_
 }
 
 /* --- server certificates --- */
-static void ignore_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void ignore_reply(void *self, size_t index, const struct http_reply *reply)
 {
-    (void)self, (void)batch, (void)tag, (void)reply; /* even a failed handshake delivers the certificate */
+    (void)self, (void)index, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
 void etcd_read_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
                             struct certificate_times *out)
 {
-    struct http_batch *batch;
+    /* is_write forces a new connection: a reused one may predate the certificate file. */
+    const struct etcd_request request = {
+        .path = "/version", .is_anonymous = true, .is_write = true, .can_be_interrupted = true};
 
-    memset(out, 0, count * sizeof *out);
-    if (!http_batch_begin(client->http, deadline, ignore_reply, NULL, &batch, NULL))
-        return;
-    for (size_t i = 0; i < count; i++) {
-        char url[HTTP_URL_BYTES];
-        struct http_request request = etcd_client_request(client, urls[i], "/version", NULL, url);
-        request.authorization = NULL;
-        request.is_write = true; /* a reused connection may predate the certificate file */
-        http_batch_add(batch, &request);
-    }
-    http_batch_run(batch, true);
+    etcd_send_all(client, urls, count, &request, deadline, ignore_reply, NULL);
     for (size_t i = 0; i < count; i++)
         out[i] = http_client_certificate_times(client->http, urls[i]);
 }
@@ -140,46 +125,31 @@ bool etcd_read_command(const char *text, size_t bytes, struct member_settings *o
     return program != NULL;
 }
 
-static void on_metrics_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_metrics_reply(void *self, size_t index, const struct http_reply *reply)
 {
-    struct member_settings *how = tag;
+    struct member_settings *members = self;
 
-    (void)self, (void)batch;
-    if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
+    if (!http_reply_is_ok(reply))
         return;
-    (void)etcd_wire_read_quota(reply->body, reply->body_bytes, &how->quota_bytes);
-    etcd_wire_read_round_trips(reply->body, reply->body_bytes, &how->ways);
+    (void)etcd_wire_read_quota(reply->body, reply->body_bytes, &members[index].quota_bytes);
+    etcd_wire_read_round_trips(reply->body, reply->body_bytes, &members[index].ways);
 }
 
-static void on_vars_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_vars_reply(void *self, size_t index, const struct http_reply *reply)
 {
-    (void)self, (void)batch;
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200)
-        (void)etcd_read_command(reply->body, reply->body_bytes, tag);
-}
+    struct member_settings *members = self;
 
-static void get_from_all(struct etcd_client *client, const char *const *addresses, size_t count, const char *path,
-                         http_on_reply on_reply, struct deadline deadline, struct member_settings *out)
-{
-    struct http_batch *batch;
-
-    if (!http_batch_begin(client->http, deadline, on_reply, NULL, &batch, NULL))
-        return;
-    for (size_t i = 0; i < count; i++) {
-        char url[HTTP_URL_BYTES];
-        struct http_request request = etcd_client_request(client, addresses[i], path, NULL, url);
-        request.authorization = NULL;
-        request.max_body_bytes = METRICS_BYTES;
-        request.tag = &out[i];
-        http_batch_add(batch, &request);
-    }
-    http_batch_run(batch, false);
+    if (http_reply_is_ok(reply))
+        (void)etcd_read_command(reply->body, reply->body_bytes, &members[index]);
 }
 
 void etcd_read_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
                      struct member_settings *out)
 {
+    const struct etcd_request metrics = {.path = "/metrics", .is_anonymous = true, .max_body_bytes = METRICS_BYTES};
+    const struct etcd_request vars = {.path = "/debug/vars", .is_anonymous = true, .max_body_bytes = METRICS_BYTES};
+
     memset(out, 0, count * sizeof *out);
-    get_from_all(client, addresses, count, "/metrics", on_metrics_reply, deadline, out);
-    get_from_all(client, addresses, count, "/debug/vars", on_vars_reply, deadline, out);
+    etcd_send_all(client, addresses, count, &metrics, deadline, on_metrics_reply, out);
+    etcd_send_all(client, addresses, count, &vars, deadline, on_vars_reply, out);
 }

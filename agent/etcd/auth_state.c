@@ -1,16 +1,12 @@
 #include "usher/etcd/auth_state.h"
 
-#include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/disk/password.h"
-#include "usher/etcd/etcd_wire.h"
-
-/* base64("etcd-usher/barrier"); the key need not exist. */
-#define READ_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
 struct result {
     bool is_accepted;
@@ -18,34 +14,27 @@ struct result {
     char message[PROBLEM_BYTES]; /* unless it was accepted */
 };
 
-static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_reply(void *self, size_t index, const struct http_reply *reply)
 {
     struct result *result = self;
 
-    (void)batch, (void)tag;
+    (void)index;
     if (reply->outcome != HTTP_ANSWERED) {
         snprintf(result->message, sizeof result->message, "%.250s", reply->problem);
         return;
     }
     result->is_accepted = reply->status == 200;
     if (!result->is_accepted)
-        result->refusal =
-            etcd_wire_read_refusal(reply->body, reply->body_bytes, result->message, sizeof result->message);
+        result->refusal = etcd_reply_refusal(reply, result->message);
 }
 
 static void call_anonymously(struct etcd_client *client, const char *address, const char *path, const char *body,
                              struct deadline deadline, struct result *out)
 {
-    char url[HTTP_URL_BYTES];
-    struct http_request request = etcd_client_request(client, address, path, body, url);
-    struct http_batch *batch;
+    const struct etcd_request request = {.path = path, .body = body, .is_anonymous = true};
 
     *out = (struct result){.message = "the request was not sent"};
-    request.authorization = NULL;
-    if (http_batch_begin(client->http, deadline, on_reply, out, &batch, NULL)) {
-        http_batch_add(batch, &request);
-        (void)http_batch_run(batch, false);
-    }
+    etcd_send_all(client, &address, 1, &request, deadline, on_reply, out);
 }
 
 /* The read comes first, because etcd logs a warning for every failed login. A read that succeeds proves nothing, since
@@ -54,7 +43,7 @@ enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, s
 {
     struct result result, login;
 
-    call_anonymously(client, address, "/v3/kv/range", READ_BODY, deadline, &result);
+    call_anonymously(client, address, "/v3/kv/range", RANGE_BODY, deadline, &result);
     if (!result.is_accepted)
         return result.refusal == REFUSAL_USER_EMPTY || result.refusal == REFUSAL_PERMISSION_DENIED ? TRI_YES
                                                                                                    : TRI_UNKNOWN;

@@ -2,14 +2,15 @@
 
 #include <stdio.h>
 
-/* These calls can take minutes, so the user must be able to interrupt them. */
-static void call(struct etcd_client *client, const char *address, const char *path, const char *body,
-                 struct deadline deadline, struct etcd_answer *out)
+#include "client_parts.h"
+
+/* These calls can take minutes, so the user must be able to interrupt them; the outcome is then unknown. 3.6 and later
+ * answer a defragmentation with "{}". */
+static void call_interruptibly(struct etcd_client *client, const char *address, const char *path, const char *body,
+                               struct deadline deadline, struct etcd_answer *out)
 {
-    client->is_interruptible = true;
-    etcd_client_call(client, address, path, body, REPLY_BARE, deadline,
-                     out); /* 3.6 and later answer a defragmentation with "{}" */
-    client->is_interruptible = false;
+    const struct etcd_request request = {.path = path, .body = body, .can_be_interrupted = true};
+    etcd_send_write(client, address, request, REPLY_BARE, deadline, out, NULL);
 }
 
 /* Without "physical", etcd responds as soon as it has recorded the revision, and an immediate defragmentation keeps the
@@ -21,11 +22,11 @@ void etcd_client_compact(struct etcd_client *client, const char *address, uint64
     char body[96];
 
     snprintf(body, sizeof body, "{\"revision\":\"%llu\",\"physical\":true}", (unsigned long long)revision);
-    call(client, address, "/v3/kv/compaction", body, deadline, out);
+    call_interruptibly(client, address, "/v3/kv/compaction", body, deadline, out);
 }
 
 void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
                             struct etcd_answer *out)
 {
-    call(client, address, "/v3/maintenance/defragment", "{}", deadline, out);
+    call_interruptibly(client, address, "/v3/maintenance/defragment", "{}", deadline, out);
 }

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/core/cluster/version.h"
-#include "usher/etcd/etcd_wire.h"
 
 static struct http_tls tls_of(const struct tls_settings *settings)
 {
@@ -55,22 +55,22 @@ static bool read_success(struct one_call *call, const struct http_reply *reply, 
     return etcd_wire_read_header(reply->body, reply->body_bytes, out_header, err);
 }
 
-static void on_call_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_call_reply(void *self, size_t index, const struct http_reply *reply)
 {
     struct one_call *call = self;
     struct etcd_answer *out = call->out;
     struct etcd_header header = {{0}, {0}};
     struct usher_error err = {0};
 
-    (void)batch;
-    (void)tag;
+    (void)index;
+    *out = (struct etcd_answer){0};
     if (reply->outcome != HTTP_ANSWERED) {
         out->outcome = reply->outcome == HTTP_NOT_SENT ? CALL_NOT_SENT : CALL_UNKNOWN;
         snprintf(out->message, sizeof out->message, "%s", reply->problem);
         return;
     }
     if (reply->status != 200) {
-        out->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, out->message, sizeof out->message);
+        out->refusal = etcd_reply_refusal(reply, out->message);
         out->outcome = etcd_refusal_is_ambiguous(out->refusal) ? CALL_UNKNOWN : CALL_REFUSED;
         return;
     }
@@ -80,70 +80,45 @@ static void on_call_reply(void *self, struct http_batch *batch, void *tag, const
         snprintf(out->message, sizeof out->message, "%.200s", err.text);
 }
 
-static void call_once(struct etcd_client *client, const char *address, const char *path, const char *body,
-                      struct one_call *call, struct deadline deadline)
-{
-    char url[HTTP_URL_BYTES];
-    struct http_batch *batch;
-    struct http_request request;
-    struct usher_error err = {0};
-
-    memset(call->out, 0, sizeof *call->out);
-    if (!http_batch_begin(client->http, deadline, on_call_reply, call, &batch, &err)) {
-        call->out->outcome = CALL_NOT_SENT;
-        return;
-    }
-    request = etcd_client_request(client, address, path, body, url);
-    request.is_write = request.reuses_connection = true;
-    http_batch_add(batch, &request);
-    http_batch_run(batch, client->is_interruptible);
-}
-
-static bool is_token_error(enum etcd_refusal refusal)
-{
-    return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY;
-}
-
 /* etcd rejects a call without a token with "user name is empty", which hides why the login failed. */
 static void append_login_error(const struct etcd_client *client, struct etcd_answer *out)
 {
     char message[PROBLEM_BYTES];
 
-    if (out->outcome != CALL_REFUSED || !is_token_error(out->refusal) || client->login.problem[0] == '\0')
+    if (out->outcome != CALL_REFUSED || !etcd_refusal_is_about_token(out->refusal) || client->login.problem[0] == '\0')
         return;
     snprintf(message, sizeof message, "%.100s (no auth token: %.130s)", out->message, client->login.problem);
     memcpy(out->message, message, sizeof out->message);
 }
 
-static void call_with_token(struct etcd_client *client, const char *address, const char *path, const char *body,
-                            struct one_call *call, struct deadline deadline)
+void etcd_send_write(struct etcd_client *client, const char *address, struct etcd_request request, enum reply_kind kind,
+                     struct deadline deadline, struct etcd_answer *out, struct member_list *out_list_or_null)
 {
-    const struct etcd_answer *out = call->out;
+    struct one_call call = {kind, out, out_list_or_null};
 
+    request.is_write = request.reuses_connection = true;
+    *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
     (void)etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2);
-    call_once(client, address, path, body, call, deadline);
-    if (out->outcome == CALL_REFUSED && is_token_error(out->refusal)) { /* etcd rejected it without executing it */
+    etcd_send_all(client, &address, 1, &request, deadline, on_call_reply, &call);
+    if (out->outcome == CALL_REFUSED && etcd_refusal_is_about_token(out->refusal)) {
         etcd_client_token_refused(client, address);
         if (etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2))
-            call_once(client, address, path, body, call, deadline);
+            etcd_send_all(client, &address, 1, &request, deadline, on_call_reply, &call);
     }
-    append_login_error(client, call->out);
+    append_login_error(client, out);
 }
 
 void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                       enum reply_kind kind, struct deadline deadline, struct etcd_answer *out)
 {
-    struct one_call call = {kind, out, NULL};
-
-    call_with_token(client, address, path, body, &call, deadline);
+    etcd_send_write(client, address, (struct etcd_request){.path = path, .body = body}, kind, deadline, out, NULL);
 }
 
 void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
                      struct etcd_answer *out, struct member_list *out_list_or_null)
 {
-    struct one_call call = {REPLY_ADDED, out, out_list_or_null};
-
-    call_with_token(client, address, "/v3/cluster/member/add", body, &call, deadline);
+    const struct etcd_request request = {.path = "/v3/cluster/member/add", .body = body};
+    etcd_send_write(client, address, request, REPLY_ADDED, deadline, out, out_list_or_null);
 }
 
 struct peer_metrics_query {
@@ -156,9 +131,8 @@ struct status_query {
     const char *const *addresses;
     struct etcd_status *statuses;
     bool *known;
-    bool was_refused; /* because of the token */
-    const struct peer_metrics_query
-        *peer_metrics_or_null; /* if set, also read the peer metrics of all addresses but the first */
+    bool was_refused;                                /* because of the token */
+    struct peer_metrics_query *peer_metrics_or_null; /* read at all addresses but the first */
 };
 
 enum { TAG_METRICS = 1 << 16, TAG_PEER_METRICS = 1 << 17 }; /* flags in a tag, added to the index */
@@ -173,11 +147,12 @@ static void parse_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
         memset(out, 0, TCP_ADDRESS_BYTES);
 }
 
-static void parse_peer_metrics(const struct peer_metrics_query *query, size_t index, const struct http_reply *reply)
+static void parse_peer_metrics(void *self, size_t index, const struct http_reply *reply)
 {
+    const struct peer_metrics_query *query = self;
     struct peer_metrics *reading = &query->readings[index];
 
-    if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
+    if (!http_reply_is_ok(reply))
         return;
     etcd_wire_read_peer_metrics(reply->body, reply->body_bytes, query->target, reading);
     reading->response_ms = reply->took_ms;
@@ -186,16 +161,8 @@ static void parse_peer_metrics(const struct peer_metrics_query *query, size_t in
 }
 
 /* Fetches all metrics, compressed: that takes one round trip, and keeps the connection reusable. */
-static void request_peer_metrics(struct etcd_client *client, struct http_batch *batch, const char *address, void *tag)
-{
-    char url[HTTP_URL_BYTES];
-    struct http_request request = etcd_client_request(client, address, "/metrics", NULL, url);
-
-    request.max_body_bytes = METRICS_BYTES;
-    request.accepts_gzip = true;
-    request.tag = tag;
-    http_batch_add(batch, &request);
-}
+static const struct etcd_request peer_metrics_request = {
+    .path = "/metrics", .max_body_bytes = METRICS_BYTES, .accepts_gzip = true};
 
 /* Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
  * role itself. */
@@ -234,8 +201,8 @@ static void on_status_reply(void *self, struct http_batch *batch, void *tag, con
     struct status_query *query = self;
     size_t index = (uintptr_t)tag % TAG_METRICS;
     struct etcd_status *status = &query->statuses[index];
-    char message[PROBLEM_BYTES], url[HTTP_URL_BYTES];
-    struct http_request request;
+    const struct etcd_request metrics = {.path = "/metrics", .max_body_bytes = METRICS_BYTES};
+    char message[PROBLEM_BYTES];
 
     if ((uintptr_t)tag >= TAG_PEER_METRICS) {
         parse_peer_metrics(query->peer_metrics_or_null, index, reply);
@@ -249,34 +216,28 @@ static void on_status_reply(void *self, struct http_batch *batch, void *tag, con
                                   : etcd_wire_read_status(reply->body, reply->body_bytes, status, NULL);
         if (query->known[index])
             remember_linearizable_list(query->client, query->addresses[index], status);
-    } else if ((uintptr_t)tag < TAG_METRICS &&
-               is_token_error(etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message))) {
+    } else if ((uintptr_t)tag < TAG_METRICS && etcd_refusal_is_about_token(etcd_reply_refusal(reply, message))) {
         query->was_refused = true;
         etcd_client_token_refused(query->client, query->addresses[index]);
-        request = etcd_client_request(query->client, query->addresses[index], "/metrics", NULL, url);
-        request.max_body_bytes = METRICS_BYTES;
-        request.tag = (void *)((uintptr_t)tag | TAG_METRICS);
-        http_batch_add(batch, &request);
+        etcd_batch_add(query->client, batch, query->addresses[index], &metrics,
+                       (void *)(uintptr_t)(index + TAG_METRICS));
     }
 }
 
 static void request_statuses(struct status_query *query, size_t count, struct deadline deadline)
 {
+    const struct etcd_request request = {.path = "/v3/maintenance/status", .body = "{}"};
     struct etcd_client *client = query->client;
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, on_status_reply, query, &batch, NULL))
         return;
-    for (size_t i = 0; i < count; i++) {
-        char url[HTTP_URL_BYTES];
-        struct http_request request =
-            etcd_client_request(client, query->addresses[i], "/v3/maintenance/status", "{}", url);
-        request.tag = (void *)(uintptr_t)i;
+    for (size_t i = 0; i < count; i++)
         if (!query->known[i])
-            http_batch_add(batch, &request);
-    }
+            etcd_batch_add(client, batch, query->addresses[i], &request, (void *)(uintptr_t)i);
     for (size_t i = 1; query->peer_metrics_or_null != NULL && i < count; i++)
-        request_peer_metrics(client, batch, query->addresses[i], (void *)(uintptr_t)(i + TAG_PEER_METRICS));
+        etcd_batch_add(client, batch, query->addresses[i], &peer_metrics_request,
+                       (void *)(uintptr_t)(i + TAG_PEER_METRICS));
     http_batch_run(batch, false);
 }
 
@@ -304,29 +265,17 @@ void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const ch
                                             struct etcd_status *out_statuses, bool *out_known,
                                             struct peer_metrics *out_readings)
 {
-    const struct peer_metrics_query peer_metrics = {out_readings, target};
+    struct peer_metrics_query peer_metrics = {out_readings, target};
     struct status_query query = {client, addresses, out_statuses, out_known, false, &peer_metrics};
 
     request_statuses_with_login(&query, count, deadline);
-}
-
-static void on_peer_metrics_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
-{
-    (void)batch;
-    parse_peer_metrics(self, (size_t)(uintptr_t)tag, reply);
 }
 
 void etcd_client_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
                               struct member_id target, struct deadline deadline, struct peer_metrics *out_readings)
 {
     struct peer_metrics_query query = {out_readings, target};
-    struct http_batch *batch;
-
-    if (!http_batch_begin(client->http, deadline, on_peer_metrics_reply, &query, &batch, NULL))
-        return;
-    for (size_t i = 0; i < count; i++)
-        request_peer_metrics(client, batch, addresses[i], (void *)(uintptr_t)i);
-    http_batch_run(batch, false);
+    etcd_send_all(client, addresses, count, &peer_metrics_request, deadline, parse_peer_metrics, &query);
 }
 
 struct list_query {
@@ -335,13 +284,12 @@ struct list_query {
     bool is_read;
 };
 
-static void on_own_list_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_own_list_reply(void *self, size_t index, const struct http_reply *reply)
 {
     struct list_query *query = self;
 
-    (void)batch;
-    (void)tag;
-    query->is_read = reply->outcome == HTTP_ANSWERED && reply->status == 200 &&
+    (void)index;
+    query->is_read = http_reply_is_ok(reply) &&
                      etcd_wire_read_list(reply->body, reply->body_bytes, &query->header, query->list, NULL);
 }
 
@@ -349,15 +297,9 @@ bool etcd_client_own_list(struct etcd_client *client, const char *address, struc
                           struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
 {
     struct list_query query = {.list = out_list};
-    char url[HTTP_URL_BYTES];
-    struct http_request request =
-        etcd_client_request(client, address, "/v3/cluster/member/list", "{\"linearizable\":false}", url);
-    struct http_batch *batch;
+    const struct etcd_request request = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":false}"};
 
-    if (!http_batch_begin(client->http, deadline, on_own_list_reply, &query, &batch, NULL))
-        return false;
-    http_batch_add(batch, &request);
-    http_batch_run(batch, false);
+    etcd_send_all(client, &address, 1, &request, deadline, on_own_list_reply, &query);
     if (query.is_read) {
         *out_cluster = query.header.cluster;
         *out_from = query.header.member;

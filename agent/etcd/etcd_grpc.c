@@ -2,10 +2,10 @@
 
 #include <string.h>
 
+#include "client_parts.h"
 #include "etcd_calls.pb-c.h"
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/etcd/access.h"
-#include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/protobuf_json.h"
 
 static bool encode(const void *question, const char *json, struct bounded_text *out_message)
@@ -31,7 +31,7 @@ static bool needs_grpc(const struct http_reply *reply, bool is_write)
         return true;
     if (reply->outcome != HTTP_ANSWERED || reply->status == 200)
         return false;
-    refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
+    refusal = etcd_reply_refusal(reply, message);
     return refusal == REFUSAL_CN_GATEWAY || (refusal == REFUSAL_GATEWAY && !is_write) ||
            (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes));
 }

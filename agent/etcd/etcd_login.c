@@ -2,15 +2,13 @@
  * a token in four cases: the token has expired, the users have changed since (JWT), the member got its data from a
  * snapshot, which contains no tokens, or a member of another version issued it (etcd_token.c). A new token fixes all
  * four; in the last case it must come from the rejecting member. */
-#include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/disk/password.h"
-#include "usher/etcd/etcd_client.h"
-#include "usher/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
 
 enum {
@@ -80,20 +78,17 @@ static bool try_next_address(struct etcd_client *client)
     struct etcd_login *login = &client->login;
 
     while (login->next < login->address_count) {
-        const char *address = login->addresses[login->next++];
+        char *address = login->addresses[login->next++];
         const struct tls_settings *credentials = credentials_for(client, address);
-        char *body = credentials->user[0] != '\0' ? authenticate_body(credentials) : NULL, url[HTTP_URL_BYTES];
-        struct http_request request;
+        char *body = credentials->user[0] != '\0' ? authenticate_body(credentials) : NULL;
+        const struct etcd_request request = {.path = "/v3/auth/authenticate", .body = body, .is_anonymous = true};
         if (body == NULL) {
             if (credentials->user[0] != '\0')
                 set_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
             continue;
         }
-        request = etcd_client_request(client, address, "/v3/auth/authenticate", body, url);
-        request.authorization = NULL;
-        request.tag = login->addresses[login->next - 1];
         login->asked_at_ms = monotonic_ms();
-        http_batch_add(login->batch, &request);
+        etcd_batch_add(client, login->batch, address, &request, address);
         OPENSSL_cleanse(body, strlen(body));
         free(body);
         return true;
@@ -105,13 +100,12 @@ static bool try_next_address(struct etcd_client *client)
 static void request_roles(struct etcd_client *client, const char *address)
 {
     json_t *root = json_pack("{s:s}", "name", credentials_for(client, address)->user);
-    char *body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT), url[HTTP_URL_BYTES];
+    char *body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
+    const struct etcd_request request = {.path = "/v3/auth/user/get", .body = body};
 
     json_decref(root);
-    if (body == NULL)
-        return;
-    struct http_request request = etcd_client_request(client, address, "/v3/auth/user/get", body, url);
-    http_batch_add(client->login.batch, &request);
+    if (body != NULL)
+        etcd_batch_add(client, client->login.batch, address, &request, NULL);
     free(body);
 }
 
@@ -119,7 +113,7 @@ static void on_roles_reply(struct etcd_login *login, const struct http_reply *re
 {
     enum tri is_root = TRI_UNKNOWN;
 
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200)
+    if (http_reply_is_ok(reply))
         is_root = etcd_wire_has_role(reply->body, reply->body_bytes, "root");
     if (is_root == TRI_NO)
         set_problem(login, REASON_ACCESS_NOT_ROOT, "the agent's etcd user does not have the root role");
@@ -174,13 +168,13 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
     login->work_ms += work_ms_of(reply);
     if (login->has_new_token)
         return;
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && store_token(client, tag, reply, &err)) {
+    if (http_reply_is_ok(reply) && store_token(client, tag, reply, &err)) {
         http_batch_end_by(batch, deadline_in_ms(CONNECT_WAIT_MS)); /* wait only for the roles */
         return;
     }
     snprintf(message, sizeof message, "%.250s", reply->outcome == HTTP_ANSWERED ? err.text : reply->problem);
     if (reply->outcome == HTTP_ANSWERED && reply->status != 200) {
-        switch ((int)etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message)) {
+        switch ((int)etcd_reply_refusal(reply, message)) {
         case REFUSAL_AUTH_NOT_ENABLED:
             login->next = login->address_count;
             login->is_wanted = false;

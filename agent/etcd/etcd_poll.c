@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "poll_parts.h"
 #include "usher/core/cluster/version.h"
 #include "usher/etcd/confirm_unreachable.h"

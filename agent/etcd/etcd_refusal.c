@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/etcd/etcd_wire.h"
 
 static const struct {
@@ -79,6 +80,16 @@ enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *o
             refusal = table[i].refusal;
     json_decref(root);
     return refusal;
+}
+
+enum etcd_refusal etcd_reply_refusal(const struct http_reply *reply, char out_message[PROBLEM_BYTES])
+{
+    return etcd_wire_read_refusal(reply->body, reply->body_bytes, out_message, PROBLEM_BYTES);
+}
+
+bool etcd_refusal_is_about_token(enum etcd_refusal refusal)
+{
+    return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY;
 }
 
 bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal)

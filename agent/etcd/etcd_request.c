@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_grpc.h"
 
@@ -55,4 +56,54 @@ struct http_request etcd_client_request(struct etcd_client *client, const char *
         .grpc = body == NULL ? NULL : etcd_grpc(path),
         .max_body_bytes = REPLY_BYTES,
     };
+}
+
+void etcd_batch_add(struct etcd_client *client, struct http_batch *batch, const char *address,
+                    const struct etcd_request *request, void *tag)
+{
+    char url[HTTP_URL_BYTES];
+    struct http_request http = etcd_client_request(client, address, request->path, request->body, url);
+
+    if (request->is_anonymous)
+        http.authorization = NULL;
+    if (request->tls != NULL)
+        http.tls = request->tls;
+    if (request->max_body_bytes != 0)
+        http.max_body_bytes = request->max_body_bytes;
+    http.is_write = request->is_write;
+    http.reuses_connection = request->reuses_connection;
+    http.accepts_gzip = request->accepts_gzip;
+    http.tag = tag;
+    http_batch_add(batch, &http);
+}
+
+struct reply_handler {
+    etcd_on_reply on_reply;
+    void *self;
+};
+
+static void pass_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    const struct reply_handler *handler = self;
+
+    (void)batch;
+    handler->on_reply(handler->self, (size_t)(uintptr_t)tag, reply);
+}
+
+void etcd_send_all(struct etcd_client *client, const char *const *addresses, size_t count,
+                   const struct etcd_request *request, struct deadline deadline, etcd_on_reply on_reply, void *self)
+{
+    struct reply_handler handler = {on_reply, self};
+    struct http_batch *batch;
+
+    if (!http_batch_begin(client->http, deadline, pass_reply, &handler, &batch, NULL))
+        return;
+    for (size_t i = 0; i < count; i++)
+        etcd_batch_add(client, batch, addresses[i], request, (void *)(uintptr_t)i);
+    (void)http_batch_run(batch, request->can_be_interrupted);
+}
+
+json_t *etcd_reply_json(const struct http_reply *reply, size_t json_flags)
+{
+    return http_reply_is_ok(reply) ? json_loadb(reply->body, reply->body_bytes, json_flags, NULL) : NULL;
 }

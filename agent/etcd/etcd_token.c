@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/etcd/etcd_client.h"
+#include "client_parts.h"
 
 static struct held_token *find(const struct etcd_client *client, const char *address)
 {

@@ -2,19 +2,19 @@
 
 #include <stdio.h>
 
-#include "usher/etcd/etcd_wire.h"
+#include "client_parts.h"
 #include "usher/etcd/snapshot_stream.h"
 
-enum { LOGIN_MS = 10 * 1000, STEP_MS = 200 };
+enum { STEP_MS = 200 };
 
 /* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
 static bool renew_rejected_token(struct etcd_client *client, const char *address, enum etcd_refusal refusal)
 {
-    if (refusal != REFUSAL_BAD_TOKEN && refusal != REFUSAL_USER_EMPTY)
+    if (!etcd_refusal_is_about_token(refusal))
         return false;
     etcd_client_token_refused(client, address);
     etcd_client_voter_refused(client, address);
-    return etcd_client_authenticate(client, &address, 1, LOGIN_MS);
+    return etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
 }
 
 /* --- snapshot --- */
@@ -45,10 +45,10 @@ static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, c
 
     (void)self;
     (void)batch;
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200) {
+    if (http_reply_is_ok(reply)) {
         download->is_done = snapshot_stream_end(&download->stream, download->err);
     } else if (reply->outcome == HTTP_ANSWERED) {
-        download->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
+        download->refusal = etcd_reply_refusal(reply, message);
         usher_error_set(download->err, "etcd rejected the snapshot request: %s", message);
     } else if (!download->has_error) {
         usher_error_set(download->err, "the snapshot stream was interrupted after %llu bytes: %s",
@@ -110,7 +110,7 @@ bool etcd_client_snapshot(struct etcd_client *client, const char *address, const
     struct download download = {.err = err};
     bool is_done = snapshot_stream_init(&download.stream, taker, err);
 
-    (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
+    (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
     if (is_done)
         is_done =
             read_once(client, address, &download, limits) ||
@@ -125,13 +125,12 @@ struct hashing {
     enum etcd_refusal refusal;
 };
 
-static void on_hash_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_hash_reply(void *self, size_t index, const struct http_reply *reply)
 {
     struct hashing *hashing = self;
     char message[PROBLEM_BYTES];
 
-    (void)batch;
-    (void)tag;
+    (void)index;
     if (reply->outcome != HTTP_ANSWERED)
         return;
     if (reply->status == 200) {
@@ -139,7 +138,7 @@ static void on_hash_reply(void *self, struct http_batch *batch, void *tag, const
             hashing->out->answer = KEYS_UNKNOWN;
         return;
     }
-    hashing->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
+    hashing->refusal = etcd_reply_refusal(reply, message);
     if (hashing->refusal == REFUSAL_NO_REVISION)
         hashing->out->answer = KEYS_NO_REVISION;
     else if (reply->status == 404 &&
@@ -147,31 +146,17 @@ static void on_hash_reply(void *self, struct http_batch *batch, void *tag, const
         hashing->out->answer = KEYS_NOT_OFFERED;
 }
 
-static void hash_once(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
-                      struct hashing *hashing)
-{
-    struct http_batch *batch;
-    struct http_request request;
-    char url[HTTP_URL_BYTES];
-
-    hashing->refusal = REFUSAL_UNKNOWN;
-    if (!http_batch_begin(client->http, deadline, on_hash_reply, hashing, &batch, NULL))
-        return;
-    request = etcd_client_request(client, address, "/v3/maintenance/hashkv", body, url);
-    http_batch_add(batch, &request);
-    (void)http_batch_run(batch, true);
-}
-
 void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                            struct key_hash *out)
 {
     struct hashing hashing = {.out = out};
     char body[64];
+    const struct etcd_request request = {.path = "/v3/maintenance/hashkv", .body = body, .can_be_interrupted = true};
 
     *out = (struct key_hash){0};
     snprintf(body, sizeof body, "{\"revision\":\"%llu\"}", (unsigned long long)revision);
-    (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
-    hash_once(client, address, body, deadline, &hashing);
+    (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
+    etcd_send_all(client, &address, 1, &request, deadline, on_hash_reply, &hashing);
     if (renew_rejected_token(client, address, hashing.refusal))
-        hash_once(client, address, body, deadline, &hashing);
+        etcd_send_all(client, &address, 1, &request, deadline, on_hash_reply, &hashing);
 }

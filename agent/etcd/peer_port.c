@@ -1,11 +1,11 @@
 #include "usher/etcd/peer_port.h"
 
-#include <jansson.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "usher/etcd/reach.h"
 #include "usher/etcd/resolve.h"
 
@@ -70,16 +70,13 @@ struct search {
 };
 
 /* Here etcd writes IDs as 64-bit JSON numbers. The parser keeps the top 53 bits, which is enough to match them. */
-static void on_members_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_members_reply(void *self, size_t index, const struct http_reply *reply)
 {
     struct search *search = self;
-    json_t *members, *member;
+    json_t *members = etcd_reply_json(reply, JSON_DECODE_INT_AS_REAL), *member;
     size_t i;
 
-    (void)batch, (void)tag;
-    if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
-        return;
-    members = json_loadb(reply->body, reply->body_bytes, JSON_DECODE_INT_AS_REAL, NULL);
+    (void)index;
     json_array_foreach(members, i, member)
     {
         double id = json_real_value(json_object_get(member, "id"));
@@ -93,17 +90,8 @@ bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const 
                         struct deadline deadline)
 {
     struct search search = {.list = list};
-    char url[HTTP_URL_BYTES];
-    size_t length = strlen(peer_url);
-    struct http_request request = {.url = url, .tls = etcd_client_tls(client, peer_url), .max_body_bytes = REPLY_BYTES};
-    struct http_batch *batch;
+    const struct etcd_request request = {.path = "/members", .is_anonymous = true};
 
-    if (length > 0 && peer_url[length - 1] == '/')
-        length--;
-    snprintf(url, sizeof url, "%.*s/members", (int)length, peer_url);
-    if (!http_batch_begin(client->http, deadline, on_members_reply, &search, &batch, NULL))
-        return false;
-    http_batch_add(batch, &request);
-    http_batch_run(batch, false);
+    etcd_send_all(client, &peer_url, 1, &request, deadline, on_members_reply, &search);
     return search.is_known;
 }

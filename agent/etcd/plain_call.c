@@ -2,9 +2,9 @@
 
 #include <openssl/crypto.h>
 
-#include "usher/etcd/etcd_wire.h"
+#include "client_parts.h"
 
-enum { UNAUTHORIZED = 401, LOGIN_MS = 10 * 1000, ANSWER_BYTES = 8 * 1024 * 1024 };
+enum { UNAUTHORIZED = 401, ANSWER_BYTES = 8 * 1024 * 1024 };
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
@@ -60,10 +60,10 @@ static bool renew_rejected_token(struct etcd_client *client, const char *address
     if (answer->status == 0 || answer->status == 200)
         return false;
     refusal = etcd_wire_read_refusal(bounded_text_c(&answer->text), answer->text.length_bytes, message, sizeof message);
-    if (refusal != REFUSAL_BAD_TOKEN && refusal != REFUSAL_USER_EMPTY)
+    if (!etcd_refusal_is_about_token(refusal))
         return false;
     etcd_client_token_refused(client, address);
-    return etcd_client_authenticate(client, &address, 1, LOGIN_MS);
+    return etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
 }
 
 /* The user may exist only in v3. The v2 API then rejects it even for keys that anonymous clients may read. */
@@ -87,7 +87,7 @@ void etcd_client_plain_call(struct etcd_client *client, const char *address, con
         send_v2(client, address, path, deadline, out);
         return;
     }
-    (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
+    (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
     send_once(client, address, path, body, NULL, deadline, out);
     if (renew_rejected_token(client, address, out))
         send_once(client, address, path, body, NULL, deadline, out);

@@ -2,12 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client_parts.h"
 #include "poll_parts.h"
 #include "usher/etcd/access.h"
-#include "usher/etcd/etcd_wire.h"
-
-/* base64("etcd-usher/barrier"). The key need not exist, and count_only keeps the response empty. */
-#define RANGE_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
 static bool was_unresponsive(const struct etcd_client *client, const char *address)
 {
@@ -80,18 +77,16 @@ static void end_without_unresponsive(struct poll_state *poll, struct http_batch 
 
 void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type)
 {
-    static const char *const paths[REQUEST_TYPES] = {"/v3/maintenance/status", "/v3/kv/range",
-                                                     "/v3/cluster/member/list"};
-    static const char *const bodies[REQUEST_TYPES] = {"{}", RANGE_BODY, "{\"linearizable\":true}"};
+    static const struct etcd_request requests[REQUEST_TYPES] = {
+        [ASK_STATUS] = {.path = "/v3/maintenance/status", .body = "{}"},
+        [ASK_RANGE] = {.path = "/v3/kv/range", .body = RANGE_BODY},
+        [ASK_LIST] = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":true}"},
+    };
     struct tag *tag = &poll->tags[probe - poll->probes][request_type];
-    char url[HTTP_URL_BYTES];
-    struct http_request request =
-        etcd_client_request(poll->client, probe->endpoint->address, paths[request_type], bodies[request_type], url);
 
-    probe->was_asked_without_token |= request.authorization[0] == '\0';
+    probe->was_asked_without_token |= etcd_client_token(poll->client, probe->endpoint->address)[0] == '\0';
     *tag = (struct tag){probe, request_type};
-    request.tag = tag;
-    http_batch_add(batch, &request);
+    etcd_batch_add(poll->client, batch, probe->endpoint->address, &requests[request_type], tag);
 }
 
 /* Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
@@ -102,18 +97,14 @@ static void try_other_scheme(struct http_batch *batch, struct probe *probe)
     struct tag *tag = &poll->tags[probe - poll->probes][ASK_OTHER_SCHEME];
     const char *address = probe->endpoint->address;
     struct url_parts parts = url_split(address);
-    char other[URL_BYTES], url[HTTP_URL_BYTES];
-    struct http_request request;
+    char other[URL_BYTES];
 
     if (parts.scheme.length == 0)
         return;
     snprintf(other, sizeof other, "%s%.*s", url_is_https(address) ? "http" : "https", URL_BYTES - 6,
              address + parts.scheme.length);
-    request = etcd_client_request(poll->client, other, "/version", NULL, url);
     *tag = (struct tag){probe, ASK_OTHER_SCHEME};
-    request.authorization = NULL;
-    request.tag = tag;
-    http_batch_add(batch, &request);
+    etcd_batch_add(poll->client, batch, other, &(struct etcd_request){.path = "/version", .is_anonymous = true}, tag);
 }
 
 /* A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
@@ -158,7 +149,7 @@ static void settle_as_refusing(struct probe *probe, const char *message)
 /* Parses the error, and records the access reason to report to the user. */
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
-    enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
+    enum etcd_refusal refusal = etcd_reply_refusal(reply, message);
     enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->poll->client, probe->endpoint->address),
                                            !probe->was_asked_without_token);
 

@@ -204,6 +204,11 @@ static int64_t retry_after_ms(CURL *easy)
     return (seconds < RETRY_AFTER_MAX_S ? (int64_t)seconds : RETRY_AFTER_MAX_S) * 1000;
 }
 
+bool http_reply_is_ok(const struct http_reply *reply)
+{
+    return reply->outcome == HTTP_ANSWERED && reply->status == 200;
+}
+
 int64_t http_reply_date_s(const struct http_reply *reply)
 {
     time_t date = reply->date[0] != '\0' ? curl_getdate(reply->date, NULL) : -1;

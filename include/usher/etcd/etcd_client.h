@@ -58,8 +58,6 @@ struct etcd_client {
     char voters[LOGIN_ADDRESSES_MAX][URL_BYTES];
     /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LINEARIZABLE_LIST); otherwise 0. */
     struct member_id linearizable_member;
-    /* a signal interrupts the call, with an unknown outcome; set for calls that may take minutes */
-    bool is_interruptible;
     size_t held_count, held_next; /* when full, the oldest entry is replaced */
     size_t dns_count, dns_next;   /* likewise */
     size_t silent_count;
@@ -117,33 +115,6 @@ void etcd_client_add(struct etcd_client *client, const char *address, const char
  * Waits at most `wait_ms`; a slower login continues in the background, and a later call collects it. Returns true
  * if a new token has just arrived, so that a rejected call can be retried. */
 bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t wait_ms);
-/* Returns the token that this member accepted before, or else the newest token. */
-const char *etcd_client_token(const struct etcd_client *client, const char *address);
-/* Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
- * newer ones. */
-void etcd_client_token_accepted(struct etcd_client *client, const char *address);
-/* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
-void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
-/* Sets the cluster of the local member. A change, as after a restore, discards all tokens. */
-void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
-/* Records that this member rejected a call for an invalid or missing token. The next login tries it first. */
-void etcd_client_token_refused(struct etcd_client *client, const char *address);
-/* Records that the rejecting member is a voter. The first time, this lifts the delay between logins, because the member
- * may never accept tokens that other members issue. */
-void etcd_client_voter_refused(struct etcd_client *client, const char *address);
-bool etcd_client_has_user(const struct etcd_client *client, const char *address);
-/* etcd_client_basic() writes the Authorization header value for the v2 API; the caller cleanses it. It returns false if
- * no user is configured, or the password cannot be read. */
-enum { BASIC_BYTES = 3 * NAME_BYTES };
-bool etcd_client_basic(const struct etcd_client *client, const char *address, char out[BASIC_BYTES]);
-void etcd_client_forget_login(struct etcd_client *client); /* cleanses the token */
-bool etcd_client_is_remote(const struct etcd_client *client, const char *address);
-
-/* Returns the TLS configuration for `address`, which may also be an unresolved entry of --endpoints. */
-const struct http_tls *etcd_client_tls(const struct etcd_client *client, const char *address);
-/* Makes all later calls to this address verify its certificate against `name`, unless `tls` has a server name. */
-void etcd_client_remember_name(struct etcd_client *client, const char *address, const char *name,
-                               const struct http_tls *tls);
 
 /* Builds a request to this address with its URL, TLS configuration and token. `url` must hold HTTP_URL_BYTES. */
 struct http_request etcd_client_request(struct etcd_client *client, const char *address, const char *path,

@@ -103,6 +103,8 @@ struct http_reply {
     int64_t took_ms;
 };
 
+/* Returns true for a complete response with status 200. */
+bool http_reply_is_ok(const struct http_reply *reply);
 /* Returns the server's time from the Date header, or 0 if there is none. */
 int64_t http_reply_date_s(const struct http_reply *reply);
 
