@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "usher/core/reasons/reason.h"
 #include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_wire.h"
 
@@ -51,8 +52,6 @@ const char *etcd_client_token(const struct etcd_client *client, const char *addr
 /* Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
  * newer ones. */
 void etcd_client_token_accepted(struct etcd_client *client, const char *address);
-/* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
-void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
 /* Sets the cluster of the local member. A change, as after a restore, discards all tokens. */
 void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
 /* Records that this member rejected a call for an invalid or missing token. The next login tries it first. */
@@ -73,5 +72,15 @@ const struct http_tls *etcd_client_tls(const struct etcd_client *client, const c
 /* Makes all later calls to this address verify its certificate against `name`, unless `tls` has a server name. */
 void etcd_client_remember_name(struct etcd_client *client, const char *address, const char *name,
                                const struct http_tls *tls);
+
+/* --- access reasons (reason_access.h) --- */
+/* Classifies an etcd error. `has_user`: a user is configured for that address; `has_token`: the request carried an auth
+ * token. Returns REASON_UNKNOWN if the error is not about access. */
+enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token);
+/* Classifies a reply that is not etcd's JSON, such as a TLS failure or a port without the JSON gateway. */
+enum reason access_of_reply(const struct http_reply *reply);
+/* Returns true if this error from a linearizable read proves a quorum: etcd checks permissions only after the quorum
+ * has confirmed the read. */
+bool access_shows_quorum(enum etcd_refusal refusal);
 
 #endif

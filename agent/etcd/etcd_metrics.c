@@ -167,3 +167,61 @@ bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out
     *out = links;
     return true;
 }
+
+static bool read_sample(const char *line, double *out)
+{
+    const char *value = strrchr(line, ' ');
+    char *end = NULL;
+
+    if (value == NULL)
+        return false;
+    *out = strtod(value + 1, &end);
+    return end != value + 1 && *end == '\0' && *out >= 0 && *out < (double)INT64_MAX; /* also rejects NaN */
+}
+
+/* Parses one sample line: NAME{...} VALUE. Returns false if it is the target's connection gauge and is invalid. */
+static bool read_peer_metric_line(const char *line, const char *remote, const char *from, struct peer_metrics *out)
+{
+    double value = 0;
+
+    if (strncmp(line, "etcd_network_active_peers{", 26) == 0 && strstr(line, remote) != NULL) {
+        if (!read_sample(line, &value))
+            return false;
+        out->shows_connected |= value > 0;
+    } else if (strncmp(line, "etcd_network_peer_received_bytes_total{", 39) == 0 && strstr(line, from) != NULL &&
+               read_sample(line, &value)) {
+        out->received_bytes = (uint64_t)value;
+        out->has_received_bytes = true;
+    }
+    return true;
+}
+
+void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_id target, struct peer_metrics *out)
+{
+    char hex[ID_TEXT_BYTES], remote[64], from[64];
+    const char *all = text, *end = text + bytes;
+    bool is_etcd = false, is_clear = true;
+
+    id_to_hex(target.value, hex);
+    snprintf(remote, sizeof remote, "Remote=\"%s\"", hex);
+    snprintf(from, sizeof from, "From=\"%s\"", hex);
+    while (text < end) {
+        const char *newline = memchr(text, '\n', (size_t)(end - text));
+        size_t length = (size_t)((newline != NULL ? newline : end) - text);
+        char line[512];
+        if (length < sizeof line) {
+            memcpy(line, text, length);
+            line[length] = '\0';
+            is_etcd |= strncmp(line, "etcd_server_has_leader", 22) == 0;
+            out->is_from_leader |= strcmp(line, "etcd_server_is_leader 1") == 0;
+            is_clear &= read_peer_metric_line(line, remote, from, out);
+        } else if (strncmp(text, "etcd_network_active_peers{", 26) == 0) {
+            is_clear = false; /* the overlong line may be the target's */
+        }
+        text += length + 1;
+    }
+    /* An etcd without connection metrics cannot show a peer as down. As with a leaked gauge, a lack of traffic at the
+     * leader overrides this. */
+    out->shows_connected |= !etcd_wire_counts_peers(all, (size_t)(end - all));
+    out->was_read = is_etcd && is_clear; /* metrics of another kind of server say nothing about etcd's peers */
+}

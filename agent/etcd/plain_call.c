@@ -1,4 +1,4 @@
-#include "usher/etcd/plain_call.h"
+#include "usher/etcd/etcd_client.h"
 
 #include <openssl/crypto.h>
 

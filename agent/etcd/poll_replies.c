@@ -4,7 +4,6 @@
 
 #include "client_parts.h"
 #include "poll_parts.h"
-#include "usher/etcd/access.h"
 
 static bool was_unresponsive(const struct etcd_client *client, const char *address)
 {

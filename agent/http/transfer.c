@@ -7,7 +7,7 @@
 
 #include "usher/core/net/url.h"
 
-enum { GRPC_MARGIN_MS = 50, GRPC_REFUSED = 500 };
+enum { GRPC_MARGIN_MS = 50 };
 /* libcurl 7.88 reads 32 KB at a time, and delays data that does not fit its receive buffer until the next event. */
 enum { GRPC_BUFFER_BYTES = 64 * 1024 };
 /* A restarted pod has a new address, and by default libcurl caches the old one for a minute. */
@@ -263,7 +263,7 @@ static void reset_transfer(struct transfer *transfer)
     bounded_text_reset(&transfer->reply);
 }
 
-bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t left_ms)
+bool transfer_set(struct transfer *transfer, int64_t left_ms)
 {
     CURL *easy = transfer->easy;
     bool is_done;
@@ -279,35 +279,11 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
         curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
                          transfer->request.is_write && !transfer->request.reuses_connection ? 1L : 0L) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_on_body) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK && keep_alive(easy, left_ms) &&
         curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
     return is_done && (transfer->speaks_grpc ? set_grpc(transfer, left_ms) : set_http1(transfer, left_ms)) &&
            (!is_set(transfer->request.authorization) || set_authorization(transfer)) &&
            (transfer->headers == NULL || curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK);
-}
-
-/* Reads a trailer, or a header if the response has no message. libcurl 7.88 reports both as headers for HTTP/2. */
-static const char *read_trailer(CURL *easy, const char *name)
-{
-    struct curl_header *header = NULL;
-
-    return curl_easy_header(easy, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &header) == CURLHE_OK ? header->value
-                                                                                                   : NULL;
-}
-
-bool transfer_end_grpc(struct transfer *transfer, long *status)
-{
-    const char *value = read_trailer(transfer->easy, "grpc-status");
-    long code = value != NULL ? strtol(value, NULL, 10) : -1;
-
-    transfer->has_status = value != NULL;
-    if (code == 0)
-        return grpc_is_complete(&transfer->grpc);
-    if (value == NULL)
-        return *status != 200; /* an error from a proxy */
-    grpc_write_error(code, read_trailer(transfer->easy, "grpc-message"), &transfer->reply);
-    *status = GRPC_REFUSED;
-    return true;
 }

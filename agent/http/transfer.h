@@ -1,4 +1,4 @@
-/* Configures the libcurl handle of one request. Internal to http_client.c. */
+/* One request: its libcurl handle (transfer.c) and its response (transfer_reply.c). Internal to http_client.c. */
 #ifndef USHER_HTTP_TRANSFER_H
 #define USHER_HTTP_TRANSFER_H
 
@@ -7,6 +7,8 @@
 #include "grpc_call.h"
 #include "server_certificate.h"
 #include "tls_memory.h"
+
+enum completion { FAILED = 0, UNRESOLVED, TIMED_OUT, INTERRUPTED, COMPLETE };
 
 struct transfer {
     struct http_batch *batch;
@@ -34,9 +36,15 @@ struct transfer {
 /* Returns NULL if out of memory. `easy` is created, but not yet configured. */
 struct transfer *transfer_new(struct http_batch *batch, const struct http_request *request);
 void transfer_free(struct transfer *transfer); /* cleanses secrets; accepts NULL */
-/* Sets all libcurl options, replacing any earlier ones. `take` receives the body, and the transfer as its context. */
-USHER_MUST_CHECK bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t left_ms);
-/* Converts a finished gRPC response into a gateway's `reply` and *status. Returns false if it is incomplete. */
-USHER_MUST_CHECK bool transfer_end_grpc(struct transfer *transfer, long *status);
+/* Sets all libcurl options, replacing any earlier ones. */
+USHER_MUST_CHECK bool transfer_set(struct transfer *transfer, int64_t left_ms);
+
+/* libcurl's write callback; `self` is the transfer. */
+size_t transfer_on_body(char *data, size_t size, size_t count, void *self);
+/* Returns true if the DNS lookup has finished, and the TCP connection is not yet established. */
+bool transfer_is_connecting(const struct transfer *transfer);
+/* Describes a transfer that has ended. `problem` is the error text if libcurl has none. *reply borrows from it. */
+void transfer_describe(struct transfer *transfer, enum completion completion, const char *problem,
+                       struct http_reply *reply);
 
 #endif

@@ -4,14 +4,11 @@
 #include <string.h>
 
 #include "calls.h"
-#include "usher/etcd/ask_ports.h"
 #include "usher/etcd/auth_state.h"
-#include "usher/etcd/cluster_version.h"
-#include "usher/etcd/defragment.h"
+#include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/maintenance.h"
-#include "usher/etcd/plain_call.h"
-#include "usher/etcd/v2_keys.h"
+#include "usher/etcd/probes.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/log.h"
 

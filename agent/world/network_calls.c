@@ -4,8 +4,7 @@
 
 #include "calls.h"
 #include "usher/etcd/agent_port.h"
-#include "usher/etcd/ask_ports.h"
-#include "usher/etcd/peer_port.h"
+#include "usher/etcd/probes.h"
 #include "usher/etcd/reach.h"
 #include "usher/util/net_clients.h"
 

@@ -14,7 +14,7 @@
 #include "fake_tls.h"
 #include "http_bench.h"
 #include "scratch.h"
-#include "usher/etcd/ask_ports.h"
+#include "usher/etcd/probes.h"
 #include "usher/serve/port_holder.h"
 
 static struct settings settings;

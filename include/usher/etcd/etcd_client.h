@@ -35,7 +35,7 @@ struct etcd_login {
     char addresses[LOGIN_ADDRESSES_MAX][URL_BYTES];
 };
 
-/* A token that the member at `address` accepted or issued (etcd_token.c). */
+/* A token that the member at `address` accepted or issued. */
 struct held_token {
     char address[URL_BYTES], token[TOKEN_BYTES];
 };
@@ -119,5 +119,9 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
 /* Builds a request to this address with its URL, TLS configuration and token. `url` must hold HTTP_URL_BYTES. */
 struct http_request etcd_client_request(struct etcd_client *client, const char *address, const char *path,
                                         const char *body, char *url);
+
+/* Sends a request whose path and body the caller supplies. */
+void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+                            struct deadline deadline, struct plain_response *out);
 
 #endif

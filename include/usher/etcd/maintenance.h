@@ -1,4 +1,4 @@
-/* Maintenance calls of the admin commands: a member's snapshot and its key hash. See struct world. */
+/* Maintenance calls: snapshot, key hash, compaction and defragmentation. See struct world. */
 #ifndef USHER_ETCD_MAINTENANCE_H
 #define USHER_ETCD_MAINTENANCE_H
 
@@ -20,5 +20,10 @@ void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint
                            struct key_hash *out);
 
 enum { SNAPSHOT_SILENCE_MS = 30 * 1000 };
+
+void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
+                         struct etcd_answer *out);
+void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
+                            struct etcd_answer *out);
 
 #endif

@@ -1,10 +1,11 @@
-/* TCP reachability probes for client and peer URLs, independent of the protocol. */
+/* The addresses and the TCP reachability of client and peer URLs, independent of the protocol. */
 #ifndef USHER_ETCD_REACH_H
 #define USHER_ETCD_REACH_H
 
 #include <stddef.h>
 
 #include "usher/core/cluster/reach.h"
+#include "usher/core/join/url_holder.h"
 #include "usher/util/deadline.h"
 
 enum { REACH_URLS_MAX = 256, REACH_PROBES_MAX = 512 };
@@ -16,5 +17,9 @@ enum { REACH_URLS_MAX = 256, REACH_PROBES_MAX = 512 };
  * etcd logs a line for each https connection that closes without a handshake, so call this when something changes, not
  * in every iteration. */
 void etcd_reach(const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach);
+
+/* Resolves all URLs in parallel. An entry has no address if its URL has no port, or DNS returned none in time. */
+void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
+                       struct resolved_url *out_places);
 
 #endif

@@ -1,10 +1,11 @@
-#include "usher/etcd/ask_ports.h"
+#include "usher/etcd/probes.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "client_parts.h"
+#include "usher/core/cluster/version.h"
 
 static int64_t clock_ms(void)
 {
@@ -152,4 +153,89 @@ void etcd_read_flags(struct etcd_client *client, const char *const *addresses, s
     memset(out, 0, count * sizeof *out);
     etcd_send_all(client, addresses, count, &metrics, deadline, on_metrics_reply, out);
     etcd_send_all(client, addresses, count, &vars, deadline, on_vars_reply, out);
+}
+
+/* --- cluster version --- */
+/* Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
+ * member may report an older version. */
+static void on_cluster_version_reply(void *self, size_t index, const struct http_reply *reply)
+{
+    struct version_range *versions = self;
+    json_t *root = etcd_reply_json(reply, 0);
+    const char *text = json_string_value(json_object_get(root, "etcdcluster"));
+
+    (void)index;
+    if (text != NULL)
+        version_range_add(versions, version_parse(text));
+    json_decref(root);
+}
+
+void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline, char out[VERSION_BYTES])
+{
+    struct version_range versions = {0};
+    const struct etcd_request request = {.path = "/version", .is_anonymous = true};
+
+    out[0] = '\0';
+    etcd_send_all(client, addresses, count, &request, deadline, on_cluster_version_reply, &versions);
+    versions.lowest.patch_plus_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
+    version_text(versions.lowest, out, VERSION_BYTES);
+}
+
+/* --- v2 keys --- */
+/* Parses {"action":"get","node":{"dir":true,"nodes":[...]}}. If the v2 API is disabled, the response is a 404. */
+static void on_keys_reply(void *self, size_t index, const struct http_reply *reply)
+{
+    enum tri *has = self;
+    json_t *root = etcd_reply_json(reply, 0);
+    const json_t *node = json_object_get(root, "node");
+
+    (void)index;
+    if (json_array_size(json_object_get(node, "nodes")) > 0)
+        *has = TRI_YES;
+    else if (json_is_object(node) && *has == TRI_UNKNOWN)
+        *has = TRI_NO;
+    json_decref(root);
+}
+
+enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline)
+{
+    enum tri has = TRI_UNKNOWN;
+
+    etcd_send_all(client, addresses, count, &(struct etcd_request){.path = "/v2/keys/"}, deadline, on_keys_reply, &has);
+    return has;
+}
+
+/* --- peer port --- */
+struct search {
+    const struct member_list *list;
+    bool is_known;
+};
+
+/* Here etcd writes IDs as 64-bit JSON numbers. The parser keeps the top 53 bits, which is enough to match them. */
+static void on_members_reply(void *self, size_t index, const struct http_reply *reply)
+{
+    struct search *search = self;
+    json_t *members = etcd_reply_json(reply, JSON_DECODE_INT_AS_REAL), *member;
+    size_t i;
+
+    (void)index;
+    json_array_foreach(members, i, member)
+    {
+        double id = json_real_value(json_object_get(member, "id"));
+        for (size_t k = 0; id > 0 && k < search->list->count; k++)
+            search->is_known |= id == (double)search->list->members[k].id.value;
+    }
+    json_decref(members);
+}
+
+bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
+                        struct deadline deadline)
+{
+    struct search search = {.list = list};
+    const struct etcd_request request = {.path = "/members", .is_anonymous = true};
+
+    etcd_send_all(client, &peer_url, 1, &request, deadline, on_members_reply, &search);
+    return search.is_known;
 }

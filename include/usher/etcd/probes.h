@@ -1,7 +1,8 @@
-/* Probes for `etcd-usher preflight`: what listens on a port, its round-trip time and clock offset, and the flags that a
- * member was started with. All are read-only and send no auth token. */
-#ifndef USHER_ETCD_ASK_PORTS_H
-#define USHER_ETCD_ASK_PORTS_H
+/* Read-only probes of a member, apart from its status: what listens on a port, its round-trip time, clock offset and
+ * certificate, the flags that it was started with, the cluster version, and v2 keys. Only the last sends an auth token.
+ */
+#ifndef USHER_ETCD_PROBES_H
+#define USHER_ETCD_PROBES_H
 
 #include "usher/etcd/etcd_client.h"
 
@@ -21,5 +22,18 @@ bool etcd_read_command(const char *text, size_t bytes, struct member_settings *o
 /* Returns a lower bound of the offset between a server's clock and the local one. `date_s` is the server's time,
  * truncated to seconds, in a response that arrived at `now_ms` and took `took_ms`. */
 int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms);
+
+/* Reads the cluster version. No member runs an older version, including members that are unreachable. */
+void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline, char out[VERSION_BYTES]);
+
+/* Detects keys in the v2 store, on members up to 3.5 that still serve the v2 API (--enable-v2). */
+enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline);
+
+/* Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another
+ * cluster, a load balancer without backends, or a rejected certificate. */
+bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
+                        struct deadline deadline);
 
 #endif
