@@ -120,6 +120,6 @@ bool etcd_auth_enable(struct etcd_client *client, const char *address, struct de
     if (!is_done || !change(client, address, "/v3/auth/enable", json_object(), deadline, err))
         return false;
     client->login.is_wanted = true;
-    client->login.again_at_ms = 0;
+    client->login.retry_at_ms = 0;
     return true;
 }

@@ -7,14 +7,14 @@
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/etcd/protobuf_json.h"
 
-static bool encode(const void *question, const char *json, struct bounded_text *out_message)
+static bool encode(const void *request_type, const char *json, struct bounded_text *out_message)
 {
-    return protobuf_from_json(question, json, out_message);
+    return protobuf_from_json(request_type, json, out_message);
 }
 
-static bool decode(const void *answer, const char *message, size_t bytes, struct bounded_text *out_json)
+static bool decode(const void *response_type, const char *message, size_t bytes, struct bounded_text *out_json)
 {
-    return protobuf_to_json(answer, message, bytes, out_json);
+    return protobuf_to_json(response_type, message, bytes, out_json);
 }
 
 /* Decides whether to retry over gRPC. The gateway has not forwarded a call that it rejects in these ways. A gRPC-only
@@ -35,11 +35,11 @@ static bool needs_grpc(const struct http_reply *reply, bool is_write)
            (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes));
 }
 
-#define CALL(path, method, question, answer, is_stream)                                                                \
+#define CALL(path, method, request, response, is_stream)                                                               \
     {                                                                                                                  \
         path,                                                                                                          \
         {                                                                                                              \
-            "/etcdserverpb." method, "token", is_stream, &etcdserverpb__##question, &etcdserverpb__##answer, encode,   \
+            "/etcdserverpb." method, "token", is_stream, &etcdserverpb__##request, &etcdserverpb__##response, encode,  \
                 decode, needs_grpc                                                                                     \
         }                                                                                                              \
     }

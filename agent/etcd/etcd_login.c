@@ -72,7 +72,7 @@ void etcd_client_voter_refused(struct etcd_client *client, const char *address)
     if (find(client, address) != NULL)
         return;
     (void)find_or_add(client, address);
-    client->login.again_at_ms = 0;
+    client->login.retry_at_ms = 0;
 }
 
 void etcd_client_token_refused(struct etcd_client *client, const char *address)
@@ -154,7 +154,7 @@ static bool try_next_address(struct etcd_client *client)
                 set_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
             continue;
         }
-        login->asked_at_ms = monotonic_ms();
+        login->sent_at_ms = monotonic_ms();
         etcd_batch_add(client, login->batch, address, &request, address);
         OPENSSL_cleanse(body, strlen(body));
         free(body);
@@ -300,7 +300,7 @@ static bool end_login(struct etcd_login *login)
     int64_t least_ms = login->access == REASON_ACCESS_NOT_ROOT ? ROLES_EVERY_MS : LOGIN_EVERY_MS;
 
     login->batch = NULL;
-    login->again_at_ms = now_ms + (pause_ms > least_ms ? pause_ms : least_ms);
+    login->retry_at_ms = now_ms + (pause_ms > least_ms ? pause_ms : least_ms);
     return login->has_new_token;
 }
 
@@ -315,7 +315,7 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
     struct deadline until = deadline_in_ms(login->batch == NULL ? wait_ms : 0); /* wait only once for each login */
 
     if (login->batch == NULL) {
-        if (!login->is_wanted || !has_user(client) || count == 0 || monotonic_ms() < login->again_at_ms)
+        if (!login->is_wanted || !has_user(client) || count == 0 || monotonic_ms() < login->retry_at_ms)
             return false;
         if (!begin_login(client, addresses, count))
             until = deadline_in_ms(0);
@@ -326,7 +326,7 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
         if (http_batch_step(login->batch, deadline_earlier(until, deadline_in_ms(CONNECT_WAIT_MS))))
             return end_login(login);
         /* An address that drops packets must not delay the attempt at the next one. */
-        if (!login->has_new_token && monotonic_ms() - login->asked_at_ms >= CONNECT_WAIT_MS &&
+        if (!login->has_new_token && monotonic_ms() - login->sent_at_ms >= CONNECT_WAIT_MS &&
             http_batch_is_connecting(login->batch, login->addresses[login->next - 1]))
             (void)try_next_address(client);
     } while (!deadline_is_over(until));
@@ -358,7 +358,7 @@ void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id clust
     if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
         etcd_client_forget_login(client);
         client->login.is_wanted = true;
-        client->login.again_at_ms = 0;
+        client->login.retry_at_ms = 0;
         client->voter_count = 0;
     }
     client->login.cluster = cluster;

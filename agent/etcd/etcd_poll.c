@@ -201,11 +201,12 @@ static void remember_unresponsive(const struct poll_state *poll)
 {
     struct etcd_client *client = poll->client;
 
-    client->silent_count = 0;
-    client->silent_at_ms = monotonic_ms();
+    client->unresponsive_count = 0;
+    client->unresponsive_at_ms = monotonic_ms();
     for (size_t i = 0; poll->ended_early && i < poll->view->endpoint_count; i++)
-        if (poll->view->endpoints[i].state == ENDPOINT_UNKNOWN && client->silent_count < ENDPOINTS_MAX)
-            snprintf(client->silent[client->silent_count++], URL_BYTES, "%s", poll->view->endpoints[i].address);
+        if (poll->view->endpoints[i].state == ENDPOINT_UNKNOWN && client->unresponsive_count < ENDPOINTS_MAX)
+            snprintf(client->unresponsive[client->unresponsive_count++], URL_BYTES, "%s",
+                     poll->view->endpoints[i].address);
 }
 
 static enum live_cluster live_of(const struct cluster_view *view)
@@ -307,8 +308,8 @@ static bool run_poll(struct poll_state *poll, struct usher_error *err)
     for (size_t i = 0; i < view->endpoint_count; i++) {
         if (poll->probes[i].is_settled)
             continue;
-        poll_send(poll, batch, &poll->probes[i], ASK_STATUS);
-        poll_send(poll, batch, &poll->probes[i], poll->probes[i].has_linearizable_list ? ASK_LIST : ASK_RANGE);
+        poll_send(poll, batch, &poll->probes[i], REQUEST_STATUS);
+        poll_send(poll, batch, &poll->probes[i], poll->probes[i].has_linearizable_list ? REQUEST_LIST : REQUEST_RANGE);
     }
     if (!http_batch_run(batch, true) && !poll->has_list)
         return usher_error_set(err, "the poll was interrupted");

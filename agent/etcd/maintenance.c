@@ -104,11 +104,11 @@ static bool read_once(struct etcd_client *client, const char *address, struct do
             read_by(client, address, false, download, limits));
 }
 
-bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_sink *taker,
+bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_sink *sink,
                           const struct snapshot_limits *limits, struct usher_error *err)
 {
     struct download download = {.err = err};
-    bool is_done = snapshot_stream_init(&download.stream, taker, err);
+    bool is_done = snapshot_stream_init(&download.stream, sink, err);
 
     (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
     if (is_done)

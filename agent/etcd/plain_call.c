@@ -4,7 +4,7 @@
 
 #include "client_parts.h"
 
-enum { UNAUTHORIZED = 401, ANSWER_BYTES = 8 * 1024 * 1024 };
+enum { UNAUTHORIZED = 401, RESPONSE_BYTES = 8 * 1024 * 1024 };
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
@@ -42,7 +42,7 @@ static void send_once(struct etcd_client *client, const char *address, const cha
     if (!http_batch_begin(client->http, deadline, on_reply, NULL, &batch, NULL))
         return;
     request = etcd_client_request(client, address, path, body, url);
-    request.max_body_bytes = ANSWER_BYTES;
+    request.max_body_bytes = RESPONSE_BYTES;
     request.take_piece = body == NULL ? take_piece : NULL;
     request.tag = out;
     if (body == NULL)
@@ -82,7 +82,7 @@ static void send_v2(struct etcd_client *client, const char *address, const char 
 void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                             struct deadline deadline, struct plain_response *out)
 {
-    bounded_text_init(&out->text, ANSWER_BYTES);
+    bounded_text_init(&out->text, RESPONSE_BYTES);
     if (body == NULL) {
         send_v2(client, address, path, deadline, out);
         return;

@@ -5,7 +5,7 @@
 
 #include "usher/etcd/etcd_client.h"
 
-enum request_type { ASK_STATUS = 0, ASK_RANGE, ASK_LIST, ASK_OTHER_SCHEME, REQUEST_TYPES };
+enum request_type { REQUEST_STATUS = 0, REQUEST_RANGE, REQUEST_LIST, REQUEST_OTHER_SCHEME, REQUEST_TYPES };
 
 struct poll_state;
 
@@ -16,7 +16,7 @@ struct probe {
     bool was_accepted, is_settled; /* settled: the endpoint's state is final */
     bool was_unresponsive;         /* copied from the request */
     bool has_linearizable_list;    /* if so, the range request is skipped */
-    bool was_asked_without_token;  /* a login may complete before the reply arrives */
+    bool was_sent_without_token;   /* a login may complete before the reply arrives */
     bool has_status_reply;         /* including an error reply */
     enum reason access;            /* why a request was denied, even if others succeeded */
 };

@@ -7,8 +7,8 @@
 
 static bool was_unresponsive(const struct etcd_client *client, const char *address)
 {
-    for (size_t i = 0; i < client->silent_count; i++)
-        if (url_equals(client->silent[i], address))
+    for (size_t i = 0; i < client->unresponsive_count; i++)
+        if (url_equals(client->unresponsive[i], address))
             return true;
     return false;
 }
@@ -20,14 +20,14 @@ static bool was_unresponsive(const struct etcd_client *client, const char *addre
 static int64_t grace_for_others_ms(const struct poll_state *poll, const struct http_batch *batch)
 {
     int64_t now_ms = monotonic_ms(), took_ms = now_ms - poll->began_ms, grace_ms = 1;
-    bool last_poll_is_recent = now_ms - poll->client->silent_at_ms <= UNRESPONSIVE_MEMORY_MS;
+    bool last_poll_is_recent = now_ms - poll->client->unresponsive_at_ms <= UNRESPONSIVE_MEMORY_MS;
 
     if (poll->request->others_grace_ms > took_ms)
         return poll->request->others_grace_ms;
     for (size_t i = 0; i < poll->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &poll->view->endpoints[i];
-        bool is_connecting = http_batch_is_connecting(batch, &poll->tags[i][ASK_STATUS]) ||
-                             http_batch_is_connecting(batch, &poll->tags[i][ASK_RANGE]);
+        bool is_connecting = http_batch_is_connecting(batch, &poll->tags[i][REQUEST_STATUS]) ||
+                             http_batch_is_connecting(batch, &poll->tags[i][REQUEST_RANGE]);
         if (poll->probes[i].is_settled || (last_poll_is_recent && was_unresponsive(poll->client, endpoint->address)))
             continue;
         if (!is_connecting && !member_id_is_known(endpoint->member))
@@ -77,13 +77,13 @@ static void end_without_unresponsive(struct poll_state *poll, struct http_batch 
 void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type)
 {
     static const struct etcd_request requests[REQUEST_TYPES] = {
-        [ASK_STATUS] = {.path = "/v3/maintenance/status", .body = "{}"},
-        [ASK_RANGE] = {.path = "/v3/kv/range", .body = RANGE_BODY},
-        [ASK_LIST] = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":true}"},
+        [REQUEST_STATUS] = {.path = "/v3/maintenance/status", .body = "{}"},
+        [REQUEST_RANGE] = {.path = "/v3/kv/range", .body = RANGE_BODY},
+        [REQUEST_LIST] = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":true}"},
     };
     struct tag *tag = &poll->tags[probe - poll->probes][request_type];
 
-    probe->was_asked_without_token |= etcd_client_token(poll->client, probe->endpoint->address)[0] == '\0';
+    probe->was_sent_without_token |= etcd_client_token(poll->client, probe->endpoint->address)[0] == '\0';
     *tag = (struct tag){probe, request_type};
     etcd_batch_add(poll->client, batch, probe->endpoint->address, &requests[request_type], tag);
 }
@@ -93,7 +93,7 @@ void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *
 static void try_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct poll_state *poll = probe->poll;
-    struct tag *tag = &poll->tags[probe - poll->probes][ASK_OTHER_SCHEME];
+    struct tag *tag = &poll->tags[probe - poll->probes][REQUEST_OTHER_SCHEME];
     const char *address = probe->endpoint->address;
     struct url_parts parts = url_split(address);
     char other[URL_BYTES];
@@ -102,7 +102,7 @@ static void try_other_scheme(struct http_batch *batch, struct probe *probe)
         return;
     snprintf(other, sizeof other, "%s%.*s", url_is_https(address) ? "http" : "https", URL_BYTES - 6,
              address + parts.scheme.length);
-    *tag = (struct tag){probe, ASK_OTHER_SCHEME};
+    *tag = (struct tag){probe, REQUEST_OTHER_SCHEME};
     etcd_batch_add(poll->client, batch, other, &(struct etcd_request){.path = "/version", .is_anonymous = true}, tag);
 }
 
@@ -150,7 +150,7 @@ static enum etcd_refusal read_refusal(struct probe *probe, const struct http_rep
 {
     enum etcd_refusal refusal = etcd_reply_refusal(reply, message);
     enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->poll->client, probe->endpoint->address),
-                                           !probe->was_asked_without_token);
+                                           !probe->was_sent_without_token);
 
     if (access == REASON_UNKNOWN)
         access = access_of_reply(reply);
@@ -311,7 +311,7 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
 static void on_no_response(struct probe *probe, enum request_type request_type, struct http_batch *batch,
                            const struct http_reply *reply)
 {
-    if (request_type == ASK_STATUS)
+    if (request_type == REQUEST_STATUS)
         return;
     probe->endpoint->reach = reach_of(probe, reply);
     if (probe->access == REASON_UNKNOWN)
@@ -334,11 +334,11 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
     struct probe *probe = tag->probe;
     struct etcd_header header = {{0}, {0}};
 
-    if (tag->request_type == ASK_OTHER_SCHEME) {
+    if (tag->request_type == REQUEST_OTHER_SCHEME) {
         on_other_scheme_reply(probe, reply);
         return;
     }
-    probe->has_status_reply |= tag->request_type == ASK_STATUS;
+    probe->has_status_reply |= tag->request_type == REQUEST_STATUS;
     probe->was_accepted |= reply->tcp_accepted;
     if (reply->outcome != HTTP_ANSWERED) {
         on_no_response(probe, tag->request_type, batch, reply);
@@ -346,22 +346,22 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
     }
     probe->endpoint->reach = REACH_ACCEPTS;
     switch (tag->request_type) {
-    case ASK_STATUS:
+    case REQUEST_STATUS:
         on_status_reply(probe, reply);
         break;
-    case ASK_RANGE:
+    case REQUEST_RANGE:
         if (reply->status == 200 && etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL)) {
             probe->range_from = header.member;
             record_quorum(probe);
         } else if (!classify_read_error(probe, reply)) {
             break;
         }
-        poll_send(probe->poll, batch, probe, ASK_LIST);
+        poll_send(probe->poll, batch, probe, REQUEST_LIST);
         break;
-    case ASK_LIST:
+    case REQUEST_LIST:
         on_list_reply(probe, batch, reply);
         break;
-    case ASK_OTHER_SCHEME:
+    case REQUEST_OTHER_SCHEME:
     case REQUEST_TYPES:
         break;
     }

@@ -194,19 +194,19 @@ void etcd_reach(const char *const *urls, size_t count, struct deadline deadline,
 /* --- addresses of a URL --- */
 
 /* Normalizes IPv4-mapped addresses: "::ffff:10.0.0.1" becomes 10.0.0.1. */
-static void add_address(struct resolved_url *place, const char *host, int port)
+static void add_address(struct resolved_url *target, const char *host, int port)
 {
     char *out;
     bool is_mapped = strncmp(host, "::ffff:", 7) == 0 && strchr(host, '.') != NULL;
     int length;
 
-    if (place->count == RESOLVED_ADDRESSES_MAX)
+    if (target->count == RESOLVED_ADDRESSES_MAX)
         return;
-    out = place->address[place->count];
+    out = target->address[target->count];
     length = snprintf(out, RESOLVED_ADDRESS_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%d" : "%s:%d",
                       is_mapped ? host + 7 : host, port);
     if (length > 0 && length < RESOLVED_ADDRESS_BYTES)
-        place->count++;
+        target->count++;
 }
 
 /* The resolver also accepts IP addresses, and returns them in a canonical form that can be compared. */
@@ -222,21 +222,22 @@ static struct resolve_job *start_lookup(const char *url)
     return length > 0 && (size_t)length < sizeof text ? resolve_start(text, false) : NULL;
 }
 
-static void add_addresses(const struct resolved *resolved, struct resolved_url *place)
+static void add_addresses(const struct resolved *resolved, struct resolved_url *target)
 {
     for (size_t i = 0; i < resolved->count; i++) {
         struct url_parts url = url_split(resolved->urls[i]);
         char host[NI_MAXHOST];
         url_span_copy(url.host, host, sizeof host);
-        add_address(place, host, url.port);
+        add_address(target, host, url.port);
     }
 }
 
-void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline, struct resolved_url *out_places)
+void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
+                       struct resolved_url *out_addresses)
 {
     struct resolve_job *jobs[REACH_URLS_MAX] = {NULL};
 
-    memset(out_places, 0, count * sizeof *out_places);
+    memset(out_addresses, 0, count * sizeof *out_addresses);
     if (count > REACH_URLS_MAX)
         count = REACH_URLS_MAX;
     for (size_t i = 0; i < count; i++)
@@ -244,6 +245,6 @@ void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline de
     for (size_t i = 0; i < count; i++) {
         struct resolved resolved;
         if (jobs[i] != NULL && resolve_finish(jobs[i], deadline, &resolved, NULL) == RESOLVE_FOUND)
-            add_addresses(&resolved, &out_places[i]);
+            add_addresses(&resolved, &out_addresses[i]);
     }
 }

@@ -8,9 +8,9 @@
 #include "usher/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
 
-bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *taker, struct usher_error *err)
+bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *sink, struct usher_error *err)
 {
-    *stream = (struct snapshot_stream){.taker = taker, .piece = malloc(SNAPSHOT_LINE_BYTES)};
+    *stream = (struct snapshot_stream){.sink = sink, .piece = malloc(SNAPSHOT_LINE_BYTES)};
     bounded_text_init(&stream->line, SNAPSHOT_LINE_BYTES);
     return snapshot_checksum_init(&stream->sum, err) &&
            (stream->piece != NULL || usher_error_set(err, "out of memory"));
@@ -66,8 +66,8 @@ static bool process_line(struct snapshot_stream *stream, struct usher_error *err
         usher_error_set(err, "the snapshot stream from etcd's JSON gateway contains invalid base64");
     } else if (snapshot_checksum_add(&stream->sum, stream->piece, (size_t)count, err)) {
         stream->left_bytes = remaining_bytes_of(result);
-        is_taken = count == 0 ||
-                   stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
+        is_taken =
+            count == 0 || stream->sink->take(stream->sink->self, stream->piece, (size_t)count, stream->left_bytes, err);
     }
     json_decref(root);
     bounded_text_reset(&stream->line);

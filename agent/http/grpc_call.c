@@ -22,7 +22,7 @@ bool grpc_write(const struct http_grpc *call, const char *json, struct bounded_t
 {
     size_t start = out->length_bytes, length;
 
-    if (!bounded_text_add(out, "\0\0\0\0\0", PREFIX_BYTES) || !call->encode(call->question, json, out))
+    if (!bounded_text_add(out, "\0\0\0\0\0", PREFIX_BYTES) || !call->encode(call->request_type, json, out))
         return false;
     length = out->length_bytes - start - PREFIX_BYTES;
     for (size_t i = 1; i < PREFIX_BYTES; i++)
@@ -30,13 +30,13 @@ bool grpc_write(const struct http_grpc *call, const char *json, struct bounded_t
     return length <= UINT32_MAX;
 }
 
-void grpc_reader_init(struct grpc_reader *reading, const struct http_grpc *call, size_t max_bytes)
+void grpc_reader_init(struct grpc_reader *reader, const struct http_grpc *call, size_t max_bytes)
 {
-    *reading = (struct grpc_reader){.call = call};
-    bounded_text_init(&reading->frame, max_bytes + PREFIX_BYTES);
+    *reader = (struct grpc_reader){.call = call};
+    bounded_text_init(&reader->frame, max_bytes + PREFIX_BYTES);
 }
 
-void grpc_reader_done(struct grpc_reader *reading) { bounded_text_done(&reading->frame); }
+void grpc_reader_done(struct grpc_reader *reader) { bounded_text_done(&reader->frame); }
 
 /* Returns the number of bytes that the frame still lacks. Until the prefix is complete, counts only the prefix. */
 static size_t missing(const struct bounded_text *frame)
@@ -50,37 +50,37 @@ static size_t missing(const struct bounded_text *frame)
 }
 
 /* The client advertises no compression, so a compressed frame is invalid. */
-static bool decode_message(struct grpc_reader *reading, struct bounded_text *out_text)
+static bool decode_message(struct grpc_reader *reader, struct bounded_text *out_text)
 {
-    const struct http_grpc *call = reading->call;
-    const struct bounded_text *frame = &reading->frame;
-    bool is_taken = frame->data[0] == '\0' && (call->is_stream || reading->messages == 0);
+    const struct http_grpc *call = reader->call;
+    const struct bounded_text *frame = &reader->frame;
+    bool is_taken = frame->data[0] == '\0' && (call->is_stream || reader->messages == 0);
 
-    reading->messages++;
-    is_taken = is_taken && (!call->is_stream || bounded_text_add_c(out_text, "{\"result\":")) &&
-               call->decode(call->answer, frame->data + PREFIX_BYTES, frame->length_bytes - PREFIX_BYTES, out_text) &&
-               (!call->is_stream || bounded_text_add_c(out_text, "}\n"));
-    bounded_text_reset(&reading->frame);
+    reader->messages++;
+    is_taken =
+        is_taken && (!call->is_stream || bounded_text_add_c(out_text, "{\"result\":")) &&
+        call->decode(call->response_type, frame->data + PREFIX_BYTES, frame->length_bytes - PREFIX_BYTES, out_text) &&
+        (!call->is_stream || bounded_text_add_c(out_text, "}\n"));
+    bounded_text_reset(&reader->frame);
     return is_taken;
 }
 
-bool grpc_read(struct grpc_reader *reading, const char *bytes, size_t count, struct bounded_text *out_text)
+bool grpc_read(struct grpc_reader *reader, const char *bytes, size_t count, struct bounded_text *out_text)
 {
-    while (count > 0 && !reading->is_broken) {
-        size_t wanted = missing(&reading->frame), taken = wanted < count ? wanted : count;
-        reading->is_broken = !bounded_text_add(&reading->frame, bytes, taken) ||
-                             missing(&reading->frame) > reading->frame.max_bytes - reading->frame.length_bytes ||
-                             (missing(&reading->frame) == 0 && !decode_message(reading, out_text));
+    while (count > 0 && !reader->is_broken) {
+        size_t wanted = missing(&reader->frame), taken = wanted < count ? wanted : count;
+        reader->is_broken = !bounded_text_add(&reader->frame, bytes, taken) ||
+                            missing(&reader->frame) > reader->frame.max_bytes - reader->frame.length_bytes ||
+                            (missing(&reader->frame) == 0 && !decode_message(reader, out_text));
         bytes += taken;
         count -= taken;
     }
-    return !reading->is_broken;
+    return !reader->is_broken;
 }
 
-bool grpc_is_complete(const struct grpc_reader *reading)
+bool grpc_is_complete(const struct grpc_reader *reader)
 {
-    return !reading->is_broken && reading->frame.length_bytes == 0 &&
-           (reading->call->is_stream || reading->messages == 1);
+    return !reader->is_broken && reader->frame.length_bytes == 0 && (reader->call->is_stream || reader->messages == 1);
 }
 
 void grpc_write_error(long code, const char *message, struct bounded_text *out_text)

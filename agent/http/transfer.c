@@ -48,7 +48,7 @@ struct transfer *transfer_new(struct http_batch *batch, const struct http_reques
     is_copied &= copy(&transfer->request.body);
     is_copied &= copy(&transfer->request.authorization);
     bounded_text_init(&transfer->reply, request->max_body_bytes);
-    bounded_text_init(&transfer->question, GRPC_REQUEST_BYTES);
+    bounded_text_init(&transfer->grpc_body, GRPC_REQUEST_BYTES);
     grpc_reader_init(&transfer->grpc, request->grpc, request->max_body_bytes);
     transfer->began_ms = monotonic_ms();
     transfer->easy = curl_easy_init();
@@ -68,9 +68,9 @@ void transfer_free(struct transfer *transfer)
     curl_slist_free_all(transfer->connect_to);
     bounded_text_done(&transfer->reply);
     bounded_text_done(&transfer->refusal_text);
-    if (transfer->question.data != NULL)
-        OPENSSL_cleanse(transfer->question.data, transfer->question.length_bytes);
-    bounded_text_done(&transfer->question);
+    if (transfer->grpc_body.data != NULL)
+        OPENSSL_cleanse(transfer->grpc_body.data, transfer->grpc_body.length_bytes);
+    bounded_text_done(&transfer->grpc_body);
     grpc_reader_done(&transfer->grpc);
     cleanse_and_free(transfer->request.url);
     cleanse_and_free(transfer->request.body);
@@ -210,8 +210,8 @@ static bool set_grpc(struct transfer *transfer, int64_t left_ms)
     CURL *easy = transfer->easy;
     long version = url_is_https(request->url) ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
 
-    bounded_text_reset(&transfer->question);
-    return grpc_write(request->grpc, request->body, &transfer->question) &&
+    bounded_text_reset(&transfer->grpc_body);
+    return grpc_write(request->grpc, request->body, &transfer->grpc_body) &&
            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, version) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
@@ -219,8 +219,8 @@ static bool set_grpc(struct transfer *transfer, int64_t left_ms)
            add_header(transfer, "Content-Type: application/grpc") && add_header(transfer, "TE: trailers") &&
            add_header(transfer, "Expect:") && set_timeout(transfer, left_ms) &&
            curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)transfer->question.length_bytes) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->question.data) == CURLE_OK;
+           curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)transfer->grpc_body.length_bytes) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->grpc_body.data) == CURLE_OK;
 }
 
 static bool set_authorization(struct transfer *transfer)

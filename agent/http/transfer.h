@@ -26,9 +26,9 @@ struct transfer {
     bool uses_previous, was_switched;         /* uses the previous certificates; the other set has already failed */
     char first_problem[CURL_ERROR_SIZE];
     bool speaks_grpc;
-    bool has_status;              /* grpc-status was received */
-    struct bounded_text question; /* the encoded gRPC request */
-    struct http_reply refusal;    /* the reply to the JSON attempt; valid if its tcp_accepted is set */
+    bool has_status;               /* grpc-status was received */
+    struct bounded_text grpc_body; /* the encoded gRPC request */
+    struct http_reply refusal;     /* the reply to the JSON attempt; valid if its tcp_accepted is set */
     struct bounded_text refusal_text;
     struct grpc_reader grpc;
 };

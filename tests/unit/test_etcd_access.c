@@ -145,7 +145,7 @@ static const struct endpoint_view *look(struct bench *bench, int limit_ms)
     return &bench->view.endpoints[0];
 }
 
-static void use_up_the_pause(struct bench *bench) { bench->client.login.again_at_ms = 0; }
+static void use_up_the_pause(struct bench *bench) { bench->client.login.retry_at_ms = 0; }
 
 static void a_token_is_renewed_wherever_it_is_refused(void **state)
 {
@@ -370,7 +370,7 @@ static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
     bench->client.login.is_wanted = true;
     assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
-    assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 5000);
+    assert_in_range(bench->client.login.retry_at_ms, 1, monotonic_ms() + 5000);
 }
 
 static void a_member_that_shuts_down_does_not_lengthen_the_pause(void **state)
@@ -390,7 +390,7 @@ static void a_dead_machine_does_not_lengthen_the_pause(void **state)
 
     bench->client.login.is_wanted = true;
     assert_true(etcd_client_authenticate(&bench->client, addresses, 2, LONG_MS));
-    assert_in_range(bench->client.login.again_at_ms, 1,
+    assert_in_range(bench->client.login.retry_at_ms, 1,
                     monotonic_ms() + 9000); /* the first address alone took a second */
     close(hole);
     for (int i = 0; i < BLACK_HOLE_FILLERS; i++)

@@ -185,7 +185,7 @@ static void deep_and_many(void **state)
     bounded_text_init(&text, sizeof message);
     for (size_t i = 0; i < sizeof message; i += 2)
         memcpy(message + i, "\x12\0", 2);
-    assert_false(etcd_grpc(LIST)->decode(etcd_grpc(LIST)->answer, message, sizeof message, &text));
+    assert_false(etcd_grpc(LIST)->decode(etcd_grpc(LIST)->response_type, message, sizeof message, &text));
     for (size_t i = 0; i + 4 < sizeof message; i += 4) { /* each field 15 holds all that follows */
         size_t left = sizeof message - i - 4;
         message[i] = 0x7a;
@@ -194,7 +194,7 @@ static void deep_and_many(void **state)
         message[i + 3] = (char)(left >> 14);
     }
     bounded_text_reset(&text);
-    assert_true(etcd_grpc(LIST)->decode(etcd_grpc(LIST)->answer, message, sizeof message, &text));
+    assert_true(etcd_grpc(LIST)->decode(etcd_grpc(LIST)->response_type, message, sizeof message, &text));
     assert_string_equal(bounded_text_c(&text), "{}");
     bounded_text_done(&text);
 }

@@ -287,7 +287,7 @@ static void a_new_token_is_shown(void **state)
     snprintf(bench->settings.tls.password, NAME_BYTES, "secret");
     assert_true(ask(bench, &limits, &err));
     bench->refuses = 1; /* it has expired since */
-    bench->client.login.again_at_ms = 0;
+    bench->client.login.retry_at_ms = 0;
     if (!ask(bench, &limits, &err))
         fail_msg("%s", err.text);
     assert_int_equal(taken.length, 2 * sizeof database);

@@ -30,7 +30,7 @@ struct etcd_login {
     enum reason access;          /* why the agent cannot log in or lacks permissions; UNKNOWN = no problem */
     char problem[PROBLEM_BYTES]; /* etcd's error text */
     int64_t work_ms;             /* estimate of the time that etcd spent on the current or most recent login */
-    int64_t asked_at_ms, again_at_ms;
+    int64_t sent_at_ms, retry_at_ms;
     size_t address_count, next;
     char addresses[LOGIN_ADDRESSES_MAX][URL_BYTES];
 };
@@ -60,8 +60,8 @@ struct etcd_client {
     struct member_id linearizable_member;
     size_t held_count, held_next; /* when full, the oldest entry is replaced */
     size_t dns_count, dns_next;   /* likewise */
-    size_t silent_count;
-    int64_t silent_at_ms; /* end of the last poll */
+    size_t unresponsive_count;
+    int64_t unresponsive_at_ms; /* end of the last poll */
 
     /* The arrays below are read only up to the counts above, and are never zeroed: faulting in 100 KB of pages would
      * slow down a command that runs for milliseconds. */
@@ -72,7 +72,7 @@ struct etcd_client {
     } dns[ENDPOINTS_MAX];
     /* Endpoints that did not respond within their grace period in the last poll. A poll that follows immediately does
      * not wait for them again. */
-    char silent[ENDPOINTS_MAX][URL_BYTES];
+    char unresponsive[ENDPOINTS_MAX][URL_BYTES];
 };
 
 USHER_MUST_CHECK bool etcd_client_init(struct etcd_client *client, const struct settings *settings, int wake_fd,

@@ -14,7 +14,7 @@ struct snapshot_limits {
 };
 
 USHER_MUST_CHECK bool etcd_client_snapshot(struct etcd_client *client, const char *address,
-                                           const struct snapshot_sink *taker, const struct snapshot_limits *limits,
+                                           const struct snapshot_sink *sink, const struct snapshot_limits *limits,
                                            struct usher_error *err);
 void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                            struct key_hash *out);

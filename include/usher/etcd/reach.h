@@ -20,6 +20,6 @@ void etcd_reach(const char *const *urls, size_t count, struct deadline deadline,
 
 /* Resolves all URLs in parallel. An entry has no address if its URL has no port, or DNS returned none in time. */
 void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
-                       struct resolved_url *out_places);
+                       struct resolved_url *out_addresses);
 
 #endif

@@ -11,15 +11,15 @@
 enum { SNAPSHOT_LINE_BYTES = 1024 * 1024 /* etcd's lines have 44 KB */ };
 
 struct snapshot_stream {
-    const struct snapshot_sink *taker; /* borrowed */
-    struct bounded_text line;          /* the part of the current line received so far */
+    const struct snapshot_sink *sink; /* borrowed */
+    struct bounded_text line;         /* the part of the current line received so far */
     unsigned char *piece;
     struct snapshot_checksum sum; /* also counts the bytes passed on */
     uint64_t left_bytes;          /* remaining, according to the last line */
 };
 
 /* Call snapshot_stream_done() afterwards, even on failure. */
-USHER_MUST_CHECK bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *taker,
+USHER_MUST_CHECK bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *sink,
                                            struct usher_error *err);
 /* Adds text, which may be split anywhere. Returns false and sets err if it is invalid, or the callback fails. */
 USHER_MUST_CHECK bool snapshot_stream_add(struct snapshot_stream *stream, const char *text, size_t bytes,

@@ -36,9 +36,9 @@ struct http_grpc {
     const char *token; /* the metadata key that carries `authorization` */
     bool is_stream;    /* the response is a stream of messages */
     /* Opaque message types, passed to the two functions below. Each appends one message, or returns false. */
-    const void *question, *answer;
-    bool (*encode)(const void *question, const char *json, struct bounded_text *out_message);
-    bool (*decode)(const void *answer, const char *message, size_t bytes, struct bounded_text *out_json);
+    const void *request_type, *response_type;
+    bool (*encode)(const void *request_type, const char *json, struct bounded_text *out_message);
+    bool (*decode)(const void *response_type, const char *message, size_t bytes, struct bounded_text *out_json);
     /* Returns true if the call should be retried over gRPC. A write is retried only if it certainly had no effect. */
     bool (*is_wanted)(const struct http_reply *reply, bool is_write);
 };
