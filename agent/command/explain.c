@@ -57,12 +57,12 @@ static void print_decision(const struct join_facts *facts)
 {
     struct join_decision decision = join_decide(facts);
     struct message_details details = {0};
-    char message[4096];
+    struct message message;
 
-    message_for_join(facts, &decision, &details, message, sizeof message);
+    message_for_join(facts, &decision, &details, &message);
     printf("decision: %s\nreason:   %d %s (row %s)\n", join_action_name(decision.action), (int)decision.reason,
            reason_name(decision.reason), reason_row(decision.reason));
-    text_parts_print(stdout, "message:  ", message, "");
+    message_print(stdout, "message:  ", &message, "");
 }
 
 /* "-" is standard input, so that a pod's facts.json can be piped in. */

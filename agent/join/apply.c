@@ -12,8 +12,6 @@
 #include "usher/join/restore.h"
 #include "usher/join/wait_details.h"
 #include "usher/util/log.h"
-#include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 /* When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
  * connected for 5 s. */
@@ -37,15 +35,7 @@ static enum apply_result judge_answer(struct usher *usher, const struct etcd_ans
     *out_again_in_ms =
         retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->clock.random(usher->world->self));
     usher->attempts++;
-    if (outcome == CALL_REFUSED)
-        return APPLY_REFUSED;
-    return outcome == CALL_NOT_SENT ? APPLY_REFUSED : APPLY_AMBIGUOUS;
-}
-
-static enum apply_result failed(int64_t *out_again_in_ms)
-{
-    *out_again_in_ms = 1000;
-    return APPLY_FAILED;
+    return outcome == CALL_REFUSED || outcome == CALL_NOT_SENT ? APPLY_REFUSED : APPLY_AMBIGUOUS;
 }
 
 static enum apply_result no_voter(int64_t *out_again_in_ms, struct usher_error *err)
@@ -63,10 +53,10 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
     usher->learners_refused = member_list_learner_count(&usher->view.list);
     usher->learners_refused_at_ms = world_now_ms(usher->world);
     usher_describe_learner(usher, text, sizeof text);
-    if (text[0] != '\0')
-        usher_error_set(
-            err, "member add failed: etcd has reached its learner limit (too many learner members)" TEXT_SEEN "%s",
-            text);
+    if (text[0] == '\0')
+        return;
+    usher_error_set(err, "member add failed: etcd has reached its learner limit (too many learner members)");
+    usher_error_seen(err, "%s", text);
 }
 
 /* A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10
@@ -78,14 +68,14 @@ static void describe_unavailable_voters(struct usher *usher, const char *address
         usher->waiting_for == REASON_VOTER_AWAY && now_ms - usher->waiting_since_ms >= UNAVAILABLE_AFTER_MS;
 
     if (!is_lasting) {
-        usher->away[0] = '\0';
+        usher->away.text[0] = '\0';
         return;
     }
-    if (usher->away[0] == '\0' || now_ms - usher->unavailable_checked_at_ms >= UNAVAILABLE_EVERY_MS) {
-        wait_details_describe_unavailable(usher, address, usher->away, sizeof usher->away);
+    if (usher->away.text[0] == '\0' || now_ms - usher->unavailable_checked_at_ms >= UNAVAILABLE_EVERY_MS) {
+        wait_details_describe_unavailable(usher, address, &usher->away);
         usher->unavailable_checked_at_ms = now_ms;
     }
-    usher_error_set(err, "%s" TEXT_SEEN "%s", reason_sentence(REASON_VOTER_AWAY), usher->away);
+    usher_error_message(err, &usher->away);
 }
 
 /* Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
@@ -112,10 +102,8 @@ static const char *choose_voter_for_add(const struct usher *usher)
  * voter, such a read may be impossible until the local etcd runs. */
 static void take_list(struct usher *usher, const struct member_list *list)
 {
-    if (member_list_find(list, usher->added) == NULL)
-        return;
-    usher->view.list = *list;
-    usher->list_is_from_own_change = true;
+    if (member_list_find(list, usher->added) != NULL)
+        observe_take_list(usher, list);
 }
 
 static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out,
@@ -141,7 +129,7 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
     if (!state_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
     add(usher, address, as_voter, &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
     usher->learners_refused = 0;
@@ -163,13 +151,14 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
     apply_state_set_members(usher, answer.added);
     /* Without the join record the entry is not ours: the next iteration removes it (J11) and retries. */
     if (!apply_state(usher, err))
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
-        log_warn("the set record was not updated and will be retried: %s", err->text);
+        log_failure(LOG_LEVEL_WARN, err, "the set record was not updated and will be retried");
+    /* Last, so that a hanging API does not delay the writes. */
     usher_event(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
                 as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
                            "support learners"
-                         /* last, so that a hanging API does not delay the writes */
+
                          : "this pod was added to the cluster as a learner");
     take_list(usher, list);
     return APPLY_DONE;
@@ -183,7 +172,7 @@ static enum apply_result apply_add(struct usher *usher, bool as_voter, int64_t *
 
     if (list == NULL) {
         usher_error_set(err, "out of memory");
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
     }
     result = add_local_member(usher, as_voter, list, out_again_in_ms, err);
     free(list);
@@ -200,12 +189,11 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
 
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
-    if (usher->facts.wal.state ==
-        /* If the agent restarts before the member is added again, it must know that this volume is joining. */
-        WAL_NONE) {
+    /* If the agent restarts before the member is added again, it must know that this volume is joining. */
+    if (usher->facts.wal.state == WAL_NONE) {
         apply_state_set_members(usher, target);
         if (!apply_state(usher, err))
-            return failed(out_again_in_ms);
+            return APPLY_FAILED;
     }
     world->etcd.remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_NOT_SENT)
@@ -253,7 +241,7 @@ static const char *archive_label(enum reason reason)
 }
 
 static enum apply_result apply_archive_or_delete(struct usher *usher, const struct join_decision *decision,
-                                                 int64_t *out_again_in_ms, struct usher_error *err)
+                                                 struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
     char path[PATH_BYTES + 128] = "";
@@ -262,26 +250,24 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
     bool is_done;
 
     if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being archived or deleted", err))
-        return failed(out_again_in_ms);
-    if (names_slot && !apply_drop_permit(usher, permit,
-                                         /* Remove the permit first: the slot outlives this data, and its next data must
-                                          * not be archived too. */
-                                         err))
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
+    /* Remove the permit first: the slot outlives this data, and its next data must not be archived too. */
+    if (names_slot && !apply_drop_permit(usher, permit, err))
+        return APPLY_FAILED;
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
         cluster_id_is_known(decision->cluster)) /* so that this membership does not block a bootstrap */
         usher->state_file.cluster = decision->cluster;
     /* Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
      * or the join record. */
     if (decision->action != JOIN_DELETE_REMAINS && !clear_member_state(usher, err))
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
     if (decision->action == JOIN_ARCHIVE)
         is_done = data_dir_archive(settings->data_dir, settings->wal_dir, archive_label(decision->reason),
                                    decision->target, path, sizeof path, err);
     else
         is_done = data_dir_delete_member(settings->data_dir, settings->wal_dir, decision->action == JOIN_DROP, err);
     if (!is_done)
-        return failed(out_again_in_ms);
+        return APPLY_FAILED;
     usher->counters.archives++;
     if (path[0] != '\0') {
         char text[PATH_BYTES + 256];
@@ -289,15 +275,15 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
         usher_warn(usher, decision->reason, "StaleDataArchived", text);
     }
     if (permit->kind != PERMIT_UNKNOWN && !names_slot && !apply_drop_permit(usher, permit, err))
-        log_warn("cannot remove the used permit (harmless: the data that it names is gone): %s", err->text);
+        log_failure(LOG_LEVEL_WARN, err, "cannot remove the used permit (harmless: the data that it names is gone)");
     return APPLY_DONE;
 }
 
-static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again_in_ms, struct usher_error *err)
+static enum apply_result apply_mark_left(struct usher *usher, struct usher_error *err)
 {
     usher->state_file.left.cluster = usher->facts.wal.cluster;
     usher->state_file.left.member = usher->facts.wal.member;
-    return apply_state(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
+    return apply_state(usher, err) ? APPLY_DONE : APPLY_FAILED;
 }
 
 /* At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
@@ -314,7 +300,7 @@ static void save_state_at_start(struct usher *usher)
     usher->state_file.is_stopped_for_restore = false;
     usher->state_file.nonce_was_used |= has_new_wal;
     if (!apply_state(usher, &err))
-        log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot update the member state file usher.json; continuing");
 }
 
 /* START and START_JOINING: removes a start= permit, writes the plan, then updates the set record, which never delays
@@ -331,16 +317,15 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
     if (!apply_record_adopt(usher, decision->cluster, decision->target,
                             usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL, usher->start_by,
                             &record_error))
-        log_warn("the set record was not updated and will be retried: %s", record_error.text);
+        log_failure(LOG_LEVEL_WARN, &record_error, "the set record was not updated and will be retried");
     return true;
 }
 
-enum apply_result apply_join(struct usher *usher, const struct join_decision *decision, int64_t *out_again_in_ms,
-                             struct usher_error *err)
+static enum apply_result apply_action(struct usher *usher, const struct join_decision *decision,
+                                      int64_t *out_again_in_ms, struct usher_error *err)
 {
     enum apply_result result = APPLY_DONE;
 
-    *out_again_in_ms = 0;
     switch (decision->action) {
     case JOIN_ADD:
         return apply_add(usher, decision->reason == REASON_ADD_VOTER, out_again_in_ms, err);
@@ -348,14 +333,15 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
         result = apply_remove(usher, decision->target, out_again_in_ms, err);
         if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN &&
             !apply_drop_permit(usher, &decision->used_permit, err))
-            log_warn("cannot remove the used permit (harmless: the member that it names is gone): %s", err->text);
+            log_failure(LOG_LEVEL_WARN, err,
+                        "cannot remove the used permit (harmless: the member that it names is gone)");
         return result;
     case JOIN_MARK_LEFT:
-        return apply_mark_left(usher, out_again_in_ms, err);
+        return apply_mark_left(usher, err);
     case JOIN_ARCHIVE:
     case JOIN_DROP:
     case JOIN_DELETE_REMAINS:
-        return apply_archive_or_delete(usher, decision, out_again_in_ms, err);
+        return apply_archive_or_delete(usher, decision, err);
     case JOIN_CONFIRM_STOP:
     case JOIN_WITHDRAW_RESTORE:
     case JOIN_BEGIN_RESTORE:
@@ -364,29 +350,40 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
         *out_again_in_ms = RESTORE_STEP_AGAIN_MS; /* usually a concurrent write by another member */
         return APPLY_REFUSED;
     case JOIN_FORGET:
-        return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_FOUND:
-        return apply_bootstrap(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return apply_bootstrap(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_START:
     case JOIN_START_JOINING:
-        return apply_start(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return apply_start(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_WAIT:
         if ((decision->reason == REASON_RECORD_HAS_CLUSTER || decision->reason == REASON_NO_QUORUM_WAIT ||
              decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
             !apply_record_empty(usher, err))
-            log_warn("cannot note in the set record that this volume is empty: %s", err->text);
-        return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
+            log_failure(LOG_LEVEL_WARN, err, "cannot note in the set record that this volume is empty");
+        return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_HOLD_REMOVED:
     case JOIN_REFUSE:
-        return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_KEEP:
-        return decision->reason != REASON_FOUNDING_PLANNED || apply_rearm_bootstrap(usher, err)
-                   ? APPLY_DONE
-                   : failed(out_again_in_ms);
+        return decision->reason != REASON_FOUNDING_PLANNED || apply_rearm_bootstrap(usher, err) ? APPLY_DONE
+                                                                                                : APPLY_FAILED;
     case JOIN_UNKNOWN:
         break;
     }
     return APPLY_DONE;
+}
+
+enum apply_result apply_join(struct usher *usher, const struct join_decision *decision, int64_t *out_again_in_ms,
+                             struct usher_error *err)
+{
+    enum apply_result result;
+
+    *out_again_in_ms = 0;
+    result = apply_action(usher, decision, out_again_in_ms, err);
+    if (result == APPLY_FAILED)
+        *out_again_in_ms = JOIN_AGAIN_MS;
+    return result;
 }
 
 bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_error *err)

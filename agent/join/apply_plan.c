@@ -42,16 +42,13 @@ static bool fill_initial_cluster(const struct usher *usher, enum join_action act
                                         sizeof plan->initial_cluster);
 }
 
-static bool write_plan(struct usher *usher, const struct plan *plan, struct usher_error *err)
+static bool write_plan(const struct usher *usher, const struct plan *plan, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
 
     if (settings->render_config && plan->state == PLAN_START && !plan_write_etcd_config(settings, plan, environ, err))
         return false;
-    if (!plan_write(settings, plan, err))
-        return false;
-    usher->has_plan = plan->state == PLAN_START;
-    return true;
+    return plan_write(settings, plan, err);
 }
 
 bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
@@ -104,8 +101,10 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     plan->is_new = decision->action == JOIN_FOUND;
     if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
         fill_restore(usher, plan);
-    snprintf(plan->message, sizeof plan->message, "%s",
-             usher->message[0] != '\0' ? usher->message : reason_sentence(decision->reason));
+    if (usher->message.text[0] != '\0')
+        message_copy_line(&usher->message, plan->message, sizeof plan->message);
+    else
+        snprintf(plan->message, sizeof plan->message, "%s", reason_sentence(decision->reason));
     if (usher->settings->render_config && is_for_trial(decision->reason) &&
         !plan_write_config_variables(usher->settings, environ, err))
         return false;

@@ -18,8 +18,10 @@ static bool confirm_stop(struct usher *usher, const struct join_decision *decisi
 {
     const struct settings *settings = usher->settings;
     bool has_data = cluster_id_equals(usher->facts.wal.cluster, decision->cluster);
+    char line[PLAN_MESSAGE_BYTES];
 
-    if (!apply_hold(usher, PLAN_HOLD, decision->reason, usher->message, err))
+    message_copy_line(&usher->message, line, sizeof line);
+    if (!apply_hold(usher, PLAN_HOLD, decision->reason, line, err))
         return false;
     if (etcd_stop_is_possible(settings->plan_dir) || wal_etcd_holds_lock(settings->data_dir) == TRI_YES)
         return usher_error_set(err, "etcd is still running");
@@ -47,6 +49,12 @@ static bool withdraw(struct usher *usher, const struct join_decision *decision, 
     return true;
 }
 
+static bool request_is_gone(struct usher_error *err)
+{
+    return usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can "
+                                "start; `etcd-usher status` shows the current state");
+}
+
 /* This site may have missed a restore, so it takes over the other site's replaced clusters and its lower bound for
  * revisions. */
 static bool join_restored(struct usher *usher, struct set_record *record, struct usher_error *err)
@@ -62,10 +70,7 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
             address);
     for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
-    return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||
-           usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can "
-                                "start; `etcd-usher "
-                                "status` shows the current state");
+    return set_record_join_restored(record, successor.cluster, address, successor.min_revision) || request_is_gone(err);
 }
 
 static bool begin(struct usher *usher, struct usher_error *err)
@@ -76,9 +81,7 @@ static bool begin(struct usher *usher, struct usher_error *err)
         if (!join_restored(usher, record, err))
             return false;
     } else if (!set_record_begin_restore(record, usher->settings->restore_bump)) {
-        return usher_error_set(
-            err, "cannot start the restore: the set record no longer has a request that this member can start; "
-                 "`etcd-usher status` shows the current state");
+        return request_is_gone(err);
     }
     if (!apply_record_swap(usher, deadline_never(), err))
         return false;

@@ -4,21 +4,21 @@
 
 #include "usher/join/apply.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 /* Keeps an unreadable file: a newer version may have written it before a rollback, and may need it again. */
 static bool keep_unreadable(struct usher *usher, struct usher_error *err)
 {
     char kept[PATH_BYTES + 64];
+    struct message warning;
 
     if (usher->state_file_status != STATE_FILE_UNREADABLE)
         return true;
     if (!state_file_preserve(usher->settings->data_dir, kept, sizeof kept, err))
         return false;
-    log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN
-             "%s; the old file is kept as %s" TEXT_NEXT
-             "if a newer version of etcd-usher wrote it, go back to that version",
-             usher->state_file_problem.text, kept);
+    message_set(&warning, "the member state file usher.json is unreadable and is being recreated");
+    message_seen(&warning, "%s; the old file is kept as %s", usher->state_file_problem.text, kept);
+    message_next(&warning, "if a newer version of etcd-usher wrote it, go back to that version");
+    log_message(LOG_LEVEL_WARN, NULL, &warning);
     return true;
 }
 

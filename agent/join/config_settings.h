@@ -1,4 +1,4 @@
-/* Converts one ETCD_* variable to a field of etcd's config file. Private to plan_config.c. */
+/* Converts one ETCD_* variable to a field of etcd's config file. Private to plan.c. */
 #ifndef USHER_JOIN_CONFIG_SETTINGS_H
 #define USHER_JOIN_CONFIG_SETTINGS_H
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "usher/core/join/trial_protocol.h"
-#include "usher/util/text_file.h"
+#include "usher/join/plan.h"
 
 enum { FILE_BYTES = 8192 };
 
@@ -59,24 +59,17 @@ void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
 
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
 {
-    char path[PATH_BYTES + 32];
-    struct bounded_text text;
+    char line[FILE_BYTES + 1];
 
     out[0] = '\0';
-    snprintf(path, sizeof path, "%s/" ETCD_END_FILE, settings->plan_dir);
-    bounded_text_init(&text, FILE_BYTES);
-    if (text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ)
-        exit_log_parse_line(bounded_text_c(&text), out);
-    bounded_text_done(&text);
+    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line))
+        exit_log_parse_line(line, out);
 }
 
 void exit_log_clear(const struct settings *settings)
 {
-    static const char *const names[] = {ETCD_STARTS_FILE, ETCD_END_FILE};
-    char path[PATH_BYTES + 32];
+    char path[PLAN_PATH_BYTES];
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        snprintf(path, sizeof path, "%s/%s", settings->plan_dir, names[i]);
-        (void)unlink(path); /* usually absent */
-    }
+    (void)unlink(plan_dir_path(settings, ETCD_STARTS_FILE, path)); /* both are usually absent */
+    (void)unlink(plan_dir_path(settings, ETCD_END_FILE, path));
 }

@@ -1,8 +1,5 @@
 #include "usher/join/join_loop.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "usher/join/apply.h"
 #include "usher/join/message.h"
 #include "usher/join/observe.h"
@@ -11,7 +8,6 @@
 #include "usher/join/restore.h"
 #include "usher/join/wait_details.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };
 
@@ -31,10 +27,10 @@ static void write_message(struct usher *usher, const struct join_decision *decis
 
     wait_details_describe(usher, decision, whom, sizeof whom);
     if (decision->reason == REASON_LEARNER_BEFORE_US)
-        details.gone_learner = wait_details_gone_learner(usher);
+        details.gone_learner = usher_probe_learner(usher);
     if (join_needs_restore(&usher->facts, decision))
         details.restore_advice = restore_advice(usher);
-    message_for_join(&usher->facts, decision, &details, usher->message, sizeof usher->message);
+    message_for_join(&usher->facts, decision, &details, &usher->message);
 }
 
 /* Saves the facts for `etcd-usher explain`, once per decision. Best effort: nothing else depends on them. */
@@ -42,13 +38,13 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
 {
     struct usher_error err = {0};
 
-    if (usher->facts_saved_for == decision->reason ||
-        decision->action == JOIN_KEEP) /* etcd is running, so nothing was observed */
+    /* With KEEP, etcd is running, so nothing was observed. */
+    if (usher->facts_saved_for == decision->reason || decision->action == JOIN_KEEP)
         return;
     usher->facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
-        log_warn("cannot save the facts of this decision for `etcd-usher explain`; continuing without them: %s",
-                 err.text);
+        log_failure(LOG_LEVEL_WARN, &err,
+                    "cannot save the facts of this decision for `etcd-usher explain`; continuing without them");
 }
 
 /* J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
@@ -70,11 +66,14 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
  * another. */
 static void warn_of_bootstrap_once(const struct join_settings *settings)
 {
-    if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record)
-        log_warn("--bootstrap=once:%s is still set" TEXT_NEXT
-                 "change it to never: if that member loses its volume while all others are down, it would bootstrap a "
-                 "second cluster",
-                 settings->bootstrap_once_name);
+    struct message warning;
+
+    if (settings->bootstrap != BOOTSTRAP_ONCE || settings->has_set_record)
+        return;
+    message_set(&warning, "--bootstrap=once:%s is still set", settings->bootstrap_once_name);
+    message_next(&warning, "change it to never: if that member loses its volume while all others are down, it would "
+                           "bootstrap a second cluster");
+    log_message(LOG_LEVEL_WARN, NULL, &warning);
 }
 
 /* Logs each decision once: until etcd's container exists, a sidecar makes the same decision twice a second. A refusal
@@ -83,24 +82,26 @@ static void log_decision(struct usher *usher, const struct join_decision *decisi
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
     bool has_permit = decision->would_help.kind != PERMIT_UNKNOWN;
+    struct message line = usher->message;
 
     if (usher->last_logged == decision->reason && (usher->last_logged_had_permit || !has_permit))
         return;
     usher->last_logged = decision->reason;
     usher->last_logged_had_permit = has_permit;
+    message_prepend(&line, "%s: ", join_action_name(decision->action));
     /* `init` exits after a refusal, and then only its log can tell `kubectl usher approve` the question. */
-    log_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), "%s: %s",
-                    join_action_name(decision->action), usher->message);
+    log_message_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), &line);
     if (decision->action == JOIN_REFUSE)
-        usher_event(usher, true, "JoinRefused", usher->message);
+        usher_event(usher, true, "JoinRefused", usher->message.text);
     if (decision->action == JOIN_START)
         warn_of_bootstrap_once(&usher->settings->join);
 }
 
 /* Logs a new wait immediately, and a continuing one every 10 s with its duration. */
-static void log_wait(struct usher *usher, enum reason reason, const char *text)
+static void log_wait(struct usher *usher, enum reason reason)
 {
     int64_t now_ms = world_now_ms(usher->world);
+    struct message line = usher->message;
 
     usher->counters.waits++;
     usher->last_logged = REASON_UNKNOWN;
@@ -111,8 +112,8 @@ static void log_wait(struct usher *usher, enum reason reason, const char *text)
         return;
     }
     usher->last_wait_line_ms = now_ms;
-    log_line(LOG_LEVEL_INFO, reason_name(reason), "waiting for %lld s: %s",
-             (long long)((now_ms - usher->waiting_since_ms) / 1000), text);
+    message_prepend(&line, "waiting for %lld s: ", (long long)((now_ms - usher->waiting_since_ms) / 1000));
+    log_message(LOG_LEVEL_INFO, reason_name(reason), &line);
 }
 
 /* Reports a failed call as the current wait, which is also the message for a timeout. */
@@ -120,8 +121,8 @@ static void log_failed_call(struct usher *usher, enum reason reason, const struc
 {
     enum reason last_logged = usher->last_logged;
 
-    text_parts_fit(err->text, usher->message, sizeof usher->message);
-    log_wait(usher, reason, usher->message);
+    usher->message = err->message;
+    log_wait(usher, reason);
     usher->last_logged = last_logged; /* do not log the same decision again */
 }
 
@@ -149,7 +150,7 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
     turn.decision = join_decide(&usher->facts);
     update_observation_timer(usher, &turn.decision);
     write_message(usher, &turn.decision);
-    question_publish(usher, &turn.decision, usher->message);
+    question_publish(usher, &turn.decision, &usher->message);
     is_step = join_action_mutates(turn.decision.action) && turn.decision.action != JOIN_FOUND;
     if (!is_step)
         save_facts(usher, &turn.decision);
@@ -158,7 +159,7 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
     if (!is_wait)
         log_decision(usher, &turn.decision);
     else
-        log_wait(usher, turn.decision.reason, usher->message);
+        log_wait(usher, turn.decision.reason);
     result = apply_join(usher, &turn.decision, &turn.again_in_ms, err);
     if (is_step && result != APPLY_DONE)
         save_facts(usher, &turn.decision); /* after a successful step, the next decision saves its own */
@@ -182,9 +183,9 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
     struct usher_error problem = {0};
 
     if (!apply_undo_add(usher, deadline_in_ms(UNDO_ADD_MS), &problem))
-        log_warn("cannot remove the member that this start added: %s", problem.text);
-    usher_error_set(err, "the agent was told to stop before etcd could start" TEXT_SEEN
-                         "this start left no entry in the member list, unless a warning above says so");
+        log_failure(LOG_LEVEL_WARN, &problem, "cannot remove the member that this start added");
+    usher_error_set(err, "the agent was told to stop before etcd could start");
+    usher_error_seen(err, "this start left no entry in the member list, unless a warning above says so");
     return USHER_EXIT_FAILED;
 }
 
@@ -210,13 +211,14 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
         else if (turn.is_finished)
             return USHER_EXIT_DONE;
         else if (turn.is_refused) {
-            usher_error_set(err, "%s", usher->message);
+            usher_error_message(err, &usher->message);
             return USHER_EXIT_REFUSED;
         }
         if (world->clock.is_stopping(world->self))
             return stopped(usher, err);
         if (deadline_is_over(deadline)) {
-            usher_error_set(err, "timed out waiting: %s", usher->message);
+            usher_error_message(err, &usher->message);
+            usher_error_wrap(err, "timed out waiting");
             return USHER_EXIT_TIMEOUT;
         }
         advise(usher, &quorum_at_ms, &advice_line_at_ms);

@@ -1,15 +1,14 @@
 #include "usher/join/message.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "message_seen.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/leave_proof.h"
 #include "usher/core/sidecar/member_owner.h"
-#include "usher/join/wait_details.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/text_parts.h"
 
 /* Each piece of the remedy is its own sentence. */
 static void begin_sentence(struct bounded_text *text)
@@ -47,35 +46,83 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
     return "allow this step";
 }
 
+static bool needs_operator(const struct join_decision *decision)
+{
+    return decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
+}
+
+bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES])
+{
+    const struct permit *permit = &decision->would_help;
+    char hex[ID_TEXT_BYTES];
+
+    if (!needs_operator(decision) || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
+        return false;
+    id_to_hex(permit->id, hex);
+    snprintf(out, PERMIT_TEXT_BYTES, "%s=%s", permit_kind_name(permit->kind), permit->id != 0 ? hex : permit->name);
+    return true;
+}
+
+/* Before a cluster is abandoned: the keys may still be on a disk that is mounted late or, in an older state, on the
+ * volume of a removed member. */
+static void add_data_hint(const struct join_facts *facts, struct bounded_text *text)
+{
+    const char *before =
+        "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
+
+    if (!facts->has_api)
+        bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
+    for (size_t i = 0; i < facts->record->slot_count; i++) {
+        const struct record_slot *slot = &facts->record->slots[i];
+        if (!slot->has_left || slot->is_empty || strcmp(slot->name, facts->settings.slot_name) == 0)
+            continue;
+        bounded_text_printf(text, "%s%s", before, slot->name);
+        before = ", ";
+    }
+    if (before[0] == ',')
+        bounded_text_add_c(text, ". ");
+}
+
+/* Before a member is removed as this machine's previous one: it may belong to another machine whose --peer-url was
+ * copied. */
+static void add_owner_warning(const struct join_facts *facts, const struct join_decision *decision,
+                              struct bounded_text *text)
+{
+    const struct member *member = member_list_find(&facts->view->list, decision->target);
+
+    if (member != NULL && member->name[0] != '\0' && strcmp(member->name, facts->settings.name) != 0)
+        bounded_text_printf(text,
+                            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different "
+                            "machine, give this one its own --peer-url. ",
+                            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
+}
+
+static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+{
+    begin_sentence(text);
+    if (decision->would_help.kind == PERMIT_FORGET && decision->reason == REASON_RECORD_HAS_CLUSTER)
+        add_data_hint(facts, text);
+    if (decision->would_help.kind == PERMIT_REPLACE)
+        add_owner_warning(facts, decision, text);
+    bounded_text_printf(text, "A permit (one-time approval) would %s. ", cost_of(facts, decision));
+}
+
 /* A pod's images may have no shell, so there the permit goes into the set record. The patch is YAML, because operators
  * copy it from the log, and a JSON log would escape its quotes. The permit file works wherever the data directory is
  * writable. */
-static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
-                       const struct message_details *details)
+static void add_permit_command(struct message *message, const char *permit, const struct message_details *details)
 {
-    const struct permit *permit = &decision->would_help;
     static const char in_configmap[] = "configmap:";
-    const char *record = details->set_record != NULL ? details->set_record : "", *word = permit_kind_name(permit->kind),
-               *name = permit->name;
-    char hex[ID_TEXT_BYTES];
+    const char *record = details->set_record != NULL ? details->set_record : "";
+    char command[MESSAGE_BYTES];
 
-    if (permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
-        return;
-    id_to_hex(permit->id, hex);
-    if (permit->id != 0)
-        name = hex;
-    begin_sentence(text);
-    if (permit->kind == PERMIT_FORGET && decision->reason == REASON_RECORD_HAS_CLUSTER)
-        wait_details_add_data_hint(facts, text);
-    if (permit->kind == PERMIT_REPLACE)
-        wait_details_add_owner_warning(facts, decision, text);
-    bounded_text_printf(text, "A permit (one-time approval) would %s. " TEXT_COMMAND, cost_of(facts, decision));
     if (strncmp(record, in_configmap, sizeof in_configmap - 1) == 0)
-        bounded_text_printf(text, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s=%s}'",
-                            details->pod_namespace, record + sizeof in_configmap - 1, word, name);
+        snprintf(command, sizeof command, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s}'",
+                 details->pod_namespace, record + sizeof in_configmap - 1, permit);
     else
-        bounded_text_printf(text, "echo '%s=%s' > '%s/usher-permit'", word, name,
-                            details->data_dir != NULL ? details->data_dir : "DATA-DIR");
+        snprintf(command, sizeof command, "echo '%s' > '%s/usher-permit'", permit,
+                 details->data_dir != NULL ? details->data_dir : "DATA-DIR");
+    message_next_command(message, command);
 }
 
 /* Appends the slots whose volumes may still hold the recorded cluster, optionally with member IDs. Returns false if
@@ -303,37 +350,26 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
     bounded_text_add_c(text, "A permit was ignored: it is malformed, or there are too many permits");
 }
 
-/* The command comes last, so that it is easy to copy. */
-static void add_next(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
-                     const struct message_details *details)
-{
-    bool needs_operator =
-        decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
-
-    if (needs_operator)
-        add_what_to_do(text, facts, decision, details);
-    add_idle_permit(text, facts, decision);
-    if (needs_operator)
-        add_permit(text, facts, decision, details);
-    if (text->length_bytes > 0) /* it follows a colon */
-        text->data[0] = (char)tolower((unsigned char)text->data[0]);
-}
-
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
-                      const struct message_details *details, char *out_text, size_t out_bytes)
+                      const struct message_details *details, struct message *out)
 {
-    struct bounded_text seen, next, message;
+    struct bounded_text seen = {.max_bytes = 8192}, next = {.max_bytes = 4096};
+    char permit[PERMIT_TEXT_BYTES];
+    bool offers_permit = message_offered_permit(decision, permit);
 
-    bounded_text_init(&seen, 8192);
-    bounded_text_init(&next, 4096);
-    bounded_text_init(&message, 16384);
     message_add_seen(&seen, facts, decision, details);
-    add_next(&next, facts, decision, details);
-    bounded_text_printf(&message, "%s" TEXT_SEEN "%s", reason_sentence(decision->reason), bounded_text_c(&seen));
-    if (next.length_bytes > 0)
-        bounded_text_printf(&message, TEXT_NEXT "%s", bounded_text_c(&next));
-    text_parts_fit(bounded_text_c(&message), out_text, out_bytes);
+    if (needs_operator(decision))
+        add_what_to_do(&next, facts, decision, details);
+    add_idle_permit(&next, facts, decision);
+    if (offers_permit)
+        add_permit(&next, facts, decision);
+    if (next.length_bytes > 0) /* it follows a colon */
+        next.data[0] = (char)tolower((unsigned char)next.data[0]);
+    message_set(out, "%s", reason_sentence(decision->reason));
+    message_seen(out, "%s", bounded_text_c(&seen));
+    message_next(out, "%s", bounded_text_c(&next));
+    if (offers_permit) /* last, so that it is easy to copy */
+        add_permit_command(out, permit, details);
     bounded_text_done(&seen);
     bounded_text_done(&next);
-    bounded_text_done(&message);
 }

@@ -33,21 +33,13 @@ static const char *live_text(const struct cluster_view *view)
 
 static const char *endpoint_state_text(enum endpoint_state state)
 {
-    switch (state) {
-    case ENDPOINT_UNREACHABLE:
-        return "unreachable";
-    case ENDPOINT_NO_QUORUM:
-        return "no quorum";
-    case ENDPOINT_LEARNER:
-        return "learner";
-    case ENDPOINT_SERVING:
-        return "serving";
-    case ENDPOINT_REFUSES:
-        return "running, but requests fail";
-    case ENDPOINT_UNKNOWN:
-        break;
-    }
-    return "unknown";
+    static const char *const texts[] = {
+        [ENDPOINT_UNKNOWN] = "unknown",     [ENDPOINT_UNREACHABLE] = "unreachable",
+        [ENDPOINT_NO_QUORUM] = "no quorum", [ENDPOINT_LEARNER] = "learner",
+        [ENDPOINT_SERVING] = "serving",     [ENDPOINT_REFUSES] = "running, but requests fail",
+    };
+
+    return texts[(size_t)state < sizeof texts / sizeof texts[0] ? state : ENDPOINT_UNKNOWN];
 }
 
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view)

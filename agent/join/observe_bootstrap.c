@@ -23,9 +23,8 @@ static void query_other_agents(const struct usher *usher, struct peer_agent out_
     world->agents.read_states(world->self, urls, count, deadline_in_ms(REACHABILITY_MS), answers);
     for (size_t i = 0; i < count; i++) {
         out_neighbours[index_of[i]] = answers[i];
-        if (url_list_contains(&usher->settings->client_urls,
-                              /* This agent itself, reached through a load balancer or localhost. */
-                              answers[i].client_url))
+        /* This agent itself, reached through a load balancer or localhost. */
+        if (url_list_contains(&usher->settings->client_urls, answers[i].client_url))
             out_neighbours[index_of[i]].stands_first = TRI_NO;
     }
 }

@@ -23,7 +23,7 @@ static const char *leader_address(const struct usher *usher, const struct quorum
     return leader != NULL && health->is_healthy[leader - view->list.members] ? usher_address_of(usher, id) : NULL;
 }
 
-static struct peer_metrics read_peer_metric(const struct usher *usher, const char *address, struct member_id id)
+struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
     struct peer_metrics reading = {0};
@@ -37,7 +37,7 @@ static struct peer_metrics read_peer_metric(const struct usher *usher, const cha
 static bool has_peer_traffic(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
-    struct peer_metrics next = read_peer_metric(usher, address, id);
+    struct peer_metrics next = observe_peer_metrics(usher, address, id);
     struct deadline until = deadline_in_ms(TRAFFIC_MS);
     unsigned increases = 0;
 
@@ -45,7 +45,7 @@ static bool has_peer_traffic(const struct usher *usher, const char *address, str
            deadline_left_ms(until) > 0) {
         uint64_t received_bytes = next.received_bytes;
         (void)world->clock.wait(world->self, deadline_in_ms(TRAFFIC_EVERY_MS));
-        next = read_peer_metric(usher, address, id);
+        next = observe_peer_metrics(usher, address, id);
         increases += next.was_read && next.received_bytes > received_bytes ? 1 : 0;
     }
     return increases >= INCREASES_MIN;

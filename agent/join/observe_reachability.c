@@ -4,9 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    PROBES_MAX = MEMBER_URLS_MAX + 64
-}; /* Our URLs, and two for each of 32 members. Any further URLs stay unknown. */
+/* Our URLs, and two for each of 32 members. Any further URLs stay unknown. */
+enum { PROBES_MAX = MEMBER_URLS_MAX + 64 };
 
 struct probes {
     size_t count;
@@ -172,9 +171,8 @@ void observe_reachability(struct usher *usher)
         usher->probing_since_ms = -1;
         return;
     }
-    observe_reach(usher,
-                  /* Existing data must start by its own deadline. */
-                  deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
+    /* Existing data must start by its own deadline. */
+    observe_reach(usher, deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
     now_ms = world_now_ms(usher->world);
     if (usher->probing_since_ms < 0)
         usher->probing_since_ms = now_ms;

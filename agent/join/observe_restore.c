@@ -14,24 +14,8 @@
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/join/restore.h"
-#include "usher/util/text_file.h"
 
 enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, REPORT_BYTES = 64 };
-
-/* One of the launcher's small files in the plan directory. False if it has not written it. */
-static bool read_launcher_report(const struct settings *settings, const char *name, char out[REPORT_BYTES])
-{
-    char path[PATH_BYTES + 32];
-    struct bounded_text text;
-    bool is_read;
-
-    snprintf(path, sizeof path, "%s/%s", settings->plan_dir, name);
-    bounded_text_init(&text, REPORT_BYTES - 1);
-    is_read = text_file_read(path, REPORT_BYTES - 1, &text, NULL) == TEXT_FILE_READ;
-    snprintf(out, REPORT_BYTES, "%s", is_read ? bounded_text_c(&text) : "");
-    bounded_text_done(&text);
-    return is_read;
-}
 
 /* With an init container the launcher has not run yet, and only the pod's spec is available. */
 static void observe_limits(struct usher *usher)
@@ -41,7 +25,7 @@ static void observe_limits(struct usher *usher)
     struct etcd_flags flags = {0};
     char report[REPORT_BYTES];
 
-    if (read_launcher_report(usher->settings, ETCD_QUOTA_FILE, report)) {
+    if (plan_dir_read_text(usher->settings, ETCD_QUOTA_FILE, report, sizeof report)) {
         flags.is_whole = true;
         etcd_flags_parse_argument(&flags, "--quota-backend-bytes", report);
         facts->quota_bytes = etcd_flags_quota(&flags);
@@ -49,7 +33,7 @@ static void observe_limits(struct usher *usher)
         world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
         facts->quota_bytes = etcd_flags_quota(&flags);
     }
-    (void)read_launcher_report(usher->settings, ETCD_TOOL_FILE, report);
+    (void)plan_dir_read_text(usher->settings, ETCD_TOOL_FILE, report, sizeof report);
     facts->restore_tool = strcmp(report, "etcdutl") == 0   ? RESTORE_TOOL_ETCDUTL
                           : strcmp(report, "etcdctl") == 0 ? RESTORE_TOOL_ETCDCTL
                           : strcmp(report, "none") == 0    ? RESTORE_TOOL_NONE

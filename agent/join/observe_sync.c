@@ -24,8 +24,7 @@ void observe_sync(struct usher *usher)
     facts->sync_is_asked = true;
     facts->voters_in_sync = 0;
     for (size_t i = 0; i < list->count; i++)
-        facts->voters_in_sync += answers.address[i] != NULL && member_id_is_known(answers.status[i].leader) &&
-                                         answers.status[i].raft_applied_index + FEW_ENTRIES >= most
-                                     ? 1
-                                     : 0;
+        if (answers.address[i] != NULL && member_id_is_known(answers.status[i].leader) &&
+            answers.status[i].raft_applied_index + FEW_ENTRIES >= most)
+            facts->voters_in_sync++;
 }

@@ -5,11 +5,10 @@
 #include <unistd.h>
 
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/join/plan.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/join/exit_log.h"
 #include "usher/join/observe.h"
-#include "usher/util/text_file.h"
+#include "usher/join/plan.h"
 
 enum {
     FILE_BYTES = 8192,
@@ -20,17 +19,10 @@ enum {
 
 static bool read_verdict(struct usher *usher)
 {
-    char path[PATH_BYTES + 32], *log_line_text;
-    struct bounded_text text;
     char line[FILE_BYTES + 1], last_error[EXIT_LOG_BYTES];
-    bool exists;
+    bool exists = plan_dir_read_text(usher->settings, ETCD_TRIAL_FILE, line, sizeof line);
+    char *log_line_text = line + strcspn(line, "\n");
 
-    snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, usher->settings->plan_dir);
-    bounded_text_init(&text, FILE_BYTES);
-    exists = text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ;
-    snprintf(line, sizeof line, "%s", exists ? bounded_text_c(&text) : "");
-    bounded_text_done(&text);
-    log_line_text = line + strcspn(line, "\n");
     if (*log_line_text == '\n')
         *log_line_text++ = '\0';
     usher->facts.etcd_starts = strcmp(line, ETCD_TRIAL_WORKS) == 0   ? TRI_YES
@@ -44,14 +36,6 @@ static bool read_verdict(struct usher *usher)
                      : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
     }
     return exists;
-}
-
-static void forget_verdict(const struct usher *usher)
-{
-    char path[PATH_BYTES + 32];
-
-    snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, usher->settings->plan_dir);
-    (void)unlink(path); /* usually absent */
 }
 
 /* Outside containers etcd shares our environment, and the launcher refuses some variables. */
@@ -102,11 +86,12 @@ void observe_trial(struct usher *usher)
     int64_t now_ms = world_now_ms(usher->world);
     bool was_asked = usher->trial_since_ms >= 0, was_tried;
     struct join_decision decision = join_decide(facts);
+    char path[PLAN_PATH_BYTES];
 
     if (decision.action != JOIN_ADD && decision.reason != REASON_REPLACE_LOST) {
         usher->trial_since_ms = -1;
-        if (decision.action == JOIN_START_JOINING)
-            forget_verdict(usher); /* settings may change before the next join */
+        if (decision.action == JOIN_START_JOINING) /* settings may change before the next join */
+            (void)unlink(plan_dir_path(usher->settings, ETCD_TRIAL_FILE, path));
         return;
     }
     was_tried = read_verdict(usher);

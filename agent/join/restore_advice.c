@@ -7,7 +7,6 @@
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { ASK_EVERY_MS = 10 * 1000, SOURCE_TEXT_BYTES = 400 };
 /* A restart or an election is over by then, and every agent reports its volume. */
@@ -141,9 +140,12 @@ const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int
         outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
 
     if (advice[0] != '\0' && now_ms >= *line_at_ms) {
+        struct message warning;
+
         *line_at_ms = now_ms + ADVICE_LINE_EVERY_MS;
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), "%s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_RESTORE_ADVICE), advice);
+        message_set(&warning, "%s", reason_sentence(REASON_RESTORE_ADVICE));
+        message_next(&warning, "%s", advice);
+        log_message(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), &warning);
     }
     return advice;
 }

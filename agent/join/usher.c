@@ -2,7 +2,10 @@
 
 #include <stdio.h>
 
+#include "usher/join/observe.h"
 #include "usher/util/log.h"
+
+enum { GONE_AFTER_MS = 120 * 1000, GONE_AGAIN_MS = 10 * 1000, LEARNER_GONE_KEPT_MS = 30 * 1000 };
 
 void usher_init(struct usher *usher, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null)
@@ -44,6 +47,42 @@ void usher_watch_learner(struct usher *usher, struct member_id ours)
     if (!member_id_equals(learner->id, usher->other_learner.id))
         usher->other_learner = (struct learner_watch){.id = learner->id, .since_ms = world_now_ms(usher->world)};
     usher->other_learner.is_started = member_is_started(learner);
+}
+
+static bool nothing_listens(const struct world *world, const struct url_list *urls)
+{
+    const char *asked[MEMBER_URLS_MAX];
+    enum reach reached[MEMBER_URLS_MAX] = {REACH_UNKNOWN};
+    bool is_gone = urls->count > 0;
+
+    for (size_t i = 0; i < urls->count; i++)
+        asked[i] = urls->url[i];
+    world->network.probe(world->self, asked, urls->count, deadline_in_ms(REACHABILITY_MS), reached);
+    for (size_t i = 0; i < urls->count; i++)
+        is_gone &= reached[i] == REACH_REFUSED || reached[i] == REACH_NO_NAME;
+    return is_gone;
+}
+
+struct member_id usher_probe_learner(struct usher *usher)
+{
+    const struct world *world = usher->world;
+    struct learner_watch *watch = &usher->other_learner;
+    const struct member *learner = member_list_find(&usher->view.list, watch->id);
+    int64_t now_ms = world_now_ms(world);
+
+    if (learner == NULL)
+        return (struct member_id){0};
+    if (watch->asked_at_ms == 0 || now_ms - watch->asked_at_ms >= GONE_AGAIN_MS) {
+        if (now_ms - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
+            watch->gone_since_ms = 0; /* the probes were not consecutive */
+        watch->asked_at_ms = now_ms;
+        if (!nothing_listens(world, &learner->peer_urls))
+            watch->gone_since_ms = 0; /* a pod that restarts during a long copy is not gone */
+        else if (watch->gone_since_ms == 0)
+            watch->gone_since_ms = now_ms;
+    }
+    return watch->gone_since_ms != 0 && now_ms - watch->gone_since_ms >= GONE_AFTER_MS ? learner->id
+                                                                                       : (struct member_id){0};
 }
 
 int64_t usher_learner_gone_ms(const struct usher *usher)

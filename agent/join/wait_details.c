@@ -1,15 +1,13 @@
 #include "usher/join/wait_details.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "usher/core/sidecar/quorum.h"
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/text_parts.h"
 
-enum { MEMBER_TEXT_BYTES = 512, MB = 1000 * 1000, GONE_AFTER_MS = 120 * 1000, GONE_AGAIN_MS = 10 * 1000 };
+enum { MEMBER_TEXT_BYTES = 512, MB = 1000 * 1000 };
 
 static const char *member_text(const struct usher *usher, const struct member *member, char *out)
 {
@@ -63,19 +61,13 @@ static void describe_twin(const struct usher *usher, const struct member *member
 static void add_missing_voters(const struct usher *usher, char *out, size_t out_bytes)
 {
     const struct cluster_view *view = &usher->view;
-    struct bounded_text text;
     char member[MEMBER_TEXT_BYTES];
 
-    if (!usher->facts.has_own_list)
-        return;
-    bounded_text_init(&text, 4096);
-    for (size_t i = 0; i < view->list.count; i++)
+    for (size_t i = 0; usher->facts.has_own_list && i < view->list.count; i++)
         if (!view->list.members[i].is_learner &&
             cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id) == NULL)
-            bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "no response from ",
-                                member_text(usher, &view->list.members[i], member));
-    text_parts_fit(bounded_text_c(&text), out, out_bytes);
-    bounded_text_done(&text);
+            text_append(out, out_bytes, ", ", "%s%s", out[0] == '\0' ? "no response from " : "",
+                        member_text(usher, &view->list.members[i], member));
 }
 
 void wait_details_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
@@ -99,13 +91,13 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
                  (long long)(join_expected_db_bytes(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
         break;
     case REASON_ETCD_CANNOT_START:
-        text_parts_fit(usher->etcd_error, out, out_bytes);
+        snprintf(out, out_bytes, "%s", usher->etcd_error);
         break;
     case REASON_FOUND_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:
     case REASON_SNAPSHOT_TOO_NEW:
-        text_parts_fit(usher->restore_status, out, out_bytes);
+        snprintf(out, out_bytes, "%s", usher->restore_status);
         break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
@@ -154,37 +146,34 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
  * connections of the member that refused us, so that we never advise removing a running member. */
 static bool is_connected_to_voter(const struct usher *usher, const char *address, struct member_id id)
 {
-    const struct world *world = usher->world;
-    struct peer_metrics reading = {0};
+    struct peer_metrics reading;
 
     if (cluster_view_leader(&usher->view) != NULL)
         return false;
-    world->etcd.read_peer_metrics(world->self, &address, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+    reading = observe_peer_metrics(usher, address, id);
     return reading.was_read && reading.shows_connected;
 }
 
 /* `etcd-usher remove-member` works in this pod, which has no etcd yet, but only if it reaches the running members at
  * their client URLs. */
-static void add_removal(const char *hex, const char *endpoint_or_null, struct bounded_text *next)
+static void add_removal(const char *hex, const char *endpoint_or_null, struct message *out)
 {
     if (endpoint_or_null == NULL)
-        bounded_text_printf(next, "`etcd-usher remove-member %s`", hex);
+        message_next(out, "`etcd-usher remove-member %s`", hex);
     else
-        bounded_text_printf(next, "`etcdctl member remove %s --endpoints=%s` on a host of the cluster", hex,
-                            endpoint_or_null);
+        message_next(out, "`etcdctl member remove %s --endpoints=%s` on a host of the cluster", hex, endpoint_or_null);
 }
 
 /* Appends the unresponsive voters, and both remedies. Returns false if there are none. */
-static bool add_unresponsive_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+static bool add_unresponsive_voters(const struct usher *usher, const char *address, struct message *out)
 {
     const struct member_list *list = &usher->view.list;
     struct quorum_health health;
-    struct bounded_text next;
+
     char hex[ID_TEXT_BYTES], member[MEMBER_TEXT_BYTES];
     bool is_unresponsive[MEMBERS_MAX] = {false}, reaches_all_running = true;
     size_t count = 0;
 
-    bounded_text_init(&next, 4096);
     observe_health(usher, &health);
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || health.is_healthy[i])
@@ -196,23 +185,20 @@ static bool add_unresponsive_voters(const struct usher *usher, const char *addre
         if (!is_unresponsive[i])
             continue;
         id_to_hex(list->members[i].id.value, hex);
-        bounded_text_printf(text, "%s%s %s", count > 0 ? "; " : "", member_text(usher, &list->members[i], member),
-                            member_is_started(&list->members[i]) ? "does not respond" : "was added but never started");
-        bounded_text_add_c(&next, count++ > 0 ? ", or "
-                                              : TEXT_NEXT
-                                      "bring the member back or, if it is permanently gone, remove it: ");
-        add_removal(hex, reaches_all_running ? NULL : address, &next);
+        message_seen(out, "%s%s %s", count > 0 ? "; " : "", member_text(usher, &list->members[i], member),
+                     member_is_started(&list->members[i]) ? "does not respond" : "was added but never started");
+        message_next(out, "%s",
+                     count++ > 0 ? ", or " : "bring the member back or, if it is permanently gone, remove it: ");
+        add_removal(hex, reaches_all_running ? NULL : address, out);
     }
-    bounded_text_add_c(text, bounded_text_c(&next));
-    bounded_text_done(&next);
     return count > 0;
 }
 
 /* All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
  * other's certificates. */
-static bool add_disconnected_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+static bool add_disconnected_voters(const struct usher *usher, const char *address, struct message *out)
 {
-    const struct world *world = usher->world;
+
     const struct member_list *list = &usher->view.list;
     const struct member *asked = NULL;
     char one[MEMBER_TEXT_BYTES], other[MEMBER_TEXT_BYTES];
@@ -222,96 +208,25 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
         if (url_equals(usher->view.endpoints[i].address, address))
             asked = member_list_find(list, usher->view.endpoints[i].member);
     for (size_t i = 0; asked != NULL && i < list->count; i++) {
-        struct peer_metrics reading = {0};
+        struct peer_metrics reading;
         if (list->members[i].is_learner || &list->members[i] == asked)
             continue;
-        world->etcd.read_peer_metrics(world->self, &address, 1, list->members[i].id,
-                                      deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+        reading = observe_peer_metrics(usher, address, list->members[i].id);
         if (!reading.was_read || reading.shows_connected)
             continue;
-        bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "",
-                            member_text(usher, asked, one), member_text(usher, &list->members[i], other));
+        message_seen(out, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "", member_text(usher, asked, one),
+                     member_text(usher, &list->members[i], other));
     }
-    if (count > 0)
-        bounded_text_add_c(
-            text, "; both respond to clients" TEXT_NEXT
-                  "give the first member the same peer TLS certificates and flags as the second, and restart it");
-    return count > 0;
+    if (count == 0)
+        return false;
+    message_seen(out, "; both respond to clients");
+    message_next(out, "give the first member the same peer TLS certificates and flags as the second, and restart it");
+    return true;
 }
 
-void wait_details_describe_unavailable(const struct usher *usher, const char *address, char *out, size_t out_bytes)
+void wait_details_describe_unavailable(const struct usher *usher, const char *address, struct message *out)
 {
-    struct bounded_text text;
-
-    bounded_text_init(&text, 4096);
-    if (!add_unresponsive_voters(usher, address, &text) && !add_disconnected_voters(usher, address, &text))
-        bounded_text_add_c(&text, "all voters respond; etcd accepts the change once they have been connected for 5 s");
-    text_parts_fit(bounded_text_c(&text), out, out_bytes);
-    bounded_text_done(&text);
-}
-
-static bool nothing_listens(const struct world *world, const struct url_list *urls)
-{
-    const char *asked[MEMBER_URLS_MAX];
-    enum reach reached[MEMBER_URLS_MAX] = {REACH_UNKNOWN};
-    bool is_gone = urls->count > 0;
-
-    for (size_t i = 0; i < urls->count; i++)
-        asked[i] = urls->url[i];
-    world->network.probe(world->self, asked, urls->count, deadline_in_ms(REACHABILITY_MS), reached);
-    for (size_t i = 0; i < urls->count; i++)
-        is_gone &= reached[i] == REACH_REFUSED || reached[i] == REACH_NO_NAME;
-    return is_gone;
-}
-
-struct member_id wait_details_gone_learner(struct usher *usher)
-{
-    const struct world *world = usher->world;
-    struct learner_watch *watch = &usher->other_learner;
-    const struct member *learner = member_list_find(&usher->view.list, watch->id);
-    int64_t now_ms = world_now_ms(world);
-
-    if (learner == NULL)
-        return (struct member_id){0};
-    if (watch->asked_at_ms == 0 || now_ms - watch->asked_at_ms >= GONE_AGAIN_MS) {
-        if (now_ms - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
-            watch->gone_since_ms = 0; /* the probes were not consecutive */
-        watch->asked_at_ms = now_ms;
-        if (!nothing_listens(world, &learner->peer_urls))
-            watch->gone_since_ms = 0; /* a pod that restarts during a long copy is not gone */
-        else if (watch->gone_since_ms == 0)
-            watch->gone_since_ms = now_ms;
-    }
-    return watch->gone_since_ms != 0 && now_ms - watch->gone_since_ms >= GONE_AFTER_MS ? learner->id
-                                                                                       : (struct member_id){0};
-}
-
-void wait_details_add_data_hint(const struct join_facts *facts, struct bounded_text *text)
-{
-    const char *before =
-        "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
-
-    if (!facts->has_api)
-        bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
-    for (size_t i = 0; i < facts->record->slot_count; i++) {
-        const struct record_slot *slot = &facts->record->slots[i];
-        if (!slot->has_left || slot->is_empty || strcmp(slot->name, facts->settings.slot_name) == 0)
-            continue;
-        bounded_text_printf(text, "%s%s", before, slot->name);
-        before = ", ";
-    }
-    if (before[0] == ',')
-        bounded_text_add_c(text, ". ");
-}
-
-void wait_details_add_owner_warning(const struct join_facts *facts, const struct join_decision *decision,
-                                    struct bounded_text *text)
-{
-    const struct member *member = member_list_find(&facts->view->list, decision->target);
-
-    if (member != NULL && member->name[0] != '\0' && strcmp(member->name, facts->settings.name) != 0)
-        bounded_text_printf(text,
-                            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different "
-                            "machine, give this one its own --peer-url. ",
-                            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
+    message_set(out, "%s", reason_sentence(REASON_VOTER_AWAY));
+    if (!add_unresponsive_voters(usher, address, out) && !add_disconnected_voters(usher, address, out))
+        message_seen(out, "all voters respond; etcd accepts the change once they have been connected for 5 s");
 }

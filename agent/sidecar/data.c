@@ -71,6 +71,7 @@ static void report_decision(struct memory *memory, const struct iteration *itera
 {
     bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
     char text[2000], seen[1000], hex[ID_TEXT_BYTES];
+    struct message message;
 
     memory->reported = decision->reason;
     memcpy(memory->log_tail, log_tail, EXIT_LOG_BYTES);
@@ -78,7 +79,8 @@ static void report_decision(struct memory *memory, const struct iteration *itera
     id_to_hex(decision->target.value, hex);
     snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s. The member ID is %s", reason_sentence(decision->reason), seen,
              reason_remedy(decision->reason), hex);
-    question_publish(iteration->usher, decision, text);
+    message_parse_line(&message, text);
+    question_publish(iteration->usher, decision, &message);
     if (is_repeated)
         return;
     iteration_note(iteration, join_action_name(decision->action), decision->reason, text);

@@ -31,7 +31,7 @@ static int64_t join(const struct iteration *iteration)
         iteration_report(iteration, "failed", joined.decision.reason, err.text);
         return AGAIN_MS;
     }
-    iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
+    iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason, usher->message.text);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
         iteration_change_state(iteration, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS

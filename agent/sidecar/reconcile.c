@@ -109,7 +109,7 @@ static void settle_start(const struct iteration *iteration)
     if (usher->facts.wal.state != WAL_IDS || usher->state_file_status == STATE_FILE_UNREADABLE)
         return;
     usher->state_file.nonce_was_used |= marks_nonce;
-    usher->message[0] = '\0';
+    usher->message.text[0] = '\0';
     if ((marks_nonce && !apply_state(usher, &err)) || !apply_plan(usher, &decision, &err)) {
         log_warn("cannot update the start plan, will retry: %s", err.text);
         return;

@@ -218,7 +218,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->waiting_for = usher->waiting_for;
     out->waiting_since_ms = usher->waiting_since_ms;
     if (usher->waiting_for != REASON_UNKNOWN)
-        text_parts_fit(usher->message, out->waiting_text, sizeof out->waiting_text);
+        message_copy_line(&usher->message, out->waiting_text, sizeof out->waiting_text);
     out->list_read_at_ms = sidecar->iteration.list_read_at_ms;
     publish_members(sidecar, before, before_count, out);
     publish_ports(usher->settings, out);

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "join_bench.h"
+#include "join_message_line.h"
 #include "log_bench.h"
 #include "usher/join/message.h"
 
@@ -17,7 +18,7 @@ static struct join_decision say(const struct bench *bench)
 {
     struct join_decision decision = join_decide(&bench->facts);
 
-    message_for_join(&bench->facts, &decision, &details, text, sizeof text);
+    join_message_line(&bench->facts, &decision, &details, text, sizeof text);
     log_bench_assert_parts(text);
     return decision;
 }

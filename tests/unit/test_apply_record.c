@@ -112,16 +112,16 @@ static void each_founding_has_its_own_nonce(void **state)
 static void a_permit_is_taken_out_where_it_stands(void **state)
 {
     const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
-    const struct permit_list *listed = &usher.file_permits;
+    const struct permit_list *listed = &usher.facts.file_permits;
     char left[256];
 
     (void)state;
-    permit_list_parse(&usher.file_permits, "archive=a0,drop=a0,archive=etcd-0", PERMIT_FROM_FILE);
+    permit_list_parse(&usher.facts.file_permits, "archive=a0,drop=a0,archive=etcd-0", PERMIT_FROM_FILE);
     scratch_write(path, "x", 1);
     assert_true(apply_drop_permit(&usher, &listed->permits[0], &err));
     assert_true(scratch_read(path, left, sizeof left) > 0);
     assert_string_equal(left, "drop=a0,archive=etcd-0");
-    usher.file_permits.count = 1;
+    usher.facts.file_permits.count = 1;
     assert_true(apply_drop_permit(&usher, &listed->permits[0], &err));
     assert_false(scratch_exists(path));
     assert_int_equal(fake.record_swaps, 0);
@@ -163,13 +163,13 @@ static void but_not_while_the_permit_cannot_be_taken_out(void **state)
     const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
 
     (void)state;
-    permit_list_parse(&usher.file_permits, "forget=c1", PERMIT_FROM_FILE);
+    permit_list_parse(&usher.facts.file_permits, "forget=c1", PERMIT_FROM_FILE);
     scratch_mkdir(path); /* which no file can be */
-    assert_false(apply_forget(&usher, &usher.file_permits.permits[0], &err));
+    assert_false(apply_forget(&usher, &usher.facts.file_permits.permits[0], &err));
     assert_int_equal(fake.record_swaps, 0);
     assert_int_equal(rmdir(path), 0);
     scratch_write(path, "forget=c1", 9);
-    assert_true(apply_forget(&usher, &usher.file_permits.permits[0], &err));
+    assert_true(apply_forget(&usher, &usher.facts.file_permits.permits[0], &err));
     assert_false(scratch_exists(path));
     assert_int_equal(fake.record_swaps, 1);
 }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "join_message_line.h"
 #include "scratch.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
@@ -85,12 +86,12 @@ static void who_does_not_reach_whom_is_named(void **state)
     char text[WAIT_DETAILS_BYTES];
 
     (void)state;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_non_null(
         strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0"));
     assert_null(strstr(text, "remove"));
     fake.shows_connected = true;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_non_null(strstr(text, "all voters respond"));
 }
 

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "join_bench.h"
+#include "join_message_line.h"
 #include "log_bench.h"
 #include "usher/join/message.h"
 
@@ -16,7 +17,7 @@ static enum join_action say(const struct bench *bench, const struct message_deta
 {
     struct join_decision decision = join_decide(&bench->facts);
 
-    message_for_join(&bench->facts, &decision, details, text, sizeof text);
+    join_message_line(&bench->facts, &decision, details, text, sizeof text);
     log_bench_assert_parts(text);
     assert_true(strncmp(text, reason_sentence(decision.reason), strlen(reason_sentence(decision.reason))) == 0);
     return decision.action;
@@ -172,10 +173,10 @@ static void a_learner_that_is_gone(void **state)
     struct message_details gone = details;
 
     (void)state;
-    message_for_join(&bench->facts, &decision, &gone, text, sizeof text);
+    join_message_line(&bench->facts, &decision, &gone, text, sizeof text);
     assert_null(strstr(text, "etcdctl"));
     gone.gone_learner.value = 0xabc;
-    message_for_join(&bench->facts, &decision, &gone, text, sizeof text);
+    join_message_line(&bench->facts, &decision, &gone, text, sizeof text);
     assert_says("`etcd-usher remove-member abc`");
     free(bench);
 }
@@ -290,9 +291,9 @@ static void the_longest_words_are_cut(void **state)
         memset(bench->view.endpoints[i].problem, 'p', PROBLEM_BYTES - 1);
     }
     decision = join_decide(&bench->facts);
-    message_for_join(&bench->facts, &decision, &details, text, sizeof text);
+    join_message_line(&bench->facts, &decision, &details, text, sizeof text);
     assert_true(strlen(text) < sizeof text && strlen(text) > 1000);
-    message_for_join(&bench->facts, &decision, &details, small.text, sizeof small.text);
+    join_message_line(&bench->facts, &decision, &details, small.text, sizeof small.text);
     assert_int_equal(strlen(small.text), sizeof small.text - 1);
     assert_string_equal(small.guard, "guarded");
     free(bench);
@@ -315,7 +316,7 @@ static void what_to_do_is_never_cut(void **state)
     for (size_t i = 0; i < ENDPOINTS_MAX; i++)
         memset(bench->view.endpoints[i].address, 'a', URL_BYTES - 1);
     decision = join_decide(&bench->facts);
-    message_for_join(&bench->facts, &decision, &details, words, sizeof words);
+    join_message_line(&bench->facts, &decision, &details, words, sizeof words);
     assert_int_equal(strlen(words), sizeof words - 1);
     assert_string_equal(words + strlen(words) - (sizeof command - 1), command);
     free(bench);

@@ -92,7 +92,7 @@ static void an_etcd_that_runs_writes_on(void **state)
 static int64_t gone_after(int64_t passed_ms)
 {
     fake.jumped_ms += passed_ms;
-    (void)wait_details_gone_learner(&usher);
+    (void)usher_probe_learner(&usher);
     return usher_learner_gone_ms(&usher) / 1000;
 }
 

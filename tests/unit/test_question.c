@@ -10,10 +10,10 @@
 #include <cmocka.h>
 
 #include "usher/join/question.h"
-#include "usher/util/text_parts.h"
 
 static struct settings settings;
 static struct usher usher;
+static struct message message;
 
 /* `expected` NULL: there is no question. */
 static void expect_question(const char *expected)
@@ -33,23 +33,26 @@ static void test_the_question_follows_the_decision(void **state)
         .action = JOIN_REFUSE, .reason = REASON_STALE_REFUSED, .would_help = {.kind = PERMIT_ARCHIVE, .id = 0xab}};
 
     (void)state;
-    question_publish(&usher, &decision, "a" TEXT_SEEN "b" TEXT_NEXT "c");
+    message_set(&message, "a");
+    message_seen(&message, "b");
+    message_next(&message, "c");
+    question_publish(&usher, &decision, &message);
     expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"b\",\"next\":\"c\",\"permit\":"
                     "\"archive=ab\",\"config_"
                     "map\":\"record\"}");
 
     strcpy(settings.set_record, "file:/record");
     decision.would_help = (struct permit){.kind = PERMIT_DROP, .name = "etcd-1"};
-    question_publish(&usher, &decision, "a");
+    question_publish(&usher, &decision, &message);
     expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"\",\"next\":\"\",\"permit\":\"drop="
                     "etcd-1\",\"config_map\":null}");
 
     decision.action = JOIN_START;
-    question_publish(&usher, &decision, "a");
+    question_publish(&usher, &decision, &message);
     expect_question(NULL);
 
     decision.action = JOIN_WAIT;
-    question_publish(&usher, &decision, "a");
+    question_publish(&usher, &decision, &message);
     usher.question[0] = '\0'; /* as after a restart of the agent */
     question_withdraw(&usher);
     expect_question(NULL);

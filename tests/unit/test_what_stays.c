@@ -37,8 +37,8 @@ static void of_two_permits_in_the_file_the_other_stays(void **state)
     char text[64];
 
     (void)state;
-    permit_list_parse(&usher.file_permits, "start=a0,archive=a1", PERMIT_FROM_FILE);
-    assert_true(apply_drop_permit(&usher, &usher.file_permits.permits[0], &err));
+    permit_list_parse(&usher.facts.file_permits, "start=a0,archive=a1", PERMIT_FROM_FILE);
+    assert_true(apply_drop_permit(&usher, &usher.facts.file_permits.permits[0], &err));
     scratch_read(path, text, sizeof text);
     assert_string_equal(text, "archive=a1");
 }

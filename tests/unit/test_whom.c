@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "join_message_line.h"
 #include "scratch.h"
 #include "usher/join/wait_details.h"
 
@@ -51,7 +52,7 @@ static bool is_gone_after(int seconds, enum reach reach)
 
     fake.reach = reach;
     for (int passed = 0; passed <= seconds; passed += LOOK_EVERY_S) {
-        is_gone = wait_details_gone_learner(&usher).value == LEARNER;
+        is_gone = usher_probe_learner(&usher).value == LEARNER;
         fake.jumped_ms += 1000 * LOOK_EVERY_S;
     }
     return is_gone;
@@ -107,10 +108,10 @@ static void without_a_url_nobody_was_asked(void **state)
     assert_false(is_gone_after(600, REACH_REFUSED));
     learner->peer_urls.count = 1;
     fake.world.network.probe = stub_world(NULL).network.probe;
-    assert_int_equal(wait_details_gone_learner(&usher).value, 0);
+    assert_int_equal(usher_probe_learner(&usher).value, 0);
     usher.view.list.count = 3; /* there is no learner */
     fake.world.network.probe = reach_each;
-    assert_int_equal(wait_details_gone_learner(&usher).value, 0);
+    assert_int_equal(usher_probe_learner(&usher).value, 0);
 }
 
 /* Two ways lead to it, and somebody may listen at the end of one. */
@@ -247,14 +248,14 @@ static void who_is_away_comes_back_or_goes(void **state)
     (void)state;
     only_the_second_answers();
     usher.view.list.members[2].client_urls.count = 0;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(
         text,
         "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
         "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
     fake.shows_connected = true; /* their client URLs lead nowhere from here */
     usher.view.endpoints[0].leader.value = 1;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_null(strstr(text, "remove-member"));
 }
 
@@ -264,20 +265,20 @@ static void or_one_is_not_connected_to_the_others(void **state)
     char text[1024];
 
     (void)state;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0, "
                          "http://etcd-0.peers:2380); "
                          "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 3 (etcd-2, "
                          "http://etcd-2.peers:2380); "
                          "both *. Next: *certificates*");
-    wait_details_describe_unavailable(&usher, "http://0", text, sizeof text);
+    unavailable_voters_line(&usher, "http://0", text, sizeof text);
     assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
     fake.gauges_unread = true; /* unknown is no broken connection */
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
     fake.gauges_unread = false;
     fake.shows_connected = true;
-    wait_details_describe_unavailable(&usher, "http://1", text, sizeof text);
+    unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
 }
 

@@ -3,11 +3,10 @@
 #ifndef USHER_JOIN_MESSAGE_H
 #define USHER_JOIN_MESSAGE_H
 
-#include <stddef.h>
-
 #include "usher/core/join/join_decision.h"
 #include "usher/settings/settings.h"
 #include "usher/util/bounded_text.h"
+#include "usher/util/message.h"
 
 /* Local details that are not part of the facts. Any of them may be NULL or empty. */
 struct message_details {
@@ -15,13 +14,16 @@ struct message_details {
     const char *restore_advice;           /* replaces the remedy where only a restore helps; NULL or "" = none */
     const char *whom;                     /* what the join waits for, with names and numbers; it begins the evidence */
     const char *data_dir, *pod_namespace; /* for the permit command */
-    struct member_id
-        gone_learner; /* the learner that blocks this join, if its peer port has long been closed; 0 = none */
+    /* The learner that blocks this join, if its peer port has long been closed; 0 = none. */
+    struct member_id gone_learner;
 };
 
-/* Writes one paragraph without a trailing newline, truncated to out_bytes. */
+enum { PERMIT_TEXT_BYTES = PERMIT_NAME_BYTES + 16 };
+
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
-                      const struct message_details *details, char *out_text, size_t out_bytes);
+                      const struct message_details *details, struct message *out);
+/* Writes KIND=TARGET for the permit that would unblock the decision. Returns false if it offers none. */
+bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES]);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view);
 

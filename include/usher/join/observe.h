@@ -26,6 +26,10 @@ void observe_join(struct usher *usher);
 /* The individual steps, which the sidecar also uses. */
 void observe_disk(struct usher *usher);
 void observe_record(struct usher *usher);
+/* Makes the next observation read the record, even if the cached one is recent. */
+void observe_expire_record(struct usher *usher);
+/* Stores etcd's response to our own change, which the next observe_cluster() uses instead of polling. */
+void observe_take_list(struct usher *usher, const struct member_list *list);
 /* Fills facts.etcd_version, the version that this pod will run (observe_version.c). */
 void observe_etcd_version(struct usher *usher);
 /* Fills facts.log, if the local etcd version could fail on an old WAL. */
@@ -70,5 +74,8 @@ void observe_health(const struct usher *usher, struct quorum_health *out);
 /* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
  * (observe_peer_traffic.c). */
 void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
+
+/* Reads what the member at `address` reports about its connection to member `id`. */
+struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *address, struct member_id id);
 
 #endif

@@ -8,6 +8,16 @@
 #include "usher/core/join/plan.h"
 #include "usher/settings/settings.h"
 
+enum { PLAN_PATH_BYTES = PATH_BYTES + 32 };
+
+/* These access one file in the plan directory. `name` has at most 30 characters. */
+const char *plan_dir_path(const struct settings *settings, const char *name, char out[PLAN_PATH_BYTES]);
+/* Returns false and stores "" if the file is absent, unreadable or too large for `out`. */
+bool plan_dir_read_text(const struct settings *settings, const char *name, char *out, size_t out_bytes);
+USHER_MUST_CHECK bool plan_dir_write(const struct settings *settings, const char *name, const char *text,
+                                     size_t length_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool plan_dir_remove(const struct settings *settings, const char *name, struct usher_error *err);
+
 /* Writes the plan. Unchanged files are not rewritten, since the launcher watches `launch`. Fails without writing if a
  * value contains a line break. */
 USHER_MUST_CHECK bool plan_write(const struct settings *settings, const struct plan *plan, struct usher_error *err);

@@ -14,7 +14,7 @@ json_t *question_fields(const struct settings *settings, const struct join_decis
 
 /* Writes question.json in the plan directory, or removes it if the decision offers no permit. Does nothing while the
  * question stays the same. A failure is logged, and tried again at the next call. */
-void question_publish(struct usher *usher, const struct join_decision *decision, const char *message);
+void question_publish(struct usher *usher, const struct join_decision *decision, const struct message *message);
 void question_withdraw(struct usher *usher);
 
 /* Reads question.json. TEXT_FILE_ABSENT means that no approval is pending. */

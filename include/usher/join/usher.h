@@ -17,7 +17,7 @@ struct usher_counters {
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
 
-enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900, LEARNER_GONE_KEPT_MS = 30 * 1000 };
+enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900 };
 
 /* Another pod's learner, which counts against etcd's learner limit, and when it was first seen. */
 struct learner_watch {
@@ -45,7 +45,7 @@ struct usher {
     struct state_file state_file; /* usher.json */
     enum state_file_result state_file_status;
     struct join_facts facts; /* points into the view, the record and the member state above */
-    struct permit_list file_permits;
+
     struct connectivity_watch gauge;
     char place_detail[PATH_BYTES];
     struct usher_error wal_problem, record_problem, state_file_problem;
@@ -72,8 +72,8 @@ struct usher {
     /* number of learners when etcd last refused our ADD for its learner limit; 0 = it did not */
     size_t learners_refused;
     int64_t learners_refused_at_ms;
-    bool is_unhealthy; /* etcd refused our last ADD because a voter is unavailable */
-    char away[768];    /* describes the unavailable voters; "" = not checked yet */
+    bool is_unhealthy;   /* etcd refused our last ADD because a voter is unavailable */
+    struct message away; /* describes the unavailable voters; "" = not checked yet */
     int64_t unavailable_checked_at_ms;
     unsigned attempts; /* consecutive refusals by etcd, for the backoff */
 
@@ -86,10 +86,10 @@ struct usher {
     struct member_id added;    /* the member that this process added, which SIGTERM may remove again */
     /* It was added as the second voter: the cluster has no quorum, and clients wait, until its etcd runs. */
     bool is_awaited;
-    bool has_plan;
+
     char question[PERMIT_NAME_BYTES + 32]; /* identifies what question.json holds (question.h); "" = unknown */
     struct usher_counters counters;
-    char message[2048]; /* of the last decision */
+    struct message message; /* of the last decision */
 };
 
 /* Initializes `usher`, which must come zeroed from calloc: most of its 300 KiB is never written, and so uses no memory.
@@ -104,7 +104,10 @@ void usher_warn(const struct usher *usher, enum reason reason, const char *event
 
 /* Updates other_learner after a poll. `ours` is ignored. */
 void usher_watch_learner(struct usher *usher, struct member_id ours);
-/* Returns for how long the consecutive probes of wait_details_gone_learner() have found no listener at that learner's
+/* Returns that learner if its peer URLs have refused connections, or not resolved, for two minutes. Otherwise returns
+ * 0, because copying a large database also takes long. Probes every 10 s. */
+struct member_id usher_probe_learner(struct usher *usher);
+/* Returns for how long the consecutive probes of usher_probe_learner() have found no listener at that learner's
  * peer URLs; 0 if something listens, or there was no recent probe. */
 int64_t usher_learner_gone_ms(const struct usher *usher);
 /* Describes that learner: its ID, its slot or name, its URL, its state and for how long it has been seen. "" if there

@@ -13,7 +13,7 @@ enum plan_state {
     PLAN_REFUSED, /* launch: state=refused an operator must decide */
 };
 
-enum { INITIAL_CLUSTER_BYTES = 32 * 1024 };
+enum { INITIAL_CLUSTER_BYTES = 32 * 1024, PLAN_MESSAGE_BYTES = 2048 };
 
 /* The file `launch` has KEY=VALUE lines in this order. There is no quoting: values contain no newline, and a reader
  * splits at the first '='.
@@ -44,7 +44,7 @@ enum { INITIAL_CLUSTER_BYTES = 32 * 1024 };
 struct plan {
     enum plan_state state;
     const char *reason; /* static text */
-    char message[2048];
+    char message[PLAN_MESSAGE_BYTES];
     bool is_new; /* initial-cluster-state=new */
     char initial_cluster[INITIAL_CLUSTER_BYTES];
     char token[NAME_BYTES + 48];
