@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "usher/core/cluster/retry_schedule.h"
-#include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
 #include "usher/join/wait_details.h"

@@ -7,7 +7,7 @@
 #include "usher/core/join/initial_cluster.h"
 #include "usher/core/join/restore_objection.h"
 #include "usher/disk/data_dir.h"
-#include "usher/join/apply_parts.h"
+#include "usher/join/apply.h"
 #include "usher/join/plan.h"
 
 static void plan_done(struct plan **plan) { free(*plan); }

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "usher/join/observe.h"
-#include "usher/join/observe_version.h"
 #include "usher/join/plan.h"
 #include "usher/util/certificate.h"
 

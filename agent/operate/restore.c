@@ -14,7 +14,7 @@
 #include "result_line.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/disk/snapshot_file.h"
-#include "usher/join/apply_parts.h"
+#include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/util/text_parts.h"
 

@@ -6,7 +6,7 @@
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/sidecar/member_owner.h"
-#include "usher/join/apply_parts.h"
+#include "usher/join/apply.h"
 #include "usher/join/observe.h"
 
 /* PAUSE_AFTER_MS: where the other site's cluster serves already, the members find it within this time. */

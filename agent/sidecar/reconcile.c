@@ -10,7 +10,6 @@
 #include "usher/core/sidecar/record_verdict.h"
 #include "usher/disk/data_dir.h"
 #include "usher/join/apply.h"
-#include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/sidecar/task.h"

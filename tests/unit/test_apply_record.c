@@ -15,7 +15,6 @@
 #include "scratch.h"
 #include "usher/disk/state_file.h"
 #include "usher/join/apply.h"
-#include "usher/join/apply_parts.h"
 
 static struct fake_world fake;
 static struct usher usher;

@@ -12,7 +12,6 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/join/observe.h"
-#include "usher/join/observe_version.h"
 
 static struct fake_world fake;
 static struct usher usher;

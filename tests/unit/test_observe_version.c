@@ -11,7 +11,7 @@
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
-#include "usher/join/observe_version.h"
+#include "usher/join/observe.h"
 
 static struct fake_world fake;
 static struct usher usher;

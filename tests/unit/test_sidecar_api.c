@@ -11,7 +11,6 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/join/apply.h"
-#include "usher/join/apply_parts.h"
 #include "usher/join/join_loop.h"
 #include "usher/join/observe.h"
 

@@ -11,7 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/join/apply_parts.h"
+#include "usher/join/apply.h"
 #include "usher/join/join_loop.h"
 #include "usher/util/text_file.h"
 

@@ -27,11 +27,11 @@ USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision
  * learner. Best effort; returns true if no such member is left. */
 bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
-/* Writes usher->notes to usher.json, with our slot and namespace filled in. */
+/* Writes usher->state_file to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
 
-/* Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->notes. Does not write
- * the file. */
+/* Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->state_file. Does not
+ * write the file. */
 void apply_state_set_members(struct usher *usher, struct member_id ours);
 
 /* ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
@@ -52,5 +52,28 @@ USHER_MUST_CHECK bool apply_record_snapshot(struct usher *usher, const struct ta
 /* Notes in the record that our volume is empty while the recorded cluster is unavailable, so that the last pod to start
  * can tell that no data is left. */
 USHER_MUST_CHECK bool apply_record_empty(struct usher *usher, struct usher_error *err);
+
+/* -- The steps from which apply.c builds a decision. Calls go one way only: apply.c, apply_record.c, apply_plan.c; all
+ * three call apply_state.c. -- */
+
+/* Returns a copy of the record as last read, to edit. apply_record_swap() writes it by compare-and-swap; false: err
+ * says why not. */
+struct set_record *apply_record_edit(struct usher *usher);
+USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err);
+
+/* Bootstraps a cluster: saves our nonce durably on the volume, claims the set record by compare-and-swap, then writes
+ * the plan. Returns false if the record has another claim or a cluster ID, which the next observation shows. */
+USHER_MUST_CHECK bool apply_bootstrap(struct usher *usher, const struct join_decision *decision,
+                                      struct usher_error *err);
+/* Lets the launcher run a bootstrap plan again, which it otherwise does only once. Call it only right after a decision
+ * has confirmed that plan. */
+USHER_MUST_CHECK bool apply_rearm_bootstrap(struct usher *usher, struct usher_error *err);
+/* Applies a forget= permit: removes the permit and clears the record in one compare-and-swap. */
+USHER_MUST_CHECK bool apply_forget(struct usher *usher, const struct permit *permit, struct usher_error *err);
+/* Removes a permit from its source: the record (by compare-and-swap) or the file usher-permit. */
+USHER_MUST_CHECK bool apply_drop_permit(struct usher *usher, const struct permit *permit, struct usher_error *err);
+/* Writes a plan that keeps etcd from starting. `state` must not be START. */
+USHER_MUST_CHECK bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
+                                 struct usher_error *err);
 
 #endif

@@ -17,6 +17,9 @@ enum {
     CLAIMS_READ_MS = 10 * 1000, /* one sequential call for each pod of the set, once in a cluster's lifetime */
     HEALTH_POLL_MS = 1000,
     REACHABILITY_MS = 1000,
+    VERSIONS_POLL_MS = 1000,
+    VERSIONS_CACHED_MS = 10 * 1000,
+    LOG_READ_MS = 1000,
     REFUSAL_KEPT_MS = 60 * 1000 /* then the add is retried: --max-learners may have changed */
 };
 
@@ -36,7 +39,7 @@ void observe_etcd_version(struct usher *usher);
 void observe_log(struct usher *usher);
 /* Fills facts.has_v2_keys, if the local etcd version would fail on v2 keys. */
 void observe_v2_keys(struct usher *usher);
-/* Fills facts.founding, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
+/* Fills facts.bootstrap, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
 void observe_bootstrap(struct usher *usher);
 /* Fills facts.restore, if the facts so far say that this pod bootstraps from a snapshot. Starts the download and
  * reports its progress (observe_restore.c). */
@@ -47,9 +50,9 @@ void observe_quota(struct usher *usher);
 void observe_reachability(struct usher *usher);
 /* The first part of that, run unconditionally: probes the reachability of each peer URL. */
 void observe_reach(struct usher *usher, struct deadline deadline);
-/* Fills facts.etcd_starts, if the other facts say that this pod is about to be added (observe_trial.c). */
+/* Fills facts.etcd_starts, if the other facts say that this pod is about to be added (observe_before_add.c). */
 void observe_trial(struct usher *usher);
-/* Fills facts.voters_in_sync, if the other facts say that this pod is added as a voter (observe_sync.c). */
+/* Fills facts.voters_in_sync, if the other facts say that this pod is added as a voter (observe_before_add.c). */
 void observe_sync(struct usher *usher);
 /* Fills facts.here with the listed members that have our peer URL under another spelling. Resolves names only if no URL
  * matches exactly. */
@@ -72,10 +75,19 @@ void observe_add_known_addresses(const struct usher *usher, struct poll_request 
 /* Determines which listed members are healthy, for the quorum rule. Queries those that the poll missed, in parallel. */
 void observe_health(const struct usher *usher, struct quorum_health *out);
 /* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
- * (observe_peer_traffic.c). */
+ * (observe_health.c). */
 void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
 
 /* Reads what the member at `address` reports about its connection to member `id`. */
 struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *address, struct member_id id);
+
+/* The launcher, which runs in etcd's container, writes etcd's version here as one line. It is more reliable than an
+ * image tag. */
+#define ETCD_VERSION_FILE "etcd-version"
+
+/* Call this after each poll. Caches the reported versions, and copies the known ones into the view's member list. With
+ * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_CACHED_MS. With data it
+ * sends no requests. */
+void observe_member_versions(struct usher *usher);
 
 #endif

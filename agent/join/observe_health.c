@@ -1,6 +1,7 @@
 /* A member's client URL may be unreachable from here: old machines advertise localhost, and other networks use their
  * own names. Such a member may still be healthy. The leader knows, because it receives traffic from every running
  * member many times a second. */
+#include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 
 enum { TRAFFIC_MS = 1000, TRAFFIC_EVERY_MS = 50, INCREASES_MIN = 2 };
@@ -59,4 +60,29 @@ void observe_peer_traffic(const struct usher *usher, struct quorum_health *healt
     for (size_t i = 0; address != NULL && i < list->count; i++)
         if (!health->is_healthy[i] && !list->members[i].is_learner && member_is_started(&list->members[i]))
             health->is_healthy[i] = has_peer_traffic(usher, address, list->members[i].id);
+}
+
+/* A member is healthy if it responded to the poll, or responds with its own ID to a status request at its client
+ * URLs. */
+void observe_health(const struct usher *usher, struct quorum_health *out)
+{
+    const struct member_list *list = &usher->view.list;
+    struct member_answers answers;
+    bool wanted[MEMBERS_MAX] = {false}, is_whole = true;
+
+    quorum_health_from_view(&usher->view, out);
+    if (usher->view.live != LIVE_REACHABLE)
+        return;
+    for (size_t i = 0; i < list->count; i++) {
+        wanted[i] = !out->is_healthy[i] && member_is_started(&list->members[i]);
+        is_whole &= !wanted[i];
+    }
+    if (is_whole)
+        return;
+    ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
+    for (size_t i = 0; i < list->count; i++)
+        out->is_healthy[i] |= answers.address[i] != NULL &&
+                              cluster_id_equals(answers.status[i].cluster, usher->view.cluster) &&
+                              member_id_is_known(answers.status[i].leader);
+    observe_peer_traffic(usher, out);
 }

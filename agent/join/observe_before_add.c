@@ -1,11 +1,12 @@
-/* Checks that the local etcd can start, by asking the launcher for a trial start. Runs only when this pod is about to
- * be added. */
+/* Collects the facts that are needed only when this pod is about to be added: the quota of the local etcd, whether it
+ * can start (the launcher makes a trial start), and whether the voters are in sync. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/join/trial_protocol.h"
+#include "usher/join/ask_members.h"
 #include "usher/join/exit_log.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
@@ -16,6 +17,20 @@ enum {
     WAIT_MS = 1000,
     STEP_MS = 20
 };
+
+void observe_quota(struct usher *usher)
+{
+    const struct world *world = usher->world;
+    struct join_facts *facts = &usher->facts;
+    struct etcd_flags flags = {0};
+
+    /* A pod's command line and a process's environment never change, so one successful read is enough. */
+    if (facts->quota_bytes != 0 || usher->has_launcher || join_decide(facts).action != JOIN_ADD)
+        return;
+    world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
+    facts->quota_bytes = etcd_flags_quota(&flags);
+    usher->has_launcher = flags.has_launcher;
+}
 
 static bool read_verdict(struct usher *usher)
 {
@@ -104,4 +119,32 @@ void observe_trial(struct usher *usher)
     facts->etcd_is_tried = launcher_is_expected(usher, now_ms - usher->trial_since_ms);
     if (facts->etcd_is_tried && was_asked)
         wait_for_verdict(usher);
+}
+
+enum { FEW_ENTRIES = 1000 }; /* tolerated lag: clients keep writing during the parallel queries */
+
+/* Without learner support we vote as soon as we are added, so count the voters that are in sync. All of them are
+ * queried here, because a poll stops at the first linearizable read. */
+void observe_sync(struct usher *usher)
+{
+    const struct member_list *list = &usher->view.list;
+    struct join_facts *facts = &usher->facts;
+    struct member_answers answers;
+    bool wanted[MEMBERS_MAX] = {false};
+    uint64_t most = 0;
+
+    if (join_decide(facts).reason != REASON_ADD_VOTER)
+        return;
+    for (size_t i = 0; i < list->count; i++)
+        wanted[i] = !list->members[i].is_learner;
+    ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
+    for (size_t i = 0; i < list->count; i++)
+        if (answers.address[i] != NULL && answers.status[i].raft_applied_index > most)
+            most = answers.status[i].raft_applied_index;
+    facts->sync_is_asked = true;
+    facts->voters_in_sync = 0;
+    for (size_t i = 0; i < list->count; i++)
+        if (answers.address[i] != NULL && member_id_is_known(answers.status[i].leader) &&
+            answers.status[i].raft_applied_index + FEW_ENTRIES >= most)
+            facts->voters_in_sync++;
 }
