@@ -26,14 +26,14 @@ static enum apply_result judge_answer(struct usher *usher, const struct etcd_ans
     if (outcome == CALL_OK && cluster_id_differs(answer->cluster, usher->view.cluster))
         outcome = CALL_UNKNOWN; /* another cluster responded, so the decision was not applied to ours */
     if (outcome == CALL_OK) {
-        usher->attempts = 0;
+        usher->applied.attempts = 0;
         *out_again_in_ms = 0;
         return APPLY_DONE;
     }
     usher_error_set(err, "%s: %s", what, answer->message[0] != '\0' ? answer->message : "no response");
     *out_again_in_ms =
-        retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->clock.random(usher->world->self));
-    usher->attempts++;
+        retry_delay_ms(retry_class_of(answer), usher->applied.attempts, usher->world->clock.random(usher->world->self));
+    usher->applied.attempts++;
     return outcome == CALL_REFUSED || outcome == CALL_NOT_SENT ? APPLY_REFUSED : APPLY_AMBIGUOUS;
 }
 
@@ -49,8 +49,8 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
 {
     char text[LEARNER_TEXT_BYTES];
 
-    usher->learners_refused = member_list_learner_count(&usher->view.list);
-    usher->learners_refused_at_ms = world_now_ms(usher->world);
+    usher->applied.learners_refused = member_list_learner_count(&usher->view.list);
+    usher->applied.learners_refused_at_ms = world_now_ms(usher->world);
     usher_describe_learner(usher, text, sizeof text);
     if (text[0] == '\0')
         return;
@@ -63,18 +63,19 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
 static void describe_unavailable_voters(struct usher *usher, const char *address, struct usher_error *err)
 {
     int64_t now_ms = world_now_ms(usher->world);
-    bool is_lasting =
-        usher->waiting_for == REASON_VOTER_AWAY && now_ms - usher->waiting_since_ms >= UNAVAILABLE_AFTER_MS;
+    bool is_lasting = usher->progress.waiting_for == REASON_VOTER_AWAY &&
+                      now_ms - usher->progress.waiting_since_ms >= UNAVAILABLE_AFTER_MS;
 
     if (!is_lasting) {
-        usher->away.text[0] = '\0';
+        usher->applied.unavailable.text[0] = '\0';
         return;
     }
-    if (usher->away.text[0] == '\0' || now_ms - usher->unavailable_checked_at_ms >= UNAVAILABLE_EVERY_MS) {
-        wait_details_describe_unavailable(usher, address, &usher->away);
-        usher->unavailable_checked_at_ms = now_ms;
+    if (usher->applied.unavailable.text[0] == '\0' ||
+        now_ms - usher->applied.unavailable_checked_at_ms >= UNAVAILABLE_EVERY_MS) {
+        wait_details_describe_unavailable(usher, address, &usher->applied.unavailable);
+        usher->applied.unavailable_checked_at_ms = now_ms;
     }
-    usher_error_message(err, &usher->away);
+    usher_error_message(err, &usher->applied.unavailable);
 }
 
 /* Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
@@ -82,7 +83,7 @@ static void describe_unavailable_voters(struct usher *usher, const char *address
 static const char *choose_voter_for_add(const struct usher *usher)
 {
     const char *leader = usher_some_voter(usher, (struct member_id){0});
-    size_t rotation = usher->is_unhealthy ? usher->attempts : 0, count = 0;
+    size_t rotation = usher->applied.is_unhealthy ? usher->applied.attempts : 0, count = 0;
 
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         count += usher->view.endpoints[i].state == ENDPOINT_SERVING ? 1 : 0;
@@ -101,7 +102,7 @@ static const char *choose_voter_for_add(const struct usher *usher)
  * voter, such a read may be impossible until the local etcd runs. */
 static void take_list(struct usher *usher, const struct member_list *list)
 {
-    if (member_list_find(list, usher->added) != NULL)
+    if (member_list_find(list, usher->applied.added) != NULL)
         observe_take_list(usher, list);
 }
 
@@ -131,17 +132,17 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
         return APPLY_FAILED;
     add(usher, address, as_voter, &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
-    usher->learners_refused = 0;
-    usher->is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
+    usher->applied.learners_refused = 0;
+    usher->applied.is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
     if (result == APPLY_REFUSED && answer.refusal == REFUSAL_TOO_MANY_LEARNERS)
         note_learner_limit(usher, err);
-    if (usher->is_unhealthy)
+    if (usher->applied.is_unhealthy)
         describe_unavailable_voters(usher, address, err);
     if (result != APPLY_DONE)
         return result;
     usher->counters.adds++;
-    usher->added = answer.added;
-    usher->is_awaited = as_voter && member_list_voter_count(&usher->view.list) == 1;
+    usher->applied.added = answer.added;
+    usher->applied.is_awaited = as_voter && member_list_voter_count(&usher->view.list) == 1;
     usher->state_file.join_record.cluster = usher->view.cluster;
     usher->state_file.join_record.member = answer.added;
     usher->state_file.left.cluster = (struct cluster_id){0}; /* that data is gone; a restore can bring its ID back */
@@ -196,7 +197,7 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
     }
     world->etcd.remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_NOT_SENT)
-        usher->our_removal_at_ms = world_now_ms(world);
+        usher->applied.our_removal_at_ms = world_now_ms(world);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
         answer.outcome = CALL_OK; /* already removed, as the next poll will show */
     result = judge_answer(usher, &answer, "member remove failed", out_again_in_ms, err);
@@ -314,7 +315,7 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
         return false;
     save_state_at_start(usher);
     if (!apply_record_adopt(usher, decision->cluster, decision->target,
-                            usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL, usher->start_by,
+                            usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL, usher->observed.start_by,
                             &record_error))
         log_failure(LOG_LEVEL_WARN, &record_error, "the set record was not updated and will be retried");
     return true;
@@ -392,20 +393,20 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
     struct etcd_answer answer = {0};
     const char *address;
 
-    if (!member_id_is_known(usher->added))
+    if (!member_id_is_known(usher->applied.added))
         return true;
     observe_cluster(usher, deadline);
     if (usher->view.live != LIVE_REACHABLE)
         return usher_error_set(err, "cannot read the member list; this pod will handle its entry when it next starts");
-    ours = member_list_find(&usher->view.list, usher->added);
+    ours = member_list_find(&usher->view.list, usher->applied.added);
     if (ours == NULL)
         return true;
     if (member_is_started(ours) || !ours->is_learner)
         return usher_error_set(err,
                                "the member has started or been promoted in the meantime, so it stays in the cluster");
-    address = usher_some_voter(usher, usher->added);
+    address = usher_some_voter(usher, usher->applied.added);
     if (address == NULL)
         return usher_error_set(err, "no voter is reachable");
-    world->etcd.remove(world->self, address, usher->added, deadline, &answer);
+    world->etcd.remove(world->self, address, usher->applied.added, deadline, &answer);
     return answer.outcome == CALL_OK || usher_error_set(err, "%s", answer.message);
 }

@@ -101,8 +101,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     plan->is_new = decision->action == JOIN_FOUND;
     if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
         fill_restore(usher, plan);
-    if (usher->message.text[0] != '\0')
-        message_copy_line(&usher->message, plan->message, sizeof plan->message);
+    if (usher->progress.message.text[0] != '\0')
+        message_copy_line(&usher->progress.message, plan->message, sizeof plan->message);
     else
         snprintf(plan->message, sizeof plan->message, "%s", reason_sentence(decision->reason));
     if (usher->settings->render_config && is_for_trial(decision->reason) &&

@@ -16,7 +16,7 @@ static bool keep_unreadable(struct usher *usher, struct usher_error *err)
     if (!state_file_preserve(usher->settings->data_dir, kept, sizeof kept, err))
         return false;
     message_set(&warning, "the member state file usher.json is unreadable and is being recreated");
-    message_seen(&warning, "%s; the old file is kept as %s", usher->state_file_problem.text, kept);
+    message_seen(&warning, "%s; the old file is kept as %s", usher->observed.state_file_problem.text, kept);
     message_next(&warning, "if a newer version of etcd-usher wrote it, go back to that version");
     log_message(LOG_LEVEL_WARN, NULL, &warning);
     return true;

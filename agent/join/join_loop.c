@@ -15,10 +15,10 @@ static void write_message(struct usher *usher, const struct join_decision *decis
 {
     char whom[WAIT_DETAILS_BYTES];
     struct message_details details = {
-        .wal_problem = usher->wal_problem.text,
-        .place_detail = usher->facts.data_dir_state == DATA_DIR_GOOD ? "" : usher->place_detail,
-        .record_problem = usher->record_problem.text,
-        .state_file_problem = usher->state_file_problem.text,
+        .wal_problem = usher->observed.wal_problem.text,
+        .place_detail = usher->facts.data_dir_state == DATA_DIR_GOOD ? "" : usher->observed.data_dir_detail,
+        .record_problem = usher->observed.record_problem.text,
+        .state_file_problem = usher->observed.state_file_problem.text,
         .set_record = usher->settings->set_record,
         .data_dir = usher->settings->data_dir,
         .pod_namespace = usher->settings->pod_namespace,
@@ -30,7 +30,7 @@ static void write_message(struct usher *usher, const struct join_decision *decis
         details.gone_learner = usher_probe_learner(usher);
     if (join_needs_restore(&usher->facts, decision))
         details.restore_advice = restore_advice(usher);
-    message_for_join(&usher->facts, decision, &details, &usher->message);
+    message_for_join(&usher->facts, decision, &details, &usher->progress.message);
 }
 
 /* Saves the facts for `etcd-usher explain`, once per decision. Best effort: nothing else depends on them. */
@@ -39,9 +39,9 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
     struct usher_error err = {0};
 
     /* With KEEP, etcd is running, so nothing was observed. */
-    if (usher->facts_saved_for == decision->reason || decision->action == JOIN_KEEP)
+    if (usher->progress.facts_saved_for == decision->reason || decision->action == JOIN_KEEP)
         return;
-    usher->facts_saved_for = decision->reason;
+    usher->progress.facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
         log_failure(LOG_LEVEL_WARN, &err,
                     "cannot save the facts of this decision for `etcd-usher explain`; continuing without them");
@@ -57,9 +57,9 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
                         decision->reason == REASON_NOBODY_CALLS || decision->reason == REASON_ETCD_IS_TRIED;
 
     if (!is_observing)
-        usher->observing_since_ms = -1;
-    else if (usher->observing_since_ms < 0)
-        usher->observing_since_ms = world_now_ms(usher->world);
+        usher->progress.observing_since_ms = -1;
+    else if (usher->progress.observing_since_ms < 0)
+        usher->progress.observing_since_ms = world_now_ms(usher->world);
 }
 
 /* The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
@@ -82,17 +82,17 @@ static void log_decision(struct usher *usher, const struct join_decision *decisi
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
     bool has_permit = decision->would_help.kind != PERMIT_UNKNOWN;
-    struct message line = usher->message;
+    struct message line = usher->progress.message;
 
-    if (usher->last_logged == decision->reason && (usher->last_logged_had_permit || !has_permit))
+    if (usher->progress.last_logged == decision->reason && (usher->progress.last_logged_had_permit || !has_permit))
         return;
-    usher->last_logged = decision->reason;
-    usher->last_logged_had_permit = has_permit;
+    usher->progress.last_logged = decision->reason;
+    usher->progress.last_logged_had_permit = has_permit;
     message_prepend(&line, "%s: ", join_action_name(decision->action));
     /* `init` exits after a refusal, and then only its log can tell `kubectl usher approve` the question. */
     log_message_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), &line);
     if (decision->action == JOIN_REFUSE)
-        usher_event(usher, true, "JoinRefused", usher->message.text);
+        usher_event(usher, true, "JoinRefused", usher->progress.message.text);
     if (decision->action == JOIN_START)
         warn_of_bootstrap_once(&usher->settings->join);
 }
@@ -101,29 +101,29 @@ static void log_decision(struct usher *usher, const struct join_decision *decisi
 static void log_wait(struct usher *usher, enum reason reason)
 {
     int64_t now_ms = world_now_ms(usher->world);
-    struct message line = usher->message;
+    struct message line = usher->progress.message;
 
     usher->counters.waits++;
-    usher->last_logged = REASON_UNKNOWN;
-    if (usher->waiting_for != reason) {
-        usher->waiting_for = reason;
-        usher->waiting_since_ms = now_ms;
-    } else if (now_ms - usher->last_wait_line_ms < WAIT_LINE_EVERY_MS) {
+    usher->progress.last_logged = REASON_UNKNOWN;
+    if (usher->progress.waiting_for != reason) {
+        usher->progress.waiting_for = reason;
+        usher->progress.waiting_since_ms = now_ms;
+    } else if (now_ms - usher->progress.last_wait_line_ms < WAIT_LINE_EVERY_MS) {
         return;
     }
-    usher->last_wait_line_ms = now_ms;
-    message_prepend(&line, "waiting for %lld s: ", (long long)((now_ms - usher->waiting_since_ms) / 1000));
+    usher->progress.last_wait_line_ms = now_ms;
+    message_prepend(&line, "waiting for %lld s: ", (long long)((now_ms - usher->progress.waiting_since_ms) / 1000));
     log_message(LOG_LEVEL_INFO, reason_name(reason), &line);
 }
 
 /* Reports a failed call as the current wait, which is also the message for a timeout. */
 static void log_failed_call(struct usher *usher, enum reason reason, const struct usher_error *err)
 {
-    enum reason last_logged = usher->last_logged;
+    enum reason last_logged = usher->progress.last_logged;
 
-    usher->message = err->message;
+    usher->progress.message = err->message;
     log_wait(usher, reason);
-    usher->last_logged = last_logged; /* do not log the same decision again */
+    usher->progress.last_logged = last_logged; /* do not log the same decision again */
 }
 
 static bool settle_call(struct usher *usher, enum apply_result result, const struct join_decision *decision,
@@ -131,9 +131,9 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
 {
     if (result == APPLY_AMBIGUOUS)
         log_failed_call(usher, REASON_CALL_AMBIGUOUS, err);
-    else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->learners_refused > 0)
+    else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->applied.learners_refused > 0)
         log_failed_call(usher, REASON_LEARNER_BEFORE_US, err); /* the reason of the next decisions too */
-    else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->is_unhealthy)
+    else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->applied.is_unhealthy)
         log_failed_call(usher, REASON_VOTER_AWAY, err);
     else if (result != APPLY_DONE)
         log_failed_call(usher, decision->reason, err);
@@ -150,12 +150,13 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
     turn.decision = join_decide(&usher->facts);
     update_observation_timer(usher, &turn.decision);
     write_message(usher, &turn.decision);
-    question_publish(usher, &turn.decision, &usher->message);
+    question_publish(usher, &turn.decision, &usher->progress.message);
     is_step = join_action_mutates(turn.decision.action) && turn.decision.action != JOIN_FOUND;
     if (!is_step)
         save_facts(usher, &turn.decision);
     is_wait = turn.decision.action == JOIN_WAIT;
-    usher->is_held = is_wait || turn.decision.action == JOIN_REFUSE || turn.decision.action == JOIN_HOLD_REMOVED;
+    usher->progress.is_held =
+        is_wait || turn.decision.action == JOIN_REFUSE || turn.decision.action == JOIN_HOLD_REMOVED;
     if (!is_wait)
         log_decision(usher, &turn.decision);
     else
@@ -166,7 +167,7 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
     if (!settle_call(usher, result, &turn.decision, err))
         return false;
     if (!is_wait && result == APPLY_DONE)
-        usher->waiting_for = REASON_UNKNOWN;
+        usher->progress.waiting_for = REASON_UNKNOWN;
     turn.is_refused = turn.decision.action == JOIN_REFUSE;
     turn.is_finished =
         result == APPLY_DONE && (turn.decision.action == JOIN_START || turn.decision.action == JOIN_START_JOINING ||
@@ -177,6 +178,10 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
     *out_iteration = turn;
     return true;
 }
+
+void join_end_wait(struct usher *usher) { usher->progress.waiting_for = REASON_UNKNOWN; }
+
+void join_clear_message(struct usher *usher) { message_set(&usher->progress.message, "%s", ""); }
 
 static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
 {
@@ -211,13 +216,13 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
         else if (turn.is_finished)
             return USHER_EXIT_DONE;
         else if (turn.is_refused) {
-            usher_error_message(err, &usher->message);
+            usher_error_message(err, &usher->progress.message);
             return USHER_EXIT_REFUSED;
         }
         if (world->clock.is_stopping(world->self))
             return stopped(usher, err);
         if (deadline_is_over(deadline)) {
-            usher_error_message(err, &usher->message);
+            usher_error_message(err, &usher->progress.message);
             usher_error_wrap(err, "timed out waiting");
             return USHER_EXIT_TIMEOUT;
         }

@@ -25,11 +25,11 @@ void observe_quota(struct usher *usher)
     struct etcd_flags flags = {0};
 
     /* A pod's command line and a process's environment never change, so one successful read is enough. */
-    if (facts->quota_bytes != 0 || usher->has_launcher || join_decide(facts).action != JOIN_ADD)
+    if (facts->quota_bytes != 0 || usher->observed.has_launcher || join_decide(facts).action != JOIN_ADD)
         return;
     world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
     facts->quota_bytes = etcd_flags_quota(&flags);
-    usher->has_launcher = flags.has_launcher;
+    usher->observed.has_launcher = flags.has_launcher;
 }
 
 static bool read_verdict(struct usher *usher)
@@ -45,7 +45,7 @@ static bool read_verdict(struct usher *usher)
                                                                      : TRI_UNKNOWN;
     if (usher->facts.etcd_starts == TRI_NO) {
         exit_log_parse_line(log_line_text, last_error);
-        snprintf(usher->etcd_error, sizeof usher->etcd_error, "%.600s%s", last_error,
+        snprintf(usher->observed.etcd_error, sizeof usher->observed.etcd_error, "%.600s%s", last_error,
                  usher->settings->with_init
                      ? ""
                      : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
@@ -64,7 +64,7 @@ static void judge_own_variables(struct usher *usher)
         if (!etcd_variable_overrides_plan(*variable))
             continue;
         usher->facts.etcd_starts = TRI_NO;
-        snprintf(usher->etcd_error, sizeof usher->etcd_error,
+        snprintf(usher->observed.etcd_error, sizeof usher->observed.etcd_error,
                  "%.*s is set: etcd would bootstrap or discover a cluster in conflict with the start plan",
                  (int)strcspn(*variable, "="), *variable);
     }
@@ -72,14 +72,14 @@ static void judge_own_variables(struct usher *usher)
         etcd_config_is_planned(config, usher->settings->plan_dir))
         return;
     usher->facts.etcd_starts = TRI_NO;
-    snprintf(usher->etcd_error, sizeof usher->etcd_error,
+    snprintf(usher->observed.etcd_error, sizeof usher->observed.etcd_error,
              "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables", config);
 }
 
 /* A native sidecar starts before etcd's container, which the kubelet starts once any plan exists. */
 static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
 {
-    return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
+    return usher->settings->with_init && (usher->observed.has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
 }
 
 /* Polls in short steps, so that the join is delayed no longer than the trial takes. The next iteration reads the
@@ -99,12 +99,12 @@ void observe_trial(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
     int64_t now_ms = world_now_ms(usher->world);
-    bool was_asked = usher->trial_since_ms >= 0, was_tried;
+    bool was_asked = usher->observed.trial_since_ms >= 0, was_tried;
     struct join_decision decision = join_decide(facts);
     char path[PLAN_PATH_BYTES];
 
     if (decision.action != JOIN_ADD && decision.reason != REASON_REPLACE_LOST) {
-        usher->trial_since_ms = -1;
+        usher->observed.trial_since_ms = -1;
         if (decision.action == JOIN_START_JOINING) /* settings may change before the next join */
             (void)unlink(plan_dir_path(usher->settings, ETCD_TRIAL_FILE, path));
         return;
@@ -115,8 +115,8 @@ void observe_trial(struct usher *usher)
     if (was_tried || facts->etcd_starts == TRI_NO)
         return;
     if (!was_asked)
-        usher->trial_since_ms = now_ms;
-    facts->etcd_is_tried = launcher_is_expected(usher, now_ms - usher->trial_since_ms);
+        usher->observed.trial_since_ms = now_ms;
+    facts->etcd_is_tried = launcher_is_expected(usher, now_ms - usher->observed.trial_since_ms);
     if (facts->etcd_is_tried && was_asked)
         wait_for_verdict(usher);
 }

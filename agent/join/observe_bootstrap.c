@@ -102,18 +102,19 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
 {
     const struct record_store *store = &usher->record_store;
 
-    out->ours_is_published = usher->reader[0] != '\0';
+    out->ours_is_published = usher->observed.reader[0] != '\0';
     if (store->readers == NULL || !bootstrap_may_claim(&usher->facts)) {
-        usher->reader[0] = '\0';
+        usher->observed.reader[0] = '\0';
         return NULL;
     }
     if (!out->ours_is_published)
-        snprintf(usher->reader, sizeof usher->reader, "%016llx",
+        snprintf(usher->observed.reader, sizeof usher->observed.reader, "%016llx",
                  (unsigned long long)usher->world->clock.random(usher->world->self));
-    if (store->readers(store->self, usher->reader, deadline_in_ms(RECORD_READ_MS), out->ids, &usher->record_problem))
+    if (store->readers(store->self, usher->observed.reader, deadline_in_ms(RECORD_READ_MS), out->ids,
+                       &usher->observed.record_problem))
         return out;
     usher->record = (struct set_record){.state = RECORD_UNREADABLE};
-    usher->reader[0] = '\0';
+    usher->observed.reader[0] = '\0';
     return NULL;
 }
 
@@ -130,7 +131,7 @@ static void evaluate_other_agents(struct usher *usher, bool is_unclear, const ch
     facts->bootstrap =
         bootstrap_peers_evaluate(facts, neighbours, register_as_reader(usher, &readers), before_us, count);
     check_older_volumes(usher, neighbours);
-    usher->stands_first =
+    usher->observed.is_first_endpoint =
         facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }
 
@@ -146,7 +147,8 @@ void observe_bootstrap(struct usher *usher)
         !would_bootstrap(facts))
         return;
     count = find_before_us(usher, before_us);
-    usher->stands_first = count == 0 ? TRI_YES : TRI_NO; /* also during a wait: another bootstrap candidate needs it */
+    usher->observed.is_first_endpoint =
+        count == 0 ? TRI_YES : TRI_NO; /* also during a wait: another bootstrap candidate needs it */
     if (is_unclear || would_bootstrap(facts))
         evaluate_other_agents(usher, is_unclear, before_us, count);
     else

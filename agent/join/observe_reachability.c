@@ -120,7 +120,8 @@ void observe_here(struct usher *usher)
 
     usher->facts.here = (struct members_here){0};
     if (has_list && may_be_here && !is_exact_match)
-        places = resolve_peer_urls(usher, list, deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
+        places =
+            resolve_peer_urls(usher, list, deadline_earlier(usher->observed.start_by, deadline_in_ms(REACHABILITY_MS)));
     if (places != NULL)
         usher->facts.here = url_find_here(ours, list, places);
     if (usher->facts.here.count > 0 && entry == NULL && peer_port_has_listener(usher))
@@ -168,15 +169,15 @@ void observe_reachability(struct usher *usher)
         facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
     observe_peer_dials(usher, &decision);
     if (decision.action != JOIN_ADD) {
-        usher->probing_since_ms = -1;
+        usher->observed.probing_since_ms = -1;
         return;
     }
     /* Existing data must start by its own deadline. */
-    observe_reach(usher, deadline_earlier(usher->start_by, deadline_in_ms(REACHABILITY_MS)));
+    observe_reach(usher, deadline_earlier(usher->observed.start_by, deadline_in_ms(REACHABILITY_MS)));
     now_ms = world_now_ms(usher->world);
-    if (usher->probing_since_ms < 0)
-        usher->probing_since_ms = now_ms;
-    facts->ways.asked_for_ms = now_ms - usher->probing_since_ms;
+    if (usher->observed.probing_since_ms < 0)
+        usher->observed.probing_since_ms = now_ms;
+    facts->ways.asked_for_ms = now_ms - usher->observed.probing_since_ms;
     if (join_decide(facts).action != JOIN_ADD)
         return;
     facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));

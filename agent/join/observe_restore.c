@@ -143,7 +143,7 @@ void observe_restored_cluster(struct usher *usher)
     facts->restored.cluster = (struct cluster_id){0};
     facts->is_cluster_restored = usher->record.state == RECORD_UNREADABLE && cluster_view_was_restored(&usher->view);
     facts->is_record_denied =
-        usher->record.state == RECORD_UNREADABLE && usher->record_problem.exit == USHER_EXIT_REFUSED;
+        usher->record.state == RECORD_UNREADABLE && usher->observed.record_problem.exit == USHER_EXIT_REFUSED;
     if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING &&
         restore_request_joins(&usher->record.restore))
         find_successor(usher, usher->record.cluster);
@@ -156,13 +156,13 @@ static void describe_snapshot(struct usher *usher)
 {
     char last_error[EXIT_LOG_BYTES];
 
-    restore_describe_objection(&usher->facts, usher->restore_status, sizeof usher->restore_status);
-    if (usher->restore_status[0] != '\0')
+    restore_describe_objection(&usher->facts, usher->observed.restore_status, sizeof usher->observed.restore_status);
+    if (usher->observed.restore_status[0] != '\0')
         return;
     exit_log_read(usher->settings, last_error);
     if (last_error[0] != '\0')
-        snprintf(usher->restore_status, sizeof usher->restore_status, "the last restore attempt failed: %.600s",
-                 last_error);
+        snprintf(usher->observed.restore_status, sizeof usher->observed.restore_status,
+                 "the last restore attempt failed: %.600s", last_error);
 }
 
 static void observe_staged(struct usher *usher)
@@ -212,7 +212,7 @@ static void observe_configured(struct usher *usher)
                                                           : RESTORE_FAILED;
         describe_snapshot(usher);
     } else {
-        facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->restore_status);
+        facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->observed.restore_status);
     }
     if (join_decide(facts).reason == REASON_RESTORE_BEGINS)
         facts->others_may_run = others_may_run(usher);
@@ -222,7 +222,7 @@ void observe_restore(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
 
-    usher->restore_status[0] = '\0';
+    usher->observed.restore_status[0] = '\0';
     facts->snapshot = (struct snapshot_file){0};
     if (join_bootstraps_restore(facts))
         observe_staged(usher);

@@ -195,7 +195,7 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     if (newest == NULL || survey->volumes.has_quorum)
         return;
     restore_describe_source(newest, source, sizeof source);
-    bounded_text_init(&text, sizeof usher->advice - 1);
+    bounded_text_init(&text, sizeof usher->advice.text - 1);
     bounded_text_printf(&text, "the newest known data is %s", source);
     if (unknown > 0)
         bounded_text_printf(&text, "; %zu volume%s not reported, and may be newer", unknown,
@@ -203,7 +203,7 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     bounded_text_add_c(&text, ". If the missing members cannot be brought back, run ");
     restore_add_command(&text, usher->settings, newest);
     if (!text.overflowed) /* half a command is worse than none */
-        snprintf(usher->advice, sizeof usher->advice, "%s", bounded_text_c(&text));
+        snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
@@ -217,14 +217,14 @@ static bool write_advice_to_join(struct usher *usher, const struct asked_volumes
         at++;
     if (at == asked->count)
         return false;
-    bounded_text_init(&text, sizeof usher->advice - 1);
+    bounded_text_init(&text, sizeof usher->advice.text - 1);
     bounded_text_printf(&text,
                         "a restore at another site (%s) has replaced this cluster. To archive the data here and join "
                         "the new one, run %s",
                         asked->urls[at],
                         uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
     end_command(&text, usher->settings);
-    snprintf(usher->advice, sizeof usher->advice, "%s", text.overflowed ? "" : bounded_text_c(&text));
+    snprintf(usher->advice.text, sizeof usher->advice.text, "%s", text.overflowed ? "" : bounded_text_c(&text));
     bounded_text_done(&text);
     return true;
 }
@@ -236,10 +236,10 @@ const char *restore_advice(struct usher *usher)
 
     if (usher->record.state != RECORD_CLUSTER)
         return "";
-    if (now_ms < usher->advice_again_at_ms)
-        return usher->advice;
-    usher->advice_again_at_ms = now_ms + ASK_EVERY_MS;
-    usher->advice[0] = '\0';
+    if (now_ms < usher->advice.again_at_ms)
+        return usher->advice.text;
+    usher->advice.again_at_ms = now_ms + ASK_EVERY_MS;
+    usher->advice.text[0] = '\0';
     survey = calloc(1, sizeof *survey);
     if (survey != NULL) {
         observe_volumes(usher, &survey->asked);
@@ -249,7 +249,7 @@ const char *restore_advice(struct usher *usher)
             write_advice(usher, survey);
     }
     free(survey);
-    return usher->advice;
+    return usher->advice.text;
 }
 
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms)

@@ -15,11 +15,12 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
     if (store_or_null != NULL)
         usher->record_store = *store_or_null;
     usher->record.state = store_or_null == NULL ? RECORD_NOT_CONFIGURED : RECORD_UNKNOWN;
-    peer_connectivity_reset(&usher->gauge);
-    usher->start_by = deadline_never();
-    usher->record_read_at_ms = -1;
-    usher->probing_since_ms = usher->trial_since_ms = usher->observing_since_ms = usher->record_unread_since_ms =
-        usher->our_removal_at_ms = usher->last_wait_line_ms = -1;
+    peer_connectivity_reset(&usher->observed.connectivity);
+    usher->observed.start_by = deadline_never();
+    usher->observed.record_read_at_ms = -1;
+    usher->observed.record_unread_since_ms = usher->observed.probing_since_ms = usher->observed.trial_since_ms = -1;
+    usher->applied.our_removal_at_ms = -1;
+    usher->progress.observing_since_ms = usher->progress.last_wait_line_ms = -1;
 }
 
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const char *message)

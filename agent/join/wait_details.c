@@ -91,13 +91,13 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
                  (long long)(join_expected_db_bytes(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
         break;
     case REASON_ETCD_CANNOT_START:
-        snprintf(out, out_bytes, "%s", usher->etcd_error);
+        snprintf(out, out_bytes, "%s", usher->observed.etcd_error);
         break;
     case REASON_FOUND_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:
     case REASON_SNAPSHOT_TOO_NEW:
-        snprintf(out, out_bytes, "%s", usher->restore_status);
+        snprintf(out, out_bytes, "%s", usher->observed.restore_status);
         break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:

@@ -212,8 +212,9 @@ static void write_disk(struct writer *to)
 {
     const struct usher *usher = &to->preflight->order.usher;
 
-    if (usher->place_detail[0] != '\0' || usher->wal_problem.text[0] != '\0') {
-        preflight_add(to, usher->place_detail[0] != '\0' ? usher->place_detail : usher->wal_problem.text);
+    if (usher->observed.data_dir_detail[0] != '\0' || usher->observed.wal_problem.text[0] != '\0') {
+        preflight_add(to, usher->observed.data_dir_detail[0] != '\0' ? usher->observed.data_dir_detail
+                                                                     : usher->observed.wal_problem.text);
         return;
     }
     preflight_add(to, settings_of(to)->data_dir);

@@ -21,7 +21,7 @@ static bool is_named(const struct admin_command *admin, struct member_id id)
 
 static void refuse(const struct admin_command *admin, enum reason reason, const char *members, struct usher_error *err)
 {
-    const char *problem = reason == REASON_RETIRE_NO_RECORD ? admin->usher.record_problem.text : "";
+    const char *problem = reason == REASON_RETIRE_NO_RECORD ? admin->usher.observed.record_problem.text : "";
 
     usher_error_set(err, "%s%s%s%s%s. Next: %s", members, members[0] != '\0' ? ": " : "", reason_sentence(reason),
                     problem[0] != '\0' ? ": " : "", problem, reason_remedy(reason));

@@ -281,7 +281,7 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         bounded_text_printf(text, TEXT_SEEN "%s", request->why);
         break;
     case REASON_RECORD_NOT_READABLE:
-        bounded_text_printf(text, TEXT_SEEN "%.1000s", usher->record_problem.text);
+        bounded_text_printf(text, TEXT_SEEN "%.1000s", usher->observed.record_problem.text);
         break;
     case REASON_RESTORE_COMPLETE:
         add_result(text, run);

@@ -31,7 +31,8 @@ static int64_t join(const struct iteration *iteration)
         iteration_report(iteration, "failed", joined.decision.reason, err.text);
         return AGAIN_MS;
     }
-    iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason, usher->message.text);
+    iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason,
+                   usher->progress.message.text);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
         iteration_change_state(iteration, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS
@@ -47,7 +48,7 @@ static void run_iteration(void *memory, const struct iteration *iteration)
 {
     (void)memory;
     if (iteration->own.port_accepts == TRI_YES)
-        iteration->usher->waiting_for = REASON_UNKNOWN; /* the join is no longer waiting */
+        join_end_wait(iteration->usher);
     if (iteration->own.port_accepts != TRI_NO || iteration->usher->facts.etcd_runs_here == TRI_YES ||
         iteration->asked != LEAVE_NOT_ASKED)
         return;

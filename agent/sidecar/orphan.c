@@ -45,7 +45,7 @@ static void reread_record(const struct iteration *iteration)
 
     if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
         set_record_has_id(&usher->record, learner->id) || age_ms < UNRECORDED_MS ||
-        now_ms - usher->record_read_at_ms < age_ms / 2 || iteration->record_again_at_ms <= now_ms)
+        now_ms - usher->observed.record_read_at_ms < age_ms / 2 || iteration->record_again_at_ms <= now_ms)
         return;
     iteration_update_record_at(iteration, now_ms); /* that is, in the next iteration */
 }

@@ -142,7 +142,7 @@ static void read_identity(struct sidecar *sidecar)
     sidecar->look.is_other_member = false;
     if (sidecar->iteration.standing.start_is_settled && answers_as_us(sidecar))
         return;
-    wal_header_read(usher->settings->data_dir, usher->settings->wal_dir, &usher->facts.wal, &usher->wal_problem);
+    observe_wal(usher);
     usher->facts.etcd_runs_here = wal_etcd_holds_lock(usher->settings->data_dir);
     if (wal->state == WAL_IDS)
         set_identity(sidecar, wal->cluster, wal->member);
@@ -161,7 +161,7 @@ static void read_identity(struct sidecar *sidecar)
         log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member "
                  "is reported as not "
                  "ready" TEXT_SEEN "%.2000s" TEXT_NEXT "%s",
-                 usher->wal_problem.text,
+                 usher->observed.wal_problem.text,
                  wal->is_denied ? "run etcd-usher as the user that owns etcd's data"
                                 : "check --data-dir and --wal-dir");
     else
@@ -257,8 +257,7 @@ static bool any_task_polls_all(const struct sidecar *sidecar)
 static void read_state_file(struct usher *usher)
 {
     if (usher->state_file_status == STATE_FILE_UNKNOWN)
-        usher->state_file_status =
-            state_file_read(usher->settings->data_dir, &usher->state_file, &usher->state_file_problem);
+        observe_state_file(usher);
 }
 
 void sidecar_read_identity(struct sidecar *sidecar)

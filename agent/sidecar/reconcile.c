@@ -10,6 +10,7 @@
 #include "usher/core/sidecar/record_verdict.h"
 #include "usher/disk/data_dir.h"
 #include "usher/join/apply.h"
+#include "usher/join/join_loop.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/sidecar/task.h"
@@ -108,7 +109,7 @@ static void settle_start(const struct iteration *iteration)
     if (usher->facts.wal.state != WAL_IDS || usher->state_file_status == STATE_FILE_UNREADABLE)
         return;
     usher->state_file.nonce_was_used |= marks_nonce;
-    usher->message.text[0] = '\0';
+    join_clear_message(usher);
     if ((marks_nonce && !apply_state(usher, &err)) || !apply_plan(usher, &decision, &err)) {
         log_warn("cannot update the start plan, will retry: %s", err.text);
         return;

@@ -202,8 +202,8 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->cluster = sidecar->iteration.cluster;
     if (usher->settings->client_urls.count > 0)
         memcpy(out->client_url, usher->settings->client_urls.url[0], sizeof out->client_url);
-    out->stands_first = usher->stands_first;
-    memcpy(out->reader, usher->reader, sizeof out->reader);
+    out->stands_first = usher->observed.is_first_endpoint;
+    memcpy(out->reader, usher->observed.reader, sizeof out->reader);
     out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
     out->has_free_bytes = free_bytes >= 0;
     out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
@@ -215,10 +215,10 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->last_reason = sidecar->last.reason;
     snprintf(out->last_action, sizeof out->last_action, "%s", sidecar->last.action);
     snprintf(out->last_text, sizeof out->last_text, "%s", sidecar->last.text);
-    out->waiting_for = usher->waiting_for;
-    out->waiting_since_ms = usher->waiting_since_ms;
-    if (usher->waiting_for != REASON_UNKNOWN)
-        message_copy_line(&usher->message, out->waiting_text, sizeof out->waiting_text);
+    out->waiting_for = usher->progress.waiting_for;
+    out->waiting_since_ms = usher->progress.waiting_since_ms;
+    if (usher->progress.waiting_for != REASON_UNKNOWN)
+        message_copy_line(&usher->progress.message, out->waiting_text, sizeof out->waiting_text);
     out->list_read_at_ms = sidecar->iteration.list_read_at_ms;
     publish_members(sidecar, before, before_count, out);
     publish_ports(usher->settings, out);

@@ -125,7 +125,7 @@ static void answer_trial(int slot)
     const struct pod *pod = &sim_pods.of[slot];
     char path[PATH_BYTES + 32];
 
-    if (pod->sidecar == NULL || pod->beside->usher.waiting_for != REASON_ETCD_IS_TRIED)
+    if (pod->sidecar == NULL || pod->beside->usher.progress.waiting_for != REASON_ETCD_IS_TRIED)
         return;
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, pod->settings.plan_dir);
     if (!text_file_write(path, ETCD_TRIAL_WORKS, strlen(ETCD_TRIAL_WORKS), 0640, false, NULL))

@@ -79,10 +79,10 @@ static void the_list_that_an_add_left_is_taken(void **state)
     (void)state;
     fake.tells_list = true; /* without us: that is no word about this add */
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_false(usher.list_is_from_own_change);
+    assert_false(usher.observed.list_is_from_own_change);
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_true(usher.list_is_from_own_change);
+    assert_true(usher.observed.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
     looks = fake.looks;
     observe_cluster(&usher, deadline_in_ms(1000));
@@ -101,7 +101,7 @@ static void the_list_that_a_voters_add_left_is_taken(void **state)
     fake.tells_list = true;
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply_join(&usher, &decision, &again_in_ms, &err), APPLY_DONE);
-    assert_true(usher.list_is_from_own_change);
+    assert_true(usher.observed.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
 }
 
@@ -112,7 +112,7 @@ static void an_add_stands_without_the_set_record(void **state)
     fake.swap_fails = true;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_int_equal(notes().join_record.member.value, ADDED);
-    assert_int_equal(usher.added.value, ADDED);
+    assert_int_equal(usher.applied.added.value, ADDED);
 }
 
 static void nothing_is_added_that_could_not_be_noted(void **state)
@@ -194,7 +194,8 @@ static void an_add_of_unknown_outcome_is_not_ours(void **state)
     (void)state;
     fake.answer.outcome = CALL_UNKNOWN;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_AMBIGUOUS);
-    assert_true(usher.added.value == 0 && fake.record_swaps == 0 && fake.events == 0 && usher.counters.adds == 0);
+    assert_true(usher.applied.added.value == 0 && fake.record_swaps == 0 && fake.events == 0 &&
+                usher.counters.adds == 0);
     assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_ABSENT);
 }
 
@@ -207,10 +208,10 @@ static void waits_grow_until_a_call_goes_through(void **state)
     fake.answer.refusal = REFUSAL_TOO_MANY_LEARNERS;
     for (attempts = 0; attempts < 5; attempts++)
         assert_int_equal(apply(JOIN_ADD, 0), APPLY_REFUSED);
-    assert_int_equal(usher.attempts, attempts);
+    assert_int_equal(usher.applied.attempts, attempts);
     fake.answer.outcome = CALL_OK;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_int_equal(usher.attempts, 0);
+    assert_int_equal(usher.applied.attempts, 0);
 }
 
 /* How many learners the list had then: the next look tells whether it would be refused again. */
@@ -221,10 +222,10 @@ static void a_learner_before_us_is_remembered(void **state)
     fake.answer.outcome = CALL_REFUSED;
     fake.answer.refusal = REFUSAL_TOO_MANY_LEARNERS;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_REFUSED);
-    assert_int_equal(usher.learners_refused, 1);
+    assert_int_equal(usher.applied.learners_refused, 1);
     fake.answer.refusal = REFUSAL_UNHEALTHY_CLUSTER;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_REFUSED);
-    assert_int_equal(usher.learners_refused, 0);
+    assert_int_equal(usher.applied.learners_refused, 0);
 }
 
 static void an_add_ends_the_old_mark(void **state)
@@ -245,7 +246,7 @@ static void the_removed_is_not_the_one_who_is_asked(void **state)
     assert_int_equal(apply(JOIN_REMOVE, LEADER), APPLY_DONE);
     assert_true(fake.removed.value == LEADER && usher.counters.removals == 1);
     assert_string_not_equal(fake.written_to, "http://1");
-    assert_true(usher.our_removal_at_ms >= 0); /* an add waits a second for it */
+    assert_true(usher.applied.our_removal_at_ms >= 0); /* an add waits a second for it */
 }
 
 static void gone_already_is_gone(void **state)
@@ -261,10 +262,10 @@ static void a_removal_that_was_not_sent_delays_no_add(void **state)
     (void)state;
     fake.answer.outcome = CALL_NOT_SENT;
     assert_int_equal(apply(JOIN_REMOVE, 3), APPLY_REFUSED);
-    assert_int_equal(usher.our_removal_at_ms, -1);
+    assert_int_equal(usher.applied.our_removal_at_ms, -1);
     fake.answer.outcome = CALL_UNKNOWN; /* but one that may have been applied does */
     assert_int_equal(apply(JOIN_REMOVE, 3), APPLY_AMBIGUOUS);
-    assert_true(usher.our_removal_at_ms >= 0);
+    assert_true(usher.applied.our_removal_at_ms >= 0);
 }
 
 static void a_permit_goes_with_the_removal(void **state)
@@ -382,7 +383,7 @@ static void add_ours(bool is_learner, bool is_started)
     ours->id.value = ADDED;
     ours->is_learner = is_learner;
     ours->client_urls.count = is_started ? 1 : 0;
-    usher.added.value = ADDED;
+    usher.applied.added.value = ADDED;
 }
 
 static void an_own_learner_that_never_started_is_taken_back(void **state)

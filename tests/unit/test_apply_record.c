@@ -65,10 +65,10 @@ static void only_what_was_written_stands(void **state)
 {
     (void)state;
     fake.swap_fails = true;
-    usher.record_read_at_ms = 5;
+    usher.observed.record_read_at_ms = 5;
     assert_false(apply_record_empty(&usher, &err));
     assert_non_null(strstr(err.text, "cannot write the set record"));
-    assert_int_equal(usher.record_read_at_ms, -1); /* it may stand there all the same */
+    assert_int_equal(usher.observed.record_read_at_ms, -1); /* it may stand there all the same */
     assert_false(usher.record.slots[0].is_empty);
     usher.record_store.swap = is_held_by_somebody_else;
     assert_false(apply_record_empty(&usher, &err));

@@ -131,7 +131,7 @@ static void swap_endpoints(size_t i, size_t k)
 
 static enum reason decided(void)
 {
-    usher.record_read_at_ms = -1;
+    usher.observed.record_read_at_ms = -1;
     observe_join(&usher);
     return join_decide(&usher.facts).reason;
 }
@@ -211,7 +211,7 @@ static void two_founders_of_one_name_wait(void **state)
         .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
     assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
-    assert_int_equal(usher.stands_first, TRI_YES);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
     words[1].stands_first = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     words[1].stands_first = TRI_NO;
@@ -227,7 +227,7 @@ static void two_founders_of_one_name_wait(void **state)
     assert_int_equal(decided(), REASON_FOUND);
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
-    assert_int_equal(usher.stands_first, TRI_NO);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_NO);
 }
 
 /* Who signed beside our record: we, and whoever else reads that file. */
@@ -259,7 +259,7 @@ static void two_records_found_no_two_clusters(void **state)
     usher.record_store.readers = sign;
     words[1] = other;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS); /* the other one has not heard of us yet */
-    assert_int_equal(strlen(usher.reader), READER_BYTES - 1);
+    assert_int_equal(strlen(usher.observed.reader), READER_BYTES - 1);
     assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     words[1].stands_first = TRI_NO; /* with one list for all */
@@ -278,7 +278,7 @@ static void two_records_found_no_two_clusters(void **state)
     fake.record.state = RECORD_CLUSTER;
     fake.record.cluster.value = 0xc9;
     assert_int_equal(decided(), REASON_RECORD_HAS_CLUSTER);
-    assert_string_equal(usher.reader, "");
+    assert_string_equal(usher.observed.reader, "");
 }
 
 /* Record emptied, every etcd down: the etcd-ushers beside the other machines know what the record has lost. */

@@ -71,8 +71,8 @@ static void who_is_away_for_long_is_named(void **state)
     fake.answers_status[2] = false;
     add();
     assert_non_null(strstr(err.text, "etcdserver: unhealthy cluster"));
-    usher.waiting_for = REASON_VOTER_AWAY;
-    usher.waiting_since_ms = fake.world.clock.now_ms(&fake);
+    usher.progress.waiting_for = REASON_VOTER_AWAY;
+    usher.progress.waiting_since_ms = fake.world.clock.now_ms(&fake);
     fake.jumped_ms += LONG_MS;
     add();
     assert_non_null(strstr(err.text, "member 3 (etcd-2, http://etcd-2.peers:2380) does not respond"));

@@ -64,10 +64,10 @@ static void what_the_notes_say(void **state)
     assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
     scratch_write(notes_path(), "torn", 4);
     assert_string_equal(volume(), "1 '' 0/0 0/0 0 ''");
-    assert_true(usher.state_file_problem.text[0] != '\0');
+    assert_true(usher.observed.state_file_problem.text[0] != '\0');
     assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
     assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
-    assert_string_equal(usher.state_file_problem.text, "");
+    assert_string_equal(usher.observed.state_file_problem.text, "");
     assert_int_equal(unlink(notes_path()), 0);
     assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
     assert_string_equal(usher.state_file.slot, "");
@@ -84,7 +84,7 @@ static void a_wal_beside_it(void **state)
     scratch_write(scratch_path("%s/../wal/0.wal", fake.settings.data_dir), "x", 1);
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
-    assert_non_null(strstr(usher.place_detail, "wal"));
+    assert_non_null(strstr(usher.observed.data_dir_detail, "wal"));
     scratch_mkdir(scratch_path("%s/usher-archive-1", fake.settings.data_dir));
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);

@@ -133,8 +133,8 @@ static void the_learner_before_us(void **state)
     fake.view.list.members[2].is_learner = true;
     fake.view.list.members[2].client_urls.count = 0;
     fake.view.endpoint_count = 2;
-    usher.learners_refused = 1;
-    usher.learners_refused_at_ms = now_ms;
+    usher.applied.learners_refused = 1;
+    usher.applied.learners_refused_at_ms = now_ms;
     observe_join(&usher);
     assert_int_equal(usher.other_learner.id.value, 3);
     assert_int_equal(facts->learner_gone_ms, 0);

@@ -112,11 +112,11 @@ static void a_record_that_cannot_be_read_is_unknown(void **state)
     (void)state;
     observe_record(&usher);
     assert_int_equal(usher.record.state, RECORD_CLUSTER);
-    assert_int_equal(usher.record_unread_since_ms, -1);
+    assert_int_equal(usher.observed.record_unread_since_ms, -1);
     fake.record_is_unreadable = true;
     observe_record(&usher);
     assert_int_equal(usher.record.state, RECORD_UNREADABLE);
-    assert_true(usher.record_unread_since_ms >= 0);
+    assert_true(usher.observed.record_unread_since_ms >= 0);
 }
 
 int main(void)

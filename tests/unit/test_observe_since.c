@@ -76,13 +76,14 @@ static void each_time_counts_from_its_own_beginning(void **state)
 
     (void)state;
     fake.jumped_ms = 1000 * 1000;
-    usher.restore_status[0] = 'x'; /* of the last look, when there was a snapshot to come */
+    usher.observed.restore_status[0] = 'x'; /* of the last look, when there was a snapshot to come */
     observe_join(&usher);
     assert_true(facts->record_unread_ms == 0 && facts->polled_for_ms == 0 && facts->since_our_removal_ms == -1);
     assert_int_equal(facts->learners_refused, 0);
-    assert_string_equal(usher.restore_status, "");
-    usher.observing_since_ms = usher.our_removal_at_ms = usher.learners_refused_at_ms = fake.world.clock.now_ms(&fake);
-    usher.learners_refused = 1;
+    assert_string_equal(usher.observed.restore_status, "");
+    usher.progress.observing_since_ms = usher.applied.our_removal_at_ms = usher.applied.learners_refused_at_ms =
+        fake.world.clock.now_ms(&fake);
+    usher.applied.learners_refused = 1;
     fake.record_is_unreadable = true;
     observe_join(&usher);
     fake.jumped_ms += 50 * 1000;
@@ -97,7 +98,7 @@ static void each_time_counts_from_its_own_beginning(void **state)
     fake.record_is_unreadable = false;
     observe_join(&usher);
     assert_int_equal(facts->record_unread_ms, 0);
-    assert_string_equal(usher.record_problem.text, "");
+    assert_string_equal(usher.observed.record_problem.text, "");
     fake.record_is_unreadable = true;
     observe_join(&usher);
     assert_in_range(facts->record_unread_ms, 0, 9 * 1000);
@@ -110,11 +111,11 @@ static void a_record_is_kept_while_we_wait(void **state)
     for (int i = 0; i < 3; i++)
         observe_join(&usher);
     assert_int_equal(fake.record_reads, 3);
-    usher.is_held = true;
+    usher.progress.is_held = true;
     observe_join(&usher);
     assert_int_equal(fake.record_reads, 3);
-    usher.is_held = false;
-    usher.waiting_for = REASON_NO_QUORUM_WAIT;
+    usher.progress.is_held = false;
+    usher.progress.waiting_for = REASON_NO_QUORUM_WAIT;
     observe_join(&usher);
     assert_int_equal(fake.record_reads, 3);
     fake.jumped_ms += 5000;

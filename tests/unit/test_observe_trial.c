@@ -80,10 +80,10 @@ static void each_word_of_the_launcher(void **state)
     assert_int_equal(decide(), REASON_ADD_LEARNER);
     launcher_says("fails\n{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"open /x\"}");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_string_equal(usher.etcd_error, "open /x");
+    assert_string_equal(usher.observed.etcd_error, "open /x");
     launcher_says("fails\netcd-usher-exec: refused: other name. Seen: \"a\". Next: give it");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_string_equal(usher.etcd_error, "refused: other name: \"a\"");
+    assert_string_equal(usher.observed.etcd_error, "refused: other name: \"a\"");
     launcher_says("fails\n");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     launcher_says("");
@@ -91,7 +91,7 @@ static void each_word_of_the_launcher(void **state)
     fake.settings.with_init = false; /* a person who calls init by hand has to know who tries it again */
     launcher_says("fails\nx");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_non_null(strstr(usher.etcd_error, "x (in the test start by `etcd-usher-exec ask-version`"));
+    assert_non_null(strstr(usher.observed.etcd_error, "x (in the test start by `etcd-usher-exec ask-version`"));
 }
 
 /* The sidecar comes first, and etcd's container a moment later, or never. */
@@ -103,8 +103,8 @@ static void the_launcher_is_awaited(void **state)
         assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     fake.jumped_ms += 10 * 1000;
     assert_int_equal(decide(), REASON_ADD_LEARNER); /* nobody says that there is one */
-    usher.has_launcher = true;
-    usher.trial_since_ms = -1;
+    usher.observed.has_launcher = true;
+    usher.observed.trial_since_ms = -1;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     fake.jumped_ms += 3600 * 1000;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* its image cannot be pulled, say */
@@ -140,7 +140,8 @@ static void variables_that_the_launcher_refuses(void **state)
     (void)state;
     assert_int_equal(setenv("ETCD_DISCOVERY_TOKEN", "secret", 1), 0);
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_true(strstr(usher.etcd_error, "ETCD_DISCOVERY_TOKEN") != NULL && strstr(usher.etcd_error, "secret") == NULL);
+    assert_true(strstr(usher.observed.etcd_error, "ETCD_DISCOVERY_TOKEN") != NULL &&
+                strstr(usher.observed.etcd_error, "secret") == NULL);
     launcher_says("works\n"); /* its own variables are others */
     assert_int_equal(decide(), REASON_ADD_LEARNER);
     launcher_says("unknown\n");
@@ -148,7 +149,7 @@ static void variables_that_the_launcher_refuses(void **state)
     assert_int_equal(unsetenv("ETCD_DISCOVERY_TOKEN"), 0);
     assert_int_equal(setenv("ETCD_CONFIG_FILE", "/etc/etcd.yml", 1), 0);
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_non_null(strstr(usher.etcd_error, "ETCD_CONFIG_FILE=/etc/etcd.yml"));
+    assert_non_null(strstr(usher.observed.etcd_error, "ETCD_CONFIG_FILE=/etc/etcd.yml"));
     assert_int_equal(setenv("ETCD_CONFIG_FILE", scratch_path("%s/" ETCD_CONFIG_NAME, fake.settings.plan_dir), 1), 0);
     assert_int_equal(decide(), REASON_ADD_LEARNER); /* the plan's own */
     assert_int_equal(setenv("ETCD_CONFIG_FILE", "", 1), 0);

@@ -98,7 +98,7 @@ static void the_cluster_is_asked_where_one_never_told(void **state)
     look(3, "3.5.36");
     assert_int_equal(asked_for_the_cluster, 0);
     assert_string_equal(usher.view.version, "");
-    memset(&usher.versions, 0, sizeof usher.versions);
+    memset(&usher.observed.versions, 0, sizeof usher.observed.versions);
     look(2, "3.5.36");
     assert_int_equal(asked_for_the_cluster, 2);
     assert_string_equal(usher.view.version, "3.4");

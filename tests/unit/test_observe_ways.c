@@ -64,7 +64,7 @@ static int set_up(void **state)
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
     usher.view = fake.view;
-    usher.start_by = deadline_never();
+    usher.observed.start_by = deadline_never();
     usher.facts.wal.state = WAL_NONE;
     return 0;
 }

@@ -88,7 +88,7 @@ static void nothing_is_founded_without_it(void **state)
         fetched = rows[i].state;
         assert_int_equal(turn(), rows[i].reason);
         assert_null(strstr(launch, "state=start"));
-        assert_non_null(strstr(usher.message.text, "the bucket is closed"));
+        assert_non_null(strstr(usher.progress.message.text, "the bucket is closed"));
         assert_int_equal(fake.record.state, RECORD_EMPTY);
     }
     fake.world.host.fetch_snapshot = stub_world(NULL).host.fetch_snapshot;
@@ -161,13 +161,13 @@ static void what_speaks_against_a_snapshot(void **state)
     lay_snapshot();
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), INT64_C(1) << 42), 0);
     assert_int_equal(turn(), REASON_NO_SNAPSHOT);
-    assert_non_null(strstr(usher.message.text, "needs 4398174 MB"));
+    assert_non_null(strstr(usher.progress.message.text, "needs 4398174 MB"));
     assert_int_equal(fake.record.state, RECORD_EMPTY);
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), 4711), 0);
     scratch_write(end, "Error: no", 9);
     assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
     assert_non_null(strstr(launch, "\ndatabase-bytes=4711\n"));
-    assert_non_null(strstr(usher.message.text, "the last restore attempt failed: Error: no"));
+    assert_non_null(strstr(usher.progress.message.text, "the last restore attempt failed: Error: no"));
 }
 
 /* An etcd goes on with what an older one wrote, and would have to downgrade a newer one's cluster. */
@@ -189,7 +189,7 @@ static void whose_snapshot_it_may_be(void **state)
         scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), pages, sizeof pages);
         assert_int_equal(turn(), rows[i].reason);
         if (rows[i].reason == REASON_SNAPSHOT_TOO_NEW)
-            assert_non_null(strstr(usher.message.text, "etcd 3.6.0, but this pod runs 3.5.21"));
+            assert_non_null(strstr(usher.progress.message.text, "etcd 3.6.0, but this pod runs 3.5.21"));
     }
 }
 
@@ -201,7 +201,7 @@ static void give_up_cluster(void)
     snprintf(fake.record.slots[0].name, NAME_BYTES, "etcd-0");
     snprintf(fake.record.slots[1].name, NAME_BYTES, "etcd-1");
     permit_list_parse(&fake.record.permits, "restore=c1", PERMIT_FROM_RECORD);
-    usher.record_read_at_ms = -1;
+    usher.observed.record_read_at_ms = -1;
 }
 
 /* A set gives its cluster up, and clients may still write to a pod that nobody has seen end. */

@@ -363,7 +363,7 @@ static void a_claim_that_was_not_written_is_not_believed(void **state)
     observe_record(usher);
     assert_int_equal(apply_join(usher, &claim, &again_in_ms, &err), APPLY_FAILED);
     assert_int_equal(usher->record.state, RECORD_EMPTY);
-    assert_int_equal(usher->record_read_at_ms, -1); /* and the next turn reads it */
+    assert_int_equal(usher->observed.record_read_at_ms, -1); /* and the next turn reads it */
 }
 
 static void a_forgetting_that_was_not_written_is_not_believed(void **state)

@@ -308,7 +308,7 @@ static void a_learner_that_the_record_lacks_has_it_read_again(void **state)
 {
     (void)state;
     sidecar.usher.record.slots[OURS].id.value = 77;
-    sidecar.usher.record_read_at_ms = fake.world.clock.now_ms(&fake);
+    sidecar.usher.observed.record_read_at_ms = fake.world.clock.now_ms(&fake);
     sidecar.iteration.record_again_at_ms = INT64_MAX;
     watch_for(4);
     assert_true(sidecar.iteration.record_again_at_ms == INT64_MAX);

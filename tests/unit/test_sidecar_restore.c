@@ -82,7 +82,7 @@ static enum join_action join(void)
 
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = fake.view.list.count = 0;
-    sidecar.usher.record_read_at_ms = -1;
+    sidecar.usher.observed.record_read_at_ms = -1;
     if (!join_iteration(&sidecar.usher, &turn, &err))
         fail_msg("%s", err.text);
     return turn.decision.action;

@@ -185,8 +185,8 @@ static void each_reason_names_whom_it_is_about(void **state)
     snprintf(facts->ways.holder.address, sizeof facts->ways.holder.address, "10.0.0.1");
     snprintf(facts->downgrade_to, sizeof facts->downgrade_to, "3.5");
     snprintf(usher.view.list.members[1].version, sizeof usher.view.list.members[1].version, "3.4.1");
-    snprintf(usher.etcd_error, sizeof usher.etcd_error, "its last words");
-    snprintf(usher.restore_status, sizeof usher.restore_status, "of a snapshot");
+    snprintf(usher.observed.etcd_error, sizeof usher.observed.etcd_error, "its last words");
+    snprintf(usher.observed.restore_status, sizeof usher.observed.restore_status, "of a snapshot");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct join_decision decision = {.reason = rows[i].reason, .target = {2}};
         wait_details_describe(&usher, &decision, text, sizeof text);

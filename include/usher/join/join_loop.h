@@ -12,13 +12,18 @@ struct join_iteration {
     int64_t again_in_ms; /* when not finished */
 };
 
-/* Runs one iteration, and leaves its message in usher->message. Returns false and sets err on a local failure; a retry
- * may help. */
+/* Runs one iteration, and leaves its message in usher->progress.message. Returns false and sets err on a local failure;
+ * a retry may help. */
 USHER_MUST_CHECK bool join_iteration(struct usher *usher, struct join_iteration *out_iteration,
                                      struct usher_error *err);
 
 /* Iterates until the join is finished or refused, a stop is requested, or the deadline passes. Logs each new wait, and
  * repeats it every 10 s with its duration. */
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err);
+
+/* Call this when etcd runs, although the last iteration was a wait. */
+void join_end_wait(struct usher *usher);
+/* Call this before applying a decision that the loop did not make, so that its plan does not get the last message. */
+void join_clear_message(struct usher *usher);
 
 #endif

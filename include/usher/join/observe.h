@@ -27,7 +27,9 @@ enum {
 void observe_join(struct usher *usher);
 
 /* The individual steps, which the sidecar also uses. */
-void observe_disk(struct usher *usher);
+void observe_disk(struct usher *usher); /* includes the next two */
+void observe_wal(struct usher *usher);
+void observe_state_file(struct usher *usher);
 void observe_record(struct usher *usher);
 /* Makes the next observation read the record, even if the cached one is recent. */
 void observe_expire_record(struct usher *usher);
