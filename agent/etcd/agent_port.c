@@ -219,7 +219,7 @@ static void on_neighbour_reply(void *out, const struct agent_reply *reply)
         copy_text(status, "client_url", reported.client_url, sizeof reported.client_url);
         copy_text(status, "name", reported.name, sizeof reported.name);
         copy_text(status, "slot", reported.slot, sizeof reported.slot);
-        reported.stands_first = tri_from_json(json_object_get(status, "stands_first"));
+        reported.is_first_endpoint = tri_from_json(json_object_get(status, "stands_first"));
         copy_text(status, "record_reader", reported.reader, sizeof reported.reader);
     } else if (reply->http->outcome != HTTP_ANSWERED && reply->http->tcp_accepted && !reply->http->was_hung_up) {
         reported.word = PEER_AGENT_UNKNOWN;

@@ -351,7 +351,7 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
         return APPLY_REFUSED;
     case JOIN_FORGET:
         return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : APPLY_FAILED;
-    case JOIN_FOUND:
+    case JOIN_BOOTSTRAP:
         return apply_bootstrap(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_START:
     case JOIN_START_JOINING:
@@ -366,8 +366,8 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
     case JOIN_REFUSE:
         return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_KEEP:
-        return decision->reason != REASON_FOUNDING_PLANNED || apply_rearm_bootstrap(usher, err) ? APPLY_DONE
-                                                                                                : APPLY_FAILED;
+        return decision->reason != REASON_BOOTSTRAP_PLANNED || apply_rearm_bootstrap(usher, err) ? APPLY_DONE
+                                                                                                 : APPLY_FAILED;
     case JOIN_UNKNOWN:
         break;
     }

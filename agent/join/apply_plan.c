@@ -17,7 +17,7 @@ static enum plan_state state_for(enum join_action action)
     switch ((int)action) {
     case JOIN_START:
     case JOIN_START_JOINING:
-    case JOIN_FOUND:
+    case JOIN_BOOTSTRAP:
         return PLAN_START;
     case JOIN_HOLD_REMOVED:
         return PLAN_REMOVED;
@@ -66,7 +66,7 @@ bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, 
 
 static int64_t database_for_quota(const struct usher *usher, enum join_action action)
 {
-    if (action == JOIN_FOUND)
+    if (action == JOIN_BOOTSTRAP)
         return usher->facts.snapshot.bytes;
     if (!join_may_stop_writes(&usher->view))
         return 0;
@@ -98,8 +98,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
         return usher_error_set(err, "out of memory");
     plan->state = state_for(decision->action);
     plan->reason = reason_name(decision->reason);
-    plan->is_new = decision->action == JOIN_FOUND;
-    if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
+    plan->is_new = decision->action == JOIN_BOOTSTRAP;
+    if (plan->is_new && decision->reason == REASON_BOOTSTRAP_FROM_SNAPSHOT)
         fill_restore(usher, plan);
     if (usher->progress.message.text[0] != '\0')
         message_copy_line(&usher->progress.message, plan->message, sizeof plan->message);

@@ -40,20 +40,20 @@ bool apply_state(struct usher *usher, struct usher_error *err)
 
 void apply_state_set_members(struct usher *usher, struct member_id ours)
 {
-    struct state_file *notes = &usher->state_file;
+    struct state_file *state = &usher->state_file;
     const struct member_list *list = &usher->view.list;
 
-    notes->endpoint_count = notes->voter_count = 0;
-    notes->cluster = usher->view.cluster;
+    state->endpoint_count = state->voter_count = 0;
+    state->cluster = usher->view.cluster;
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         if (!member->is_learner) {
-            snprintf(notes->voter_urls[notes->voter_count], URL_BYTES, "%s",
+            snprintf(state->voter_urls[state->voter_count], URL_BYTES, "%s",
                      member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
-            notes->voters[notes->voter_count++] = member->id;
+            state->voters[state->voter_count++] = member->id;
         }
-        for (size_t k = 0; k < member->client_urls.count && notes->endpoint_count < REMEMBERED_MAX; k++)
+        for (size_t k = 0; k < member->client_urls.count && state->endpoint_count < REMEMBERED_MAX; k++)
             if (!member_id_equals(member->id, ours))
-                memcpy(notes->endpoints[notes->endpoint_count++], member->client_urls.url[k], URL_BYTES);
+                memcpy(state->endpoints[state->endpoint_count++], member->client_urls.url[k], URL_BYTES);
     }
 }

@@ -268,7 +268,7 @@ static json_t *section_of(json_t *root, const char *name)
 }
 
 /* The launcher would refuse such a setting, but cannot read the config file. */
-static bool misleads(const char *variable, const char *value)
+static bool overrides_plan(const char *variable, const char *value)
 {
     char setting[FLAG_BYTES + 64];
 
@@ -308,7 +308,7 @@ enum config_field config_put(json_t *root, const char *variable, const char *val
         return CONFIG_LEFT_OUT;
     if (strcmp(flag, "proxy") == 0 && strcmp(value, "off") == 0)
         return CONFIG_LEFT_OUT;
-    if (misleads(variable, value)) {
+    if (overrides_plan(variable, value)) {
         usher_error_set(err, "%s: this would bootstrap or discover a cluster in conflict with the start plan; unset it",
                         variable);
         return CONFIG_REFUSED;

@@ -175,11 +175,12 @@ static const struct field root_fields[] = {
     {"learner-gone-ms", FIELD_NUMBER, AT(join_facts, learner_gone_ms)},
     {"remembered", FIELD_ID, AT(join_facts, bootstrap.remembered)},
     {"founder", FIELD_TEXT, AT(join_facts, bootstrap.bootstrapper)},
-    {"elder-volume", FIELD_NUMBER, AT(join_facts, bootstrap.elder), ONLY_IF(join_facts, bootstrap.has_older_volume)},
+    {"elder-volume", FIELD_NUMBER, AT(join_facts, bootstrap.older_ordinal),
+     ONLY_IF(join_facts, bootstrap.has_older_volume)},
     {"rival", FIELD_TEXT, AT(join_facts, bootstrap.rival)},
     {"learner-gauge", FIELD_ENUM, AT(join_facts, learner_connectivity), .names = connectivity_names},
     {.key = "ushers-silent"},
-    {"silent-usher", FIELD_TEXT, AT(join_facts, bootstrap.silent)},
+    {"silent-usher", FIELD_TEXT, AT(join_facts, bootstrap.unresponsive)},
     {"restore", FIELD_ENUM, AT(join_facts, restore), .names = restore_names, ONLY_IF(join_facts, settings.restores)},
     {"plan-restores", FIELD_BOOL, AT(join_facts, plan_restores)},
     {"others-may-run", FIELD_BOOL, AT(join_facts, others_may_run)},
@@ -189,11 +190,12 @@ static const struct field root_fields[] = {
     {"etcd-starts", FIELD_ENUM, AT(join_facts, etcd_starts), .names = tri_names},
     {"voters-in-sync", FIELD_COUNT, AT(join_facts, voters_in_sync), ONLY_IF(join_facts, sync_is_asked)},
     {"data-denied", FIELD_BOOL, AT(join_facts, wal.is_denied)},
-    {"called", FIELD_ENUM, AT(join_facts, is_called), .names = tri_names},
+    {"called", FIELD_ENUM, AT(join_facts, is_dialed), .names = tri_names},
     {"has-own-list", FIELD_BOOL, AT(join_facts, has_own_list)},
     {"here", FIELD_ID, LIST(join_facts, here.ids, here.count, "member IDs")},
     {"database", FIELD_OBJECT, AT(join_facts, database), .fields = database_fields},
-    {"ways", FIELD_OBJECT, AT(join_facts, ways), .fields = reachability_fields, ONLY_IF(join_facts, ways.is_asked)},
+    {"ways", FIELD_OBJECT, AT(join_facts, reachability), .fields = reachability_fields,
+     ONLY_IF(join_facts, reachability.is_asked)},
     {0},
 };
 
@@ -255,10 +257,10 @@ static void write_reachability(const struct join_facts *facts, json_t *object)
     json_t *members = json_array();
 
     for (size_t i = 0; facts->view != NULL && i < facts->view->list.count; i++)
-        json_array_append_new(members,
-                              write_reaches(facts->ways.members[i], facts->view->list.members[i].peer_urls.count));
+        json_array_append_new(
+            members, write_reaches(facts->reachability.members[i], facts->view->list.members[i].peer_urls.count));
     json_object_set_new(object, "members", members);
-    json_object_set_new(object, "ours", write_reaches(facts->ways.ours, facts->settings.peer_urls.count));
+    json_object_set_new(object, "ours", write_reaches(facts->reachability.ours, facts->settings.peer_urls.count));
 }
 
 /* The key is absent if no restore is involved. */
@@ -297,12 +299,12 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     json_object_set_new(root, "removal-keeps-quorum", json_string("yes")); /* older readers expect this key */
     json_object_set_new(root, "file-permits", write_permits(&facts->file_permits));
     json_object_set_new(root, "set-missing", json_boolean(facts->set.answer == API_NOT_FOUND));
-    json_object_set_new(root, "ushers-silent", json_boolean(facts->bootstrap.silent[0] != '\0'));
+    json_object_set_new(root, "ushers-silent", json_boolean(facts->bootstrap.unresponsive[0] != '\0'));
     if (facts->set.answer != API_FOUND)
         json_object_del(root, "set");
     if (facts->database.member_count == 0)
         json_object_del(root, "database");
-    if (facts->ways.is_asked)
+    if (facts->reachability.is_asked)
         write_reachability(facts, json_object_get(root, "ways"));
     if (facts->view != NULL)
         json_object_set_new(root, "view",
@@ -444,10 +446,10 @@ static void read_root(struct field_reader *reader, const json_t *root, struct fa
     const json_t *view = field_get_object(reader, root, "view"), *record = field_get_object(reader, root, "record");
 
     if (read_flag(reader, root, "ushers-silent")) /* up to 0.1, the agent was not named */
-        memcpy(out->bootstrap.silent, "?", sizeof "?");
+        memcpy(out->bootstrap.unresponsive, "?", sizeof "?");
     fields_read(reader, root, root_fields, out);
     read_permits(reader, root, "file-permits", PERMIT_FROM_FILE, &out->file_permits);
-    read_reachability(reader, json_object_get(root, "ways"), &out->ways);
+    read_reachability(reader, json_object_get(root, "ways"), &out->reachability);
     if (out->database.member_count > out->database.known_count)
         field_reject(reader, "members", "at most the number of IDs in \"known\"");
     if (read_flag(reader, root, "set-missing"))

@@ -13,19 +13,19 @@ enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };
 
 static void write_message(struct usher *usher, const struct join_decision *decision)
 {
-    char whom[WAIT_DETAILS_BYTES];
+    char wait_details[WAIT_DETAILS_BYTES];
     struct message_details details = {
         .wal_problem = usher->observed.wal_problem.text,
-        .place_detail = usher->facts.data_dir_state == DATA_DIR_GOOD ? "" : usher->observed.data_dir_detail,
+        .data_dir_detail = usher->facts.data_dir_state == DATA_DIR_GOOD ? "" : usher->observed.data_dir_detail,
         .record_problem = usher->observed.record_problem.text,
         .state_file_problem = usher->observed.state_file_problem.text,
         .set_record = usher->settings->set_record,
         .data_dir = usher->settings->data_dir,
         .pod_namespace = usher->settings->pod_namespace,
-        .whom = whom,
+        .wait_details = wait_details,
     };
 
-    wait_details_describe(usher, decision, whom, sizeof whom);
+    wait_details_describe(usher, decision, wait_details, sizeof wait_details);
     if (decision->reason == REASON_LEARNER_BEFORE_US)
         details.gone_learner = usher_probe_learner(usher);
     if (join_needs_restore(&usher->facts, decision))
@@ -142,40 +142,41 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
 
 bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, struct usher_error *err)
 {
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
     enum apply_result result;
     bool is_wait, is_step;
 
     observe_join(usher);
-    turn.decision = join_decide(&usher->facts);
-    update_observation_timer(usher, &turn.decision);
-    write_message(usher, &turn.decision);
-    question_publish(usher, &turn.decision, &usher->progress.message);
-    is_step = join_action_mutates(turn.decision.action) && turn.decision.action != JOIN_FOUND;
+    iteration.decision = join_decide(&usher->facts);
+    update_observation_timer(usher, &iteration.decision);
+    write_message(usher, &iteration.decision);
+    question_publish(usher, &iteration.decision, &usher->progress.message);
+    is_step = join_action_mutates(iteration.decision.action) && iteration.decision.action != JOIN_BOOTSTRAP;
     if (!is_step)
-        save_facts(usher, &turn.decision);
-    is_wait = turn.decision.action == JOIN_WAIT;
+        save_facts(usher, &iteration.decision);
+    is_wait = iteration.decision.action == JOIN_WAIT;
     usher->progress.is_held =
-        is_wait || turn.decision.action == JOIN_REFUSE || turn.decision.action == JOIN_HOLD_REMOVED;
+        is_wait || iteration.decision.action == JOIN_REFUSE || iteration.decision.action == JOIN_HOLD_REMOVED;
     if (!is_wait)
-        log_decision(usher, &turn.decision);
+        log_decision(usher, &iteration.decision);
     else
-        log_wait(usher, turn.decision.reason);
-    result = apply_join(usher, &turn.decision, &turn.again_in_ms, err);
+        log_wait(usher, iteration.decision.reason);
+    result = apply_join(usher, &iteration.decision, &iteration.again_in_ms, err);
     if (is_step && result != APPLY_DONE)
-        save_facts(usher, &turn.decision); /* after a successful step, the next decision saves its own */
-    if (!settle_call(usher, result, &turn.decision, err))
+        save_facts(usher, &iteration.decision); /* after a successful step, the next decision saves its own */
+    if (!settle_call(usher, result, &iteration.decision, err))
         return false;
     if (!is_wait && result == APPLY_DONE)
         usher->progress.waiting_for = REASON_UNKNOWN;
-    turn.is_refused = turn.decision.action == JOIN_REFUSE;
-    turn.is_finished =
-        result == APPLY_DONE && (turn.decision.action == JOIN_START || turn.decision.action == JOIN_START_JOINING ||
-                                 turn.decision.action == JOIN_FOUND || turn.decision.action == JOIN_KEEP ||
-                                 turn.decision.action == JOIN_HOLD_REMOVED);
+    iteration.is_refused = iteration.decision.action == JOIN_REFUSE;
+    iteration.is_finished =
+        result == APPLY_DONE &&
+        (iteration.decision.action == JOIN_START || iteration.decision.action == JOIN_START_JOINING ||
+         iteration.decision.action == JOIN_BOOTSTRAP || iteration.decision.action == JOIN_KEEP ||
+         iteration.decision.action == JOIN_HOLD_REMOVED);
     if (is_wait)
-        turn.again_in_ms = turn.decision.again_in_ms;
-    *out_iteration = turn;
+        iteration.again_in_ms = iteration.decision.again_in_ms;
+    *out_iteration = iteration;
     return true;
 }
 
@@ -210,12 +211,12 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
     int64_t quorum_at_ms = world_now_ms(world), advice_line_at_ms = 0;
 
     for (;;) {
-        struct join_iteration turn = {0};
-        if (!join_iteration(usher, &turn, err))
-            turn.again_in_ms = 1000;
-        else if (turn.is_finished)
+        struct join_iteration iteration = {0};
+        if (!join_iteration(usher, &iteration, err))
+            iteration.again_in_ms = 1000;
+        else if (iteration.is_finished)
             return USHER_EXIT_DONE;
-        else if (turn.is_refused) {
+        else if (iteration.is_refused) {
             usher_error_message(err, &usher->progress.message);
             return USHER_EXIT_REFUSED;
         }
@@ -227,8 +228,8 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
             return USHER_EXIT_TIMEOUT;
         }
         advise(usher, &quorum_at_ms, &advice_line_at_ms);
-        if (turn.again_in_ms > 0)
-            world->clock.wait(world->self, deadline_earlier(deadline, deadline_in_ms(turn.again_in_ms)));
+        if (iteration.again_in_ms > 0)
+            world->clock.wait(world->self, deadline_earlier(deadline, deadline_in_ms(iteration.again_in_ms)));
         if (world->clock.is_stopping(world->self))
             return stopped(usher, err);
     }

@@ -214,15 +214,15 @@ struct voter_names {
 static bool add_scale_for_missing_voters(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
-    const struct member_owners book = {.record = facts->record,
-                                       .set = &facts->set,
-                                       .peer_urls = ours,
-                                       .view = facts->view,
-                                       .cluster = facts->view->cluster};
+    const struct member_owners owners = {.record = facts->record,
+                                         .set = &facts->set,
+                                         .peer_urls = ours,
+                                         .view = facts->view,
+                                         .cluster = facts->view->cluster};
     struct member_id voters[MEMBERS_MAX];
     struct voter_names names = {0};
     const struct voter_names *known = &names;
-    struct missing_voters seats;
+    struct missing_voters missing;
     size_t count = 0;
 
     for (size_t i = 0; facts->has_own_list && i < facts->view->list.count; i++) {
@@ -233,11 +233,11 @@ static bool add_scale_for_missing_voters(struct bounded_text *text, const struct
             memcpy(names.url[count], member->peer_urls.url[0], URL_BYTES);
         voters[count++] = member->id;
     }
-    if (!member_owner_find_missing(&book, voters, known->url, count, &seats))
+    if (!member_owner_find_missing(&owners, voters, known->url, count, &missing))
         return false;
-    add_scale(text, facts, seats.start, seats.replicas);
+    add_scale(text, facts, missing.start, missing.replicas);
     bounded_text_add_c(text, ": the missing voters are on the volumes of pods that were scaled down");
-    if (seats.is_guess)
+    if (missing.is_guess)
         bounded_text_add_c(text, " (matched by name; first check that no other StatefulSet has a pod of that name)");
     return true;
 }

@@ -68,7 +68,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         message_add_hex(text, " of cluster ", facts->wal.cluster.value);
         break;
     case WAL_NONE:
-        bounded_text_add_c(text, details->place_detail != NULL && details->place_detail[0] != '\0'
+        bounded_text_add_c(text, details->data_dir_detail != NULL && details->data_dir_detail[0] != '\0'
                                      ? "no data"
                                      : "an empty data directory");
         break;
@@ -85,8 +85,8 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
     }
     if (facts->volume.is_of_other_slot == TRI_YES)
         bounded_text_printf(text, " on the volume of \"%s\"", facts->volume.owner_slot);
-    if (details->place_detail != NULL && details->place_detail[0] != '\0')
-        bounded_text_printf(text, " (%s)", details->place_detail);
+    if (details->data_dir_detail != NULL && details->data_dir_detail[0] != '\0')
+        bounded_text_printf(text, " (%s)", details->data_dir_detail);
 }
 
 static void add_seen_record(struct bounded_text *text, const struct join_facts *facts,
@@ -108,14 +108,14 @@ static void add_seen_record(struct bounded_text *text, const struct join_facts *
         bounded_text_add_c(text, "; the set record is empty");
 }
 
-static void add_connectivity(struct bounded_text *text, enum reason reason, enum peer_connectivity gauge)
+static void add_connectivity(struct bounded_text *text, enum reason reason, enum peer_connectivity connectivity)
 {
     if (reason != REASON_LOST_UNPROVEN && reason != REASON_LOST_UNPROVEN_WAIT)
         return;
     bounded_text_printf(
         text, ". State of that member: %s",
-        gauge == CONNECTIVITY_CONNECTED ? "a voter still reports a peer connection to it"
-        : gauge == CONNECTIVITY_DISCONNECTED
+        connectivity == CONNECTIVITY_CONNECTED ? "a voter still reports a peer connection to it"
+        : connectivity == CONNECTIVITY_DISCONNECTED
             ? "a quorum of voters reports it as disconnected, but the set record does not assign it to this pod"
             : "the peer connection metrics of a quorum of voters could not be read twice");
 }
@@ -174,21 +174,21 @@ static void add_bootstrap_member(struct bounded_text *text, const struct join_fa
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details)
 {
-    bool has_wait_details = details->whom != NULL && details->whom[0] != '\0';
+    bool has_wait_details = details->wait_details != NULL && details->wait_details[0] != '\0';
 
     if (has_wait_details)
-        bounded_text_add_c(text, details->whom);
+        bounded_text_add_c(text, details->wait_details);
     add_seen_disk(text, facts, details);
     add_seen_record(text, facts, details);
     message_add_hex(text, "; --expect-cluster-id is ", facts->settings.expected_cluster.value);
     message_add_hex(text, "; another member's volume holds cluster ", facts->bootstrap.remembered.value);
-    if (facts->bootstrap.silent[0] != '\0')
+    if (facts->bootstrap.unresponsive[0] != '\0')
         bounded_text_printf(text, "; the agent port of %s accepted a connection but did not respond",
-                            facts->bootstrap.silent);
+                            facts->bootstrap.unresponsive);
     if (facts->bootstrap.has_older_volume)
         bounded_text_printf(
             text, "; the volume of %s-%lld is older than this pod's, and its agent has not reported what it holds",
-            facts->set.name, (long long)facts->bootstrap.elder);
+            facts->set.name, (long long)facts->bootstrap.older_ordinal);
     if (facts->bootstrap.rival[0] != '\0')
         bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->bootstrap.rival);
     add_running_copy(text, facts, decision);

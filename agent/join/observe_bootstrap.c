@@ -7,7 +7,7 @@
 #include "usher/join/observe.h"
 
 /* Queries the agents at all endpoints whose host is up, in parallel. The other entries stay UNKNOWN. */
-static void query_other_agents(const struct usher *usher, struct peer_agent out_neighbours[ENDPOINTS_MAX])
+static void query_other_agents(const struct usher *usher, struct peer_agent out_agents[ENDPOINTS_MAX])
 {
     const struct world *world = usher->world;
     const struct cluster_view *view = &usher->view;
@@ -22,10 +22,10 @@ static void query_other_agents(const struct usher *usher, struct peer_agent out_
         }
     world->agents.read_states(world->self, urls, count, deadline_in_ms(REACHABILITY_MS), answers);
     for (size_t i = 0; i < count; i++) {
-        out_neighbours[index_of[i]] = answers[i];
+        out_agents[index_of[i]] = answers[i];
         /* This agent itself, reached through a load balancer or localhost. */
         if (url_list_contains(&usher->settings->client_urls, answers[i].client_url))
-            out_neighbours[index_of[i]].stands_first = TRI_NO;
+            out_agents[index_of[i]].is_first_endpoint = TRI_NO;
     }
 }
 
@@ -37,7 +37,7 @@ static size_t find_our_position(const struct usher *usher)
     const struct settings *settings = usher->settings;
     const struct url_list *ours = &settings->client_urls;
     const char *urls[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX];
-    struct resolved_url places[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX] = {{0}};
+    struct resolved_url resolved[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX] = {{0}};
     size_t count = ours->count;
 
     for (size_t i = 0; i < settings->endpoint_count; i++)
@@ -49,10 +49,10 @@ static size_t find_our_position(const struct usher *usher)
         if (is_url(settings->endpoints[i]))
             urls[count++] = settings->endpoints[i];
     if (ours->count > 0 && count > ours->count)
-        usher->world->network.resolve_urls(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), places);
+        usher->world->network.resolve_urls(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), resolved);
     count = ours->count;
     for (size_t i = 0; i < settings->endpoint_count; i++)
-        if (is_url(settings->endpoints[i]) && resolved_urls_overlap(places, ours->count, &places[count++], 1))
+        if (is_url(settings->endpoints[i]) && resolved_urls_overlap(resolved, ours->count, &resolved[count++], 1))
             return i;
     return settings->endpoint_count;
 }
@@ -62,7 +62,7 @@ static bool would_bootstrap(const struct join_facts *facts)
 {
     struct join_decision decision = join_decide(facts);
 
-    return decision.action == JOIN_FOUND || decision.reason == REASON_SNAPSHOT_COMES ||
+    return decision.action == JOIN_BOOTSTRAP || decision.reason == REASON_SNAPSHOT_COMES ||
            decision.reason == REASON_RESTORE_UNSAID;
 }
 
@@ -80,17 +80,17 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
 
 /* An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
  * does the work of init can report that while they wait; the other pods are configured like ours. */
-static void check_older_volumes(struct usher *usher, const struct peer_agent *neighbours)
+static void check_older_volumes(struct usher *usher, const struct peer_agent *agents)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
-    struct older_volumes elders = {0};
+    struct older_volumes older = {0};
 
     if (facts->set.answer != API_FOUND || !usher->settings->with_init)
         return;
-    if (world->kube.find_older_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
+    if (world->kube.find_older_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &older))
         facts->bootstrap.has_older_volume =
-            bootstrap_peers_older_volume_unreported(facts, neighbours, &elders, &facts->bootstrap.elder);
+            bootstrap_peers_older_volume_unreported(facts, agents, &older, &facts->bootstrap.older_ordinal);
     else
         facts->set.answer = API_UNKNOWN; /* a partial result counts as unknown */
 }
@@ -122,15 +122,14 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
 static void evaluate_other_agents(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
 {
     struct join_facts *facts = &usher->facts;
-    struct peer_agent neighbours[ENDPOINTS_MAX] = {{0}};
+    struct peer_agent agents[ENDPOINTS_MAX] = {{0}};
     struct record_readers readers;
 
-    query_other_agents(usher, neighbours);
+    query_other_agents(usher, agents);
     if (is_unclear)
-        bootstrap_peers_trust_empty(&usher->view, neighbours);
-    facts->bootstrap =
-        bootstrap_peers_evaluate(facts, neighbours, register_as_reader(usher, &readers), before_us, count);
-    check_older_volumes(usher, neighbours);
+        bootstrap_peers_trust_empty(&usher->view, agents);
+    facts->bootstrap = bootstrap_peers_evaluate(facts, agents, register_as_reader(usher, &readers), before_us, count);
+    check_older_volumes(usher, agents);
     usher->observed.is_first_endpoint =
         facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }

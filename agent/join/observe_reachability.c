@@ -24,18 +24,18 @@ static void add_urls(struct probes *probes, const struct url_list *urls, enum re
 /* One parallel call, so that all unresponsive URLs share one deadline. */
 void observe_reach(struct usher *usher, struct deadline deadline)
 {
-    struct reachability_facts *ways = &usher->facts.ways;
+    struct reachability_facts *reachability = &usher->facts.reachability;
     const struct member_list *list = &usher->view.list;
     enum reach reached[PROBES_MAX] = {REACH_UNKNOWN};
     struct probes probes = {0};
 
-    add_urls(&probes, &usher->settings->join.peer_urls, ways->ours);
+    add_urls(&probes, &usher->settings->join.peer_urls, reachability->ours);
     for (size_t i = 0; i < list->count; i++)
-        add_urls(&probes, &list->members[i].peer_urls, ways->members[i]);
+        add_urls(&probes, &list->members[i].peer_urls, reachability->members[i]);
     usher->world->network.probe(usher->world->self, probes.urls, probes.count, deadline, reached);
     for (size_t i = 0; i < probes.count; i++)
         *probes.answers[i] = reached[i];
-    ways->is_asked = true;
+    reachability->is_asked = true;
 }
 
 /* Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
@@ -46,7 +46,7 @@ static struct resolved_url *resolve_peer_urls(const struct usher *usher, const s
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
     const char *urls[MEMBER_URLS_MAX * (MEMBERS_MAX + 1)];
-    struct resolved_url *places;
+    struct resolved_url *resolved;
     size_t count = 0;
 
     for (size_t i = 0; i < ours->count; i++)
@@ -54,27 +54,27 @@ static struct resolved_url *resolve_peer_urls(const struct usher *usher, const s
     for (size_t i = 0; i < list->count; i++)
         for (size_t k = 0; k < list->members[i].peer_urls.count; k++)
             urls[count++] = list->members[i].peer_urls.url[k];
-    places = count > 0 ? calloc(count, sizeof *places) : NULL;
-    if (places != NULL)
-        world->network.resolve_urls(world->self, urls, count, deadline, places);
-    return places;
+    resolved = count > 0 ? calloc(count, sizeof *resolved) : NULL;
+    if (resolved != NULL)
+        world->network.resolve_urls(world->self, urls, count, deadline, resolved);
+    return resolved;
 }
 
 struct url_holder observe_url_holder(const struct usher *usher, struct member_id except, struct deadline deadline)
 {
-    struct resolved_url *places = resolve_peer_urls(usher, &usher->view.list, deadline);
+    struct resolved_url *resolved = resolve_peer_urls(usher, &usher->view.list, deadline);
     struct url_holder holder = {0};
 
-    if (places != NULL)
-        holder = url_holder_find(&usher->settings->join.peer_urls, &usher->view.list, places, except);
-    free(places);
+    if (resolved != NULL)
+        holder = url_holder_find(&usher->settings->join.peer_urls, &usher->view.list, resolved, except);
+    free(resolved);
     return holder;
 }
 
 bool observe_resolves_to_us(const struct usher *usher, const struct url_list *urls, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
-    struct resolved_url places[2 * MEMBER_URLS_MAX];
+    struct resolved_url resolved[2 * MEMBER_URLS_MAX];
     const char *asked[2 * MEMBER_URLS_MAX];
     size_t count = 0;
 
@@ -84,8 +84,8 @@ bool observe_resolves_to_us(const struct usher *usher, const struct url_list *ur
         asked[count++] = ours->url[i];
     for (size_t i = 0; i < urls->count; i++)
         asked[count++] = urls->url[i];
-    usher->world->network.resolve_urls(usher->world->self, asked, count, deadline, places);
-    return resolved_urls_overlap(places, ours->count, places + ours->count, urls->count);
+    usher->world->network.resolve_urls(usher->world->self, asked, count, deadline, resolved);
+    return resolved_urls_overlap(resolved, ours->count, resolved + ours->count, urls->count);
 }
 
 /* The local etcd is not running, so a listener at our URL is another member, whose entry is not ours. */
@@ -116,17 +116,17 @@ void observe_here(struct usher *usher)
     bool may_be_here = entry != NULL || (facts->wal.state == WAL_NONE && !usher->settings->in_kubernetes);
     bool is_exact_match =
         entry != NULL ? url_list_overlaps(&entry->peer_urls, ours) : member_list_find_by_peer_url(list, ours) != NULL;
-    struct resolved_url *places = NULL;
+    struct resolved_url *resolved = NULL;
 
     usher->facts.here = (struct members_here){0};
     if (has_list && may_be_here && !is_exact_match)
-        places =
+        resolved =
             resolve_peer_urls(usher, list, deadline_earlier(usher->observed.start_by, deadline_in_ms(REACHABILITY_MS)));
-    if (places != NULL)
-        usher->facts.here = url_find_here(ours, list, places);
+    if (resolved != NULL)
+        usher->facts.here = url_find_here(ours, list, resolved);
     if (usher->facts.here.count > 0 && entry == NULL && peer_port_has_listener(usher))
         usher->facts.here.count = 0;
-    free(places);
+    free(resolved);
 }
 
 /* The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
@@ -135,14 +135,14 @@ static void identify_listener(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
-    struct reachability_facts *ways = &usher->facts.ways;
+    struct reachability_facts *reachability = &usher->facts.reachability;
 
-    for (size_t i = 0; !ways->holder.is_held && i < ours->count; i++) {
-        if (ways->ours[i] != REACH_ACCEPTS ||
+    for (size_t i = 0; !reachability->holder.is_held && i < ours->count; i++) {
+        if (reachability->ours[i] != REACH_ACCEPTS ||
             !world->network.knows_members(world->self, ours->url[i], &usher->view.list, deadline))
             continue;
-        ways->holder.is_held = true;
-        memcpy(ways->holder.url, ours->url[i], sizeof ways->holder.url);
+        reachability->holder.is_held = true;
+        memcpy(reachability->holder.url, ours->url[i], sizeof reachability->holder.url);
     }
 }
 
@@ -155,7 +155,7 @@ static void observe_peer_dials(struct usher *usher, const struct join_decision *
 
     if (decision->reason == REASON_START_AWAITED && ours->count > 0 &&
         !member_id_equals(usher->state_file.join_record.member, decision->target))
-        usher->facts.is_called =
+        usher->facts.is_dialed =
             world->network.peer_port_is_dialed(world->self, ours->url[0], deadline_in_ms(REACHABILITY_MS));
 }
 
@@ -166,7 +166,7 @@ void observe_reachability(struct usher *usher)
     int64_t now_ms;
 
     if (decision.action == JOIN_START_JOINING)
-        facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
+        facts->reachability.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
     observe_peer_dials(usher, &decision);
     if (decision.action != JOIN_ADD) {
         usher->observed.probing_since_ms = -1;
@@ -177,9 +177,9 @@ void observe_reachability(struct usher *usher)
     now_ms = world_now_ms(usher->world);
     if (usher->observed.probing_since_ms < 0)
         usher->observed.probing_since_ms = now_ms;
-    facts->ways.asked_for_ms = now_ms - usher->observed.probing_since_ms;
+    facts->reachability.asked_for_ms = now_ms - usher->observed.probing_since_ms;
     if (join_decide(facts).action != JOIN_ADD)
         return;
-    facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
+    facts->reachability.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
     identify_listener(usher, deadline_in_ms(REACHABILITY_MS));
 }

@@ -226,7 +226,7 @@ void observe_restore(struct usher *usher)
     facts->snapshot = (struct snapshot_file){0};
     if (join_bootstraps_restore(facts))
         observe_staged(usher);
-    else if (join_decide(facts).reason == REASON_FOUND)
+    else if (join_decide(facts).reason == REASON_BOOTSTRAP)
         facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
     else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
         observe_configured(usher);

@@ -22,14 +22,14 @@ static const char *member_text(const struct usher *usher, const struct member *m
 static const char *unknown_own_url(const struct join_facts *facts)
 {
     for (size_t i = 0; i < facts->settings.peer_urls.count; i++)
-        if (facts->ways.ours[i] == REACH_NO_NAME)
+        if (facts->reachability.ours[i] == REACH_NO_NAME)
             return facts->settings.peer_urls.url[i];
     return "";
 }
 
 static void describe_holder(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
 {
-    const struct url_holder *holder = &usher->facts.ways.holder;
+    const struct url_holder *holder = &usher->facts.reachability.holder;
     char text[MEMBER_TEXT_BYTES];
 
     if (member == NULL)
@@ -43,7 +43,7 @@ static void describe_holder(const struct usher *usher, const struct member *memb
 }
 
 /* Says why the member is taken for ours: two machines may share a peer URL or, in one set record, a name. */
-static void describe_twin(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
+static void describe_duplicate(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
 {
     const struct join_settings *settings = &usher->settings->join;
     const char *address = usher_address_of(usher, member->id);
@@ -93,7 +93,7 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
     case REASON_ETCD_CANNOT_START:
         snprintf(out, out_bytes, "%s", usher->observed.etcd_error);
         break;
-    case REASON_FOUND_FROM_SNAPSHOT:
+    case REASON_BOOTSTRAP_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:
     case REASON_SNAPSHOT_TOO_NEW:
@@ -131,7 +131,7 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
         break;
     case REASON_LIVE_TWIN:
         if (member != NULL)
-            describe_twin(usher, member, out, out_bytes);
+            describe_duplicate(usher, member, out, out_bytes);
         break;
     case REASON_QUORUM_LOST:
     case REASON_NO_QUORUM_WAIT:

@@ -95,7 +95,7 @@ static void listen_on_peer_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
     const struct world *world = preflight->order.world;
-    const struct reachability_facts *ways = &preflight->order.usher.facts.ways;
+    const struct reachability_facts *ways = &preflight->order.usher.facts.reachability;
     const char *url = settings->join.peer_urls.url[0];
     struct port_answer answer = {0};
     struct usher_error err = {0};
@@ -212,7 +212,7 @@ static struct asked peers_of(const struct preflight *preflight)
     for (size_t i = 0; usher->view.live == LIVE_REACHABLE && i < usher->view.list.count; i++) {
         const struct url_list *urls = &usher->view.list.members[i].peer_urls;
         size_t k = 0;
-        while (k < urls->count && usher->facts.ways.members[i][k] != REACH_ACCEPTS)
+        while (k < urls->count && usher->facts.reachability.members[i][k] != REACH_ACCEPTS)
             k++;
         if (k == urls->count)
             continue;
@@ -378,10 +378,10 @@ static void collect_facts(struct preflight *preflight)
     find_local_member(preflight);
     if (is_on_another_volume(usher->world))
         usher->facts.free_bytes = -1;
-    usher->facts.ways = (struct reachability_facts){0};
+    usher->facts.reachability = (struct reachability_facts){0};
     observe_reach(usher, deadline_in_ms(REQUEST_MS));
     if (usher->view.live == LIVE_REACHABLE)
-        usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
+        usher->facts.reachability.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
     ask_peers(preflight);
     ask_clients(preflight);
     ask_agents(preflight);

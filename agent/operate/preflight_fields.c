@@ -57,7 +57,7 @@ static void add_own(struct writer *to, enum reach reach)
     const struct url_list *urls = &settings_of(to)->join.peer_urls;
 
     for (size_t i = 0; i < urls->count; i++)
-        if (to->preflight->facts.join->ways.ours[i] == reach)
+        if (to->preflight->facts.join->reachability.ours[i] == reach)
             preflight_add_item(to, urls->url[i]);
 }
 
@@ -226,7 +226,7 @@ static void write_disk(struct writer *to)
 /* --- Reachability and certificates --- */
 static void write_holder(struct writer *to)
 {
-    const struct url_holder *found = &to->preflight->facts.join->ways.holder;
+    const struct url_holder *found = &to->preflight->facts.join->reachability.holder;
     char text[ADMIN_TEXT_BYTES];
 
     (void)bounded_text_printf(to->out, "%s resolves to %s, the address of %s", found->url,

@@ -394,7 +394,7 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "client_url", text_or_null(published->client_url));
     put(&root, "volume", json_string(volume_name(published->volume)));
     put(&root, "volume_free_bytes", count_if(published->has_free_bytes, published->free_bytes));
-    put(&root, "stands_first", tri_or_null(published->stands_first));
+    put(&root, "stands_first", tri_or_null(published->is_first_endpoint));
     put(&root, "record_reader", text_or_null(published->reader));
     put(&root, "membership", json_string(published_membership_name(published->membership)));
     put(&root, "is_leader", json_boolean(published->is_leader));

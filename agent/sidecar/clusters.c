@@ -28,8 +28,8 @@ static void warn_bootstrap_member(struct memory *memory, const struct iteration 
 
     memory->may_bootstrap_again = may_bootstrap_again(iteration);
     if (memory->may_bootstrap_again && !was_reported)
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_FOUND_AGAIN), "%s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_MAY_FOUND_AGAIN), reason_remedy(REASON_MAY_FOUND_AGAIN));
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_BOOTSTRAP_AGAIN), "%s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN), reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)

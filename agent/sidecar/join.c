@@ -34,12 +34,12 @@ static int64_t join(const struct iteration *iteration)
     iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason,
                    usher->progress.message.text);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
-        iteration_change_state(iteration, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
+        iteration_change_state(iteration, joined.decision.action == JOIN_BOOTSTRAP && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS
                                               : MEMBER_STATE_JOINS);
     /* While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
      * second. */
-    if (joined.is_finished && joined.decision.action == JOIN_FOUND && usher->record_store.keep_ms > 0)
+    if (joined.is_finished && joined.decision.action == JOIN_BOOTSTRAP && usher->record_store.keep_ms > 0)
         return usher->record_store.keep_ms;
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;
 }

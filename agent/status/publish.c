@@ -202,7 +202,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->cluster = sidecar->iteration.cluster;
     if (usher->settings->client_urls.count > 0)
         memcpy(out->client_url, usher->settings->client_urls.url[0], sizeof out->client_url);
-    out->stands_first = usher->observed.is_first_endpoint;
+    out->is_first_endpoint = usher->observed.is_first_endpoint;
     memcpy(out->reader, usher->observed.reader, sizeof out->reader);
     out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
     out->has_free_bytes = free_bytes >= 0;
@@ -247,8 +247,8 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;
     if (sidecar->report.may_bootstrap_again)
-        published_status_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_FOUND_AGAIN),
-                                     reason_remedy(REASON_MAY_FOUND_AGAIN));
+        published_status_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN),
+                                     reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
     if (sidecar->iteration.standing.other_cluster_is_recorded)
         published_status_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
     fill_counters(&usher->counters, &out->counters);

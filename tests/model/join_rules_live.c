@@ -96,7 +96,7 @@ static void bootstrap(const struct scene *scene, const struct join_decision *dec
 
     if (is_blank && ((scene->at[RECORD] == R_EMPTY && scene->at[NONCE] != N_USED) ||
                      (scene->at[RECORD] == R_CLAIMED_OURS && scene->at[NONCE] == N_FRESH)))
-        expects(scene, decision, I1_FOUNDS, JOIN_FOUND);
+        expects(scene, decision, I1_FOUNDS, JOIN_BOOTSTRAP);
 }
 
 /* One action a reason; written down here a second time, so that a row that changes its action is seen. */
@@ -104,7 +104,7 @@ static enum join_action action_of(enum reason reason)
 {
     switch ((int)reason) {
     case REASON_ETCD_LIVES:
-    case REASON_FOUNDING_PLANNED:
+    case REASON_BOOTSTRAP_PLANNED:
         return JOIN_KEEP;
     case REASON_POD_WAS_REMOVED:
     case REASON_REJOIN_NEVER:
@@ -155,8 +155,8 @@ static enum join_action action_of(enum reason reason)
         return JOIN_START_JOINING;
     case REASON_ADD_LEARNER:
         return JOIN_ADD;
-    case REASON_FOUND:
-        return JOIN_FOUND;
+    case REASON_BOOTSTRAP:
+        return JOIN_BOOTSTRAP;
     case REASON_FORGET:
         return JOIN_FORGET;
     default:

@@ -301,7 +301,7 @@ void join_rules_safe(const struct scene *scene, const struct join_decision *deci
 {
     doubts(scene, decision);
     switch (decision->action) {
-    case JOIN_FOUND:
+    case JOIN_BOOTSTRAP:
         found(scene, decision);
         break;
     case JOIN_FORGET:

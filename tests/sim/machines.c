@@ -25,7 +25,7 @@ static void neighbours(void *self, const char *const *client_urls, size_t count,
         out_neighbours[i].cluster = pod->beside->iteration.cluster;
         out_neighbours[i].word =
             cluster_id_is_known(out_neighbours[i].cluster) ? PEER_AGENT_HAS_CLUSTER : PEER_AGENT_NO_CLUSTER;
-        out_neighbours[i].stands_first = pod->beside->usher.observed.is_first_endpoint;
+        out_neighbours[i].is_first_endpoint = pod->beside->usher.observed.is_first_endpoint;
         snprintf(out_neighbours[i].name, NAME_BYTES, "%s", pod->settings.join.name);
     }
     task_sleep_until(sim_now_ms() + (all_spoke ? 1 : deadline_left_ms(deadline)));

@@ -32,7 +32,7 @@ static void a_founding_stands_on_its_claim(void **state)
 {
     static struct fake_world fake;
     static struct usher usher;
-    struct join_decision decision = {.action = JOIN_FOUND, .reason = REASON_FOUND};
+    struct join_decision decision = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct usher_error err = {0};

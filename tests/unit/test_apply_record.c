@@ -86,7 +86,7 @@ static void only_what_was_written_stands(void **state)
  */
 static void each_founding_has_its_own_nonce(void **state)
 {
-    struct join_decision decision = {.action = JOIN_FOUND, .reason = REASON_FOUND};
+    struct join_decision decision = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
     struct state_file notes = {0};
 
     (void)state;

@@ -143,12 +143,12 @@ static void who_stands_first_founds(void **state)
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://a:2379");
     swap_endpoints(0, 2);
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     fake.settings.endpoint_count = 0; /* nobody says in which order the machines stand: the set record alone decides */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     fake.settings.endpoint_count = 2; /* we stand nowhere */
     swap_endpoints(0, 2);
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
 /* "ours" is where http://10.0.0.3:2379 leads, as --endpoints has it. */
@@ -168,13 +168,13 @@ static void our_place_is_found_by_another_spelling(void **state)
     (void)state;
     three_machines(REACH_REFUSED);
     snprintf(fake.settings.endpoints[2], URL_BYTES, "http://10.0.0.3:2379");
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     fake.world.network.resolve_urls = look_up;
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     swap_endpoints(1, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     swap_endpoints(0, 1);
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
 /* once:default, and all machines have that name: etcd's own default. */
@@ -193,7 +193,7 @@ static void a_name_may_be_several_machines(void **state)
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://b:2379"); /* a has said that it is another one */
     snprintf(words[1].name, NAME_BYTES, "b");
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
 /* All have the founder's name, and each machine's list begins with itself: both would found. Who has not looked yet may
@@ -208,23 +208,23 @@ static void two_founders_of_one_name_wait(void **state)
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "default");
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
     words[1] = (struct peer_agent){
-        .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
-    assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
+        .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .is_first_endpoint = TRI_YES};
+    assert_int_equal(decided(), REASON_BOOTSTRAPPERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
-    words[1].stands_first = TRI_UNKNOWN;
+    words[1].is_first_endpoint = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    words[1].stands_first = TRI_NO;
-    assert_int_equal(decided(), REASON_FOUND);
-    words[1].stands_first = TRI_YES;
+    words[1].is_first_endpoint = TRI_NO;
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
+    words[1].is_first_endpoint = TRI_YES;
     snprintf(words[1].client_url, URL_BYTES, "http://ours:2379"); /* it is we who answer there */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     snprintf(words[1].client_url, URL_BYTES, "http://b:2379");
     snprintf(words[1].name, NAME_BYTES, "b");
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     snprintf(words[1].name, NAME_BYTES, "default");
     fake.settings.join.has_set_record = true; /* it lets one of them claim */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     assert_int_equal(usher.observed.is_first_endpoint, TRI_NO);
@@ -249,8 +249,10 @@ static bool sign(void *self, const char *ours, struct deadline deadline, char ou
 /* A set record on each machine's own disk, and each list begins with its own machine: both records are empty. */
 static void two_records_found_no_two_clusters(void **state)
 {
-    struct peer_agent other = {
-        .word = PEER_AGENT_EMPTY, .client_url = "http://b:2379", .stands_first = TRI_YES, .reader = "00000000000000bb"};
+    struct peer_agent other = {.word = PEER_AGENT_EMPTY,
+                               .client_url = "http://b:2379",
+                               .is_first_endpoint = TRI_YES,
+                               .reader = "00000000000000bb"};
 
     (void)state;
     three_machines(REACH_REFUSED);
@@ -260,18 +262,18 @@ static void two_records_found_no_two_clusters(void **state)
     words[1] = other;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS); /* the other one has not heard of us yet */
     assert_int_equal(strlen(usher.observed.reader), READER_BYTES - 1);
-    assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
+    assert_int_equal(decided(), REASON_BOOTSTRAPPERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
-    words[1].stands_first = TRI_NO; /* with one list for all */
-    assert_int_equal(decided(), REASON_FOUND);
+    words[1].is_first_endpoint = TRI_NO; /* with one list for all */
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     words[1] = other;
     strcat(signed_there, "00000000000000bb\n"); /* or one file for all: it lets one of them claim */
-    assert_int_equal(decided(), REASON_FOUND);
-    words[1].stands_first = TRI_UNKNOWN;
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
+    words[1].is_first_endpoint = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    words[1].stands_first = TRI_YES;
+    words[1].is_first_endpoint = TRI_YES;
     words[1].reader[0] = '\0'; /* an older program, or one that never founds */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     lock_is_held = true;
     assert_int_equal(decided(), REASON_RECORD_NOT_READABLE);
     lock_is_held = false;
@@ -288,15 +290,15 @@ static void the_others_may_remember_a_cluster(void **state)
     three_machines(REACH_REFUSED);
     swap_endpoints(0, 2);
     fake.view.endpoints[0].reach = REACH_NO_NAME;
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     assert_int_equal(asked, 1); /* nobody is there to be asked */
     words[1].word = PEER_AGENT_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    assert_string_equal(usher.facts.bootstrap.silent, "http://b:2379");
+    assert_string_equal(usher.facts.bootstrap.unresponsive, "http://b:2379");
     words[1] = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_CLUSTER_REMEMBERED);
     fake.record.forgotten[fake.record.forgotten_count++].value = 0xc9; /* a person gave it up */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     asked = 0;
     fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_RECORD_HAS_CLUSTER);
@@ -331,18 +333,18 @@ static void an_older_volume_may_hold_a_cluster(void **state)
     elders = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
     words[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
     assert_int_equal(decided(), REASON_ELDER_VOLUME);
-    assert_int_equal(usher.facts.bootstrap.elder, 2);
+    assert_int_equal(usher.facts.bootstrap.older_ordinal, 2);
     words[1] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     words[1] = (struct peer_agent){.word = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     elders.count = 0;
     words[1].word = PEER_AGENT_ABSENT;
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     api_tells_claims = false;
     assert_int_equal(decided(), REASON_SET_NOT_KNOWN);
     fake.settings.with_init = false; /* pods that wait in init cannot say what they hold */
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
 static void hear_nothing(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
@@ -386,14 +388,14 @@ static void a_port_that_takes_everything_is_no_etcd(void **state)
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoints[1].state = ENDPOINT_REFUSES;
     words[0].word = words[1].word = PEER_AGENT_EMPTY;
-    assert_int_equal(decided(), REASON_FOUND);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
     for (enum peer_agent_state word = PEER_AGENT_UNKNOWN; word <= PEER_AGENT_NO_CLUSTER; word++) {
         words[1].word = word;
-        assert_int_not_equal(decided(), REASON_FOUND);
+        assert_int_not_equal(decided(), REASON_BOOTSTRAP);
     }
     words[1].word = PEER_AGENT_EMPTY;
     fake.view.endpoints[1].cluster.value = 0xc9; /* an etcd did speak */
-    assert_int_not_equal(decided(), REASON_FOUND);
+    assert_int_not_equal(decided(), REASON_BOOTSTRAP);
 }
 
 int main(void)

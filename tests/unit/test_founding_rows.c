@@ -85,7 +85,7 @@ static void not_the_first_machine(struct bench *b)
 }
 static void a_neighbour_keeps_silent(struct bench *b)
 {
-    alone(b), bench_set(b->facts.bootstrap.silent, URL_BYTES, "http://a:2379");
+    alone(b), bench_set(b->facts.bootstrap.unresponsive, URL_BYTES, "http://a:2379");
 }
 static void a_neighbour_remembers(struct bench *b) { alone(b), b->facts.bootstrap.remembered.value = BENCH_CLUSTER; }
 static void an_older_volume(struct bench *b) { alone(b), b->facts.bootstrap.has_older_volume = true; }
@@ -115,18 +115,18 @@ static void once_not_tried(struct bench *b) { once(b), b->view.endpoints[1].reac
 static void once_trace(struct bench *b) { once(b), b->facts.volume.has_trace = true; }
 
 static const struct row rows[] = {
-    ROW(alone, FOUND, FOUND),
+    ROW(alone, BOOTSTRAP, BOOTSTRAP),
     ROW(alone_silent, WAIT, SILENT_ENDPOINTS),
-    ROW(alone_no_names, FOUND, FOUND),
-    ROW(set_has_nobody, FOUND, FOUND), /* silent all the same: the pods of a fresh set */
+    ROW(alone_no_names, BOOTSTRAP, BOOTSTRAP),
+    ROW(set_has_nobody, BOOTSTRAP, BOOTSTRAP), /* silent all the same: the pods of a fresh set */
     ROW(set_has_one, WAIT, SET_IS_READY),
     ROW(set_had_one, WAIT, SET_IS_READY),
     ROW(set_without_a_number, WAIT, SET_NOT_KNOWN),
     ROW(set_unknown, WAIT, SET_NOT_KNOWN),
     ROW(no_set_silent, WAIT, SILENT_ENDPOINTS),
-    ROW(no_set, FOUND, FOUND),
+    ROW(no_set, BOOTSTRAP, BOOTSTRAP),
     ROW(alone_never, WAIT, WAIT_FOR_CLUSTER),
-    ROW(alone_planned, KEEP, FOUNDING_PLANNED),
+    ROW(alone_planned, KEEP, BOOTSTRAP_PLANNED),
     ROW(alone_planned_trace, WAIT, WAIT_FOR_CLUSTER),
     ROW(alone_planned_recorded, WAIT, RECORD_HAS_CLUSTER),
     ROW(alone_planned_otherwise, WAIT, WAIT_FOR_CLUSTER),
@@ -139,11 +139,11 @@ static const struct row rows[] = {
     ROW(alone_misspelt, WAIT, RECORD_LACKS_CLUSTER),
     ROW(alone_misspelt_told_by_no_list, WAIT, RECORD_LACKS_CLUSTER),
     ROW(alone_misspelt_with_urls_alone, WAIT, RECORD_LACKS_CLUSTER),
-    ROW(alone_with_an_empty_slot, FOUND, FOUND),
+    ROW(alone_with_an_empty_slot, BOOTSTRAP, BOOTSTRAP),
     ROW(alone_claimed_misspelt, WAIT, RECORD_LACKS_CLUSTER),
     ROW(alone_recorded_forget, FORGET, FORGET),
     ROW(alone_recorded_forget_other, WAIT, RECORD_HAS_CLUSTER),
-    ROW(alone_claimed, FOUND, FOUND),
+    ROW(alone_claimed, BOOTSTRAP, BOOTSTRAP),
     ROW(alone_claimed_used, WAIT, NONCE_USED),
     ROW(alone_claimed_lost, WAIT, CLAIMED_BY_OTHER),
     ROW(alone_claimed_other, WAIT, CLAIMED_BY_OTHER),
@@ -152,12 +152,12 @@ static const struct row rows[] = {
     ROW(alone_expected, WAIT, WAIT_FOR_CLUSTER),
     ROW(alone_tls, WAIT, SOMETHING_ANSWERS),
     ROW(alone_unasked, WAIT, SOMETHING_ANSWERS),
-    ROW(once, FOUND, FOUND),
+    ROW(once, BOOTSTRAP, BOOTSTRAP),
     ROW(once_other, WAIT, NOT_THE_ONE),
     ROW(once_namesake, WAIT, NOT_THE_ONE),
     ROW(not_the_first_pod, WAIT, NOT_THE_ONE),
-    ROW(not_the_first_pod_of_another_set, FOUND, FOUND),
-    ROW(not_the_first_pod_and_claimed, FOUND, FOUND), /* by a program up to 0.1 */
+    ROW(not_the_first_pod_of_another_set, BOOTSTRAP, BOOTSTRAP),
+    ROW(not_the_first_pod_and_claimed, BOOTSTRAP, BOOTSTRAP), /* by a program up to 0.1 */
     ROW(not_the_first_machine, WAIT, NOT_THE_ONE),
     ROW(a_neighbour_keeps_silent, WAIT, SILENT_ENDPOINTS),
     ROW(a_neighbour_remembers, WAIT, CLUSTER_REMEMBERED),

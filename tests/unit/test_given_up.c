@@ -69,7 +69,7 @@ static void from_the_old_cluster_to_the_new(void **state)
     assert_true(fake.record.permits.count == 0 && has_data());
     assert_int_equal(turn(), REASON_ARCHIVE_REPLACED);
     assert_true(!has_data() && scratch_count(fake.settings.data_dir, "usher-archive-") == 1);
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
 }
 

@@ -40,11 +40,11 @@ static void the_entry_is_anothers(struct bench *b)
     bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380");
 }
 static void somebody_runs_as_ours(struct bench *b) { bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_NO_QUORUM); }
-static void it_calls_here(struct bench *b) { b->facts.is_called = TRI_YES; }
-static void it_calls_elsewhere(struct bench *b) { b->facts.is_called = TRI_NO; }
+static void it_calls_here(struct bench *b) { b->facts.is_dialed = TRI_YES; }
+static void it_calls_elsewhere(struct bench *b) { b->facts.is_dialed = TRI_NO; }
 static void it_has_not_called_for_long(struct bench *b)
 {
-    b->facts.is_called = TRI_NO;
+    b->facts.is_dialed = TRI_NO;
     b->facts.polled_for_ms = JOIN_DIAL_WAIT_MS;
 }
 static void notes_cannot_be_read(struct bench *b) { b->facts.volume.is_readable = TRI_NO; }

@@ -19,7 +19,7 @@ struct row {
 
 static void all(struct bench *b, enum reach reach)
 {
-    struct reachability_facts *ways = &b->facts.ways;
+    struct reachability_facts *ways = &b->facts.reachability;
 
     ways->is_asked = true;
     ways->ours[0] = REACH_REFUSED; /* our etcd does not run yet */
@@ -27,7 +27,7 @@ static void all(struct bench *b, enum reach reach)
         ways->members[i][0] = reach;
 }
 
-static void not_asked(struct bench *b) { memset(&b->facts.ways, 0, sizeof b->facts.ways); }
+static void not_asked(struct bench *b) { memset(&b->facts.reachability, 0, sizeof b->facts.reachability); }
 static void all_is_well(struct bench *b) { (void)b; }
 
 /* -- the volume -- */
@@ -58,35 +58,36 @@ static void below_and_alarmed(struct bench *b) { quota_is_below(b), b->view.endp
 static void below_what_nobody_told(struct bench *b) { quota(b, 2000, 0), b->view.endpoints[0].db_size_bytes = -1; }
 
 /* -- names -- */
-static void own_name_is_unknown(struct bench *b) { b->facts.ways.ours[0] = REACH_NO_NAME; }
+static void own_name_is_unknown(struct bench *b) { b->facts.reachability.ours[0] = REACH_NO_NAME; }
 static void second_own_name_is_unknown(struct bench *b)
 {
-    b->facts.settings.peer_urls.count = 2, b->facts.ways.ours[1] = REACH_NO_NAME;
+    b->facts.settings.peer_urls.count = 2, b->facts.reachability.ours[1] = REACH_NO_NAME;
     bench_set(b->facts.settings.peer_urls.url[1], URL_BYTES, "http://typo:2380");
 }
-static void own_url_keeps_silent(struct bench *b) { b->facts.ways.ours[0] = REACH_SILENT; }
-static void members_name_is_unknown(struct bench *b) { b->facts.ways.members[1][0] = REACH_NO_NAME; }
-static void own_name_is_unclear(struct bench *b) { b->facts.ways.ours[0] = REACH_UNKNOWN; }
-static void members_name_is_unclear(struct bench *b) { b->facts.ways.members[2][0] = REACH_UNKNOWN; }
+static void own_url_keeps_silent(struct bench *b) { b->facts.reachability.ours[0] = REACH_SILENT; }
+static void members_name_is_unknown(struct bench *b) { b->facts.reachability.members[1][0] = REACH_NO_NAME; }
+static void own_name_is_unclear(struct bench *b) { b->facts.reachability.ours[0] = REACH_UNKNOWN; }
+static void members_name_is_unclear(struct bench *b) { b->facts.reachability.members[2][0] = REACH_UNKNOWN; }
 static void unclear_for_long(struct bench *b)
 {
-    members_name_is_unclear(b), b->facts.ways.asked_for_ms = JOIN_POLL_WINDOW_MS;
+    members_name_is_unclear(b), b->facts.reachability.asked_for_ms = JOIN_POLL_WINDOW_MS;
 }
 
 /* -- addresses -- */
 static void a_member_holds_our_url(struct bench *b)
 {
-    b->facts.ways.holder = (struct url_holder){.is_held = true, .member = {BENCH_OURS + 2}};
+    b->facts.reachability.holder = (struct url_holder){.is_held = true, .member = {BENCH_OURS + 2}};
 }
-static void somebody_of_the_cluster_does(struct bench *b) { b->facts.ways.holder.is_held = true; }
-static void member_has_moved(struct bench *b) { b->facts.ways.members[1][0] = REACH_REFUSED; }
+static void somebody_of_the_cluster_does(struct bench *b) { b->facts.reachability.holder.is_held = true; }
+static void member_has_moved(struct bench *b) { b->facts.reachability.members[1][0] = REACH_REFUSED; }
 static void member_is_down(struct bench *b) { member_has_moved(b), b->view.endpoints[1].member.value = 0; }
 static void member_has_a_second_url(struct bench *b)
 {
-    member_has_moved(b), b->view.list.members[1].peer_urls.count = 2, b->facts.ways.members[1][1] = REACH_ACCEPTS;
+    member_has_moved(b), b->view.list.members[1].peer_urls.count = 2,
+                         b->facts.reachability.members[1][1] = REACH_ACCEPTS;
     bench_set(b->view.list.members[1].peer_urls.url[1], URL_BYTES, "http://outside:2380");
 }
-static void member_keeps_silent(struct bench *b) { b->facts.ways.members[1][0] = REACH_SILENT; }
+static void member_keeps_silent(struct bench *b) { b->facts.reachability.members[1][0] = REACH_SILENT; }
 
 /* -- members that know no learners -- */
 static void members_of_3_3(struct bench *b)

@@ -104,7 +104,7 @@ static void ways_are_asked_right_before_an_add_alone(void **state)
     fake.settings.data_dir[0] = '\0'; /* nothing is decided there */
     observe_join(&usher);
     assert_int_equal(fake.reaches, 0);
-    assert_false(usher.facts.ways.is_asked);
+    assert_false(usher.facts.reachability.is_asked);
     usher.facts.data_dir_state = DATA_DIR_GOOD;
     usher.facts.wal.state = WAL_NONE;
     usher.facts.volume.is_readable = TRI_YES;

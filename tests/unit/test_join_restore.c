@@ -149,7 +149,7 @@ static const struct row {
      REASON_RESTORE_BEGINS},
     {"R8 archive", {begun}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"R8 archive damaged data", {begun, torn_wal}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
-    {"R8 bootstrap", {begun, empty_volume, never_bootstraps}, JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT},
+    {"R8 bootstrap", {begun, empty_volume, never_bootstraps}, JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT},
     {"R8 never an empty cluster", {begun, empty_volume, no_snapshot}, JOIN_WAIT, REASON_RESTORE_UNUSABLE},
     {"restored data starts", {begun, restored_data}, JOIN_START, REASON_START_UNSEEN},
     {"the others archive once it is recorded", {begun_by_another, recorded}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},

@@ -218,7 +218,7 @@ static void a_neighbour_that_takes_a_connection_alone(void **state)
     (void)state;
     bench_unreachable(bench);
     bench->facts.settings.bootstrap = BOOTSTRAP_RECORD;
-    snprintf(bench->facts.bootstrap.silent, URL_BYTES, "http://endpoint-1:2379");
+    snprintf(bench->facts.bootstrap.unresponsive, URL_BYTES, "http://endpoint-1:2379");
     assert_int_equal(say(bench, &details), JOIN_WAIT);
     assert_says("agent port of http://endpoint-1:2379");
     free(bench);
@@ -261,7 +261,7 @@ static void a_wrong_place_and_unreadable_notes(void **state)
 
     (void)state;
     bench->facts.data_dir_state = DATA_DIR_WAL_ELSEWHERE;
-    wrong.place_detail = "/var/lib/etcd/etcd/member/wal/0.wal";
+    wrong.data_dir_detail = "/var/lib/etcd/etcd/member/wal/0.wal";
     assert_int_equal(say(bench, &wrong), JOIN_REFUSE);
     assert_says("(/var/lib/etcd/etcd/member/wal/0.wal)");
     bench->facts.data_dir_state = DATA_DIR_GOOD;

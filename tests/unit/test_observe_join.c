@@ -78,14 +78,14 @@ static void all_that_speaks_against_an_add(void **state)
     assert_int_equal(asked.address_count, 1);
     assert_int_equal(asked.wanted.value, FAKE_CLUSTER); /* by the record */
     assert_int_equal(facts->quota_bytes, 4000000000);
-    assert_true(facts->ways.is_asked);
+    assert_true(facts->reachability.is_asked);
     assert_int_equal(facts->has_v2_keys, TRI_NO);
     assert_true(facts->etcd_is_tried);
     assert_int_equal(join_decide(facts).reason, REASON_ETCD_IS_TRIED);
     fake.view.live = LIVE_NO_QUORUM; /* nobody is added now */
     observe_join(&usher);
     assert_int_equal(facts->has_v2_keys, TRI_UNKNOWN);
-    assert_false(facts->ways.is_asked || facts->etcd_is_tried);
+    assert_false(facts->reachability.is_asked || facts->etcd_is_tried);
 }
 
 /* Keys of the v2 API speak against no etcd that still has that API. */
@@ -94,7 +94,7 @@ static void who_reads_v2_keys_asks_for_none(void **state)
     (void)state;
     snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.5.26");
     observe_join(&usher);
-    assert_true(usher.facts.ways.is_asked);
+    assert_true(usher.facts.reachability.is_asked);
     assert_int_equal(usher.facts.has_v2_keys, TRI_UNKNOWN);
 }
 

@@ -139,12 +139,12 @@ static void each_answer_stands_with_its_url(void **state)
     snprintf(usher.view.list.members[1].peer_urls.url[1], URL_BYTES, "http://outer:2380");
     accepts = "http://outer:2380";
     observe_reach(&usher, deadline_in_ms(REACHABILITY_MS));
-    assert_true(usher.facts.ways.is_asked);
-    assert_int_equal(usher.facts.ways.ours[0], REACH_REFUSED);
-    assert_int_equal(usher.facts.ways.members[0][0], REACH_REFUSED);
-    assert_int_equal(usher.facts.ways.members[1][0], REACH_REFUSED);
-    assert_int_equal(usher.facts.ways.members[1][1], REACH_ACCEPTS);
-    assert_int_equal(usher.facts.ways.members[2][0], REACH_REFUSED);
+    assert_true(usher.facts.reachability.is_asked);
+    assert_int_equal(usher.facts.reachability.ours[0], REACH_REFUSED);
+    assert_int_equal(usher.facts.reachability.members[0][0], REACH_REFUSED);
+    assert_int_equal(usher.facts.reachability.members[1][0], REACH_REFUSED);
+    assert_int_equal(usher.facts.reachability.members[1][1], REACH_ACCEPTS);
+    assert_int_equal(usher.facts.reachability.members[2][0], REACH_REFUSED);
 }
 
 static void who_lives_at_our_url(void **state)
@@ -176,12 +176,12 @@ static void nobody_is_added_where_a_member_lives(void **state)
     others = REACH_ACCEPTS;
     assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER);
     assert_int_equal(joins_at("http://short:2380"), REASON_OWN_URL_HELD);
-    assert_int_equal(usher.facts.ways.holder.member.value, 2);
+    assert_int_equal(usher.facts.reachability.holder.member.value, 2);
     accepts = "http://new:2380";
     assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER); /* a port mapping, say */
     knows = true;
     assert_int_equal(joins_at("http://new:2380"), REASON_OWN_URL_HELD);
-    assert_string_equal(usher.facts.ways.holder.url, "http://new:2380");
+    assert_string_equal(usher.facts.reachability.holder.url, "http://new:2380");
 }
 
 /* A name server that keeps silent gets ten seconds, counted from the first question of this join. */
@@ -227,7 +227,7 @@ static void each_of_our_urls_counts(void **state)
         snprintf(ours->url[1], URL_BYTES, "http://second:2380");
         accepts = at == 0 ? "http://new:2380" : "http://second:2380";
         assert_int_equal(joins_at("http://new:2380"), REASON_OWN_URL_HELD);
-        assert_string_equal(usher.facts.ways.holder.url, accepts);
+        assert_string_equal(usher.facts.reachability.holder.url, accepts);
     }
 }
 
@@ -243,8 +243,8 @@ static void a_long_list_is_asked_in_part(void **state)
             snprintf(list->members[i].peer_urls.url[k], URL_BYTES, "http://%zu-%zu:2380", i, k);
     }
     observe_reach(&usher, deadline_in_ms(REACHABILITY_MS));
-    assert_int_equal(usher.facts.ways.members[0][0], REACH_REFUSED);
-    assert_int_equal(usher.facts.ways.members[MEMBERS_MAX - 1][MEMBER_URLS_MAX - 1], REACH_UNKNOWN);
+    assert_int_equal(usher.facts.reachability.members[0][0], REACH_REFUSED);
+    assert_int_equal(usher.facts.reachability.members[MEMBERS_MAX - 1][MEMBER_URLS_MAX - 1], REACH_UNKNOWN);
 }
 
 int main(void)

@@ -32,12 +32,12 @@ static void good(struct pair *p)
     bench_set(p->client_urls.url[0], URL_BYTES, "http://pod-0:2379");
     bench_set(join->etcd_version, VERSION_BYTES, "3.7.4");
     join->free_bytes = INT64_C(8000) * MB;
-    join->ways.ours[0] = REACH_REFUSED; /* nothing listens there yet */
+    join->reachability.ours[0] = REACH_REFUSED; /* nothing listens there yet */
     for (size_t i = 0; i < p->bench->view.list.count; i++) {
         bench_set(p->bench->view.list.members[i].version, VERSION_BYTES, "3.7.4");
         p->bench->view.endpoints[i].db_size_bytes = 100 * MB;
         p->bench->view.endpoints[i].leader.value = BENCH_OURS + 1;
-        join->ways.members[i][0] = REACH_ACCEPTS;
+        join->reachability.members[i][0] = REACH_ACCEPTS;
         facts->members[i] = (struct preflight_member){.peer = PORT_ETCD,
                                                       .round_trip_ms = 2,
                                                       .has_agent = true,
@@ -120,14 +120,14 @@ static void corrupt(struct pair *p) { view(p)->endpoints[0].is_corrupt = true; }
 static void silent_for_clients(struct pair *p) { view(p)->endpoints[SECOND].member.value = 0; }
 static void silent(struct pair *p)
 {
-    silent_for_clients(p), told(p)->peer = PORT_SILENT, join(p)->ways.members[SECOND][0] = REACH_REFUSED;
+    silent_for_clients(p), told(p)->peer = PORT_SILENT, join(p)->reachability.members[SECOND][0] = REACH_REFUSED;
 }
 static void silent_of(struct pair *p, unsigned voters, const char *version)
 {
     for (unsigned n = 4; n <= voters; n++) {
         bench_member(p->bench, BENCH_OURS + n, n);
         bench_endpoint(p->bench, BENCH_OURS + n, BENCH_CLUSTER, ENDPOINT_SERVING)->leader.value = BENCH_OURS + 1;
-        join(p)->ways.members[n - 1][0] = REACH_ACCEPTS;
+        join(p)->reachability.members[n - 1][0] = REACH_ACCEPTS;
         p->facts.members[n - 1] = p->facts.members[0];
     }
     we_run(p, version), all_run(p, version), silent(p);
@@ -162,11 +162,11 @@ static void same_name(struct pair *p) { bench_set(second(p)->name, NAME_BYTES, "
 /* -- ways -- */
 static void typo_in_our_domain(struct pair *p)
 {
-    join(p)->ways.ours[0] = REACH_NO_NAME, p->facts.own_port = OWN_PORT_SILENT;
+    join(p)->reachability.ours[0] = REACH_NO_NAME, p->facts.own_port = OWN_PORT_SILENT;
 }
 static void our_url_leads_to_a_member(struct pair *p)
 {
-    join(p)->ways.holder = (struct url_holder){.is_held = true, .member = second(p)->id};
+    join(p)->reachability.holder = (struct url_holder){.is_held = true, .member = second(p)->id};
 }
 static void same_peer_url(struct pair *p)
 {
@@ -181,13 +181,13 @@ static void leads_elsewhere(struct pair *p) { p->facts.own_port = OWN_PORT_ELSEW
 static void leads_elsewhere_and_they_came(struct pair *p) { p->facts.own_port = OWN_PORT_ELSEWHERE; }
 static void nobody_came(struct pair *p) { p->facts.caller_count = 0; }
 static void nobody_came_in_time(struct pair *p) { nobody_came(p), p->facts.waits_for_callers = true; }
-static void name_lost(struct pair *p) { join(p)->ways.members[SECOND][0] = REACH_NO_NAME; }
+static void name_lost(struct pair *p) { join(p)->reachability.members[SECOND][0] = REACH_NO_NAME; }
 static void peer_port_closed(struct pair *p)
 {
-    join(p)->ways.members[SECOND][0] = REACH_REFUSED, told(p)->peer = PORT_UNKNOWN;
+    join(p)->reachability.members[SECOND][0] = REACH_REFUSED, told(p)->peer = PORT_UNKNOWN;
 }
-static void no_word_about_a_name(struct pair *p) { join(p)->ways.members[SECOND][0] = REACH_UNKNOWN; }
-static void no_word_about_ours(struct pair *p) { join(p)->ways.ours[0] = REACH_UNKNOWN; }
+static void no_word_about_a_name(struct pair *p) { join(p)->reachability.members[SECOND][0] = REACH_UNKNOWN; }
+static void no_word_about_ours(struct pair *p) { join(p)->reachability.ours[0] = REACH_UNKNOWN; }
 static void mesh(struct pair *p) { told(p)->peer = PORT_SILENT; }
 static void tls(struct pair *p)
 {

@@ -127,7 +127,7 @@ static void the_others_are_heard_as_well(void **state)
     assert_int_equal(turn(), REASON_CLUSTER_REMEMBERED);
     assert_int_equal(fetches, 0);
     neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
 
 /* Launchers of before know format 1 alone, and an etcd without data must end by itself: `existing`. */
@@ -138,7 +138,7 @@ static void what_the_launcher_is_told(void **state)
 
     (void)state;
     lay_snapshot();
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_int_equal(fetches, 0);
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
     assert_int_equal(strncmp(launch, "format=2\nstate=start\n", 21), 0);
@@ -165,7 +165,7 @@ static void what_speaks_against_a_snapshot(void **state)
     assert_int_equal(fake.record.state, RECORD_EMPTY);
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), 4711), 0);
     scratch_write(end, "Error: no", 9);
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_non_null(strstr(launch, "\ndatabase-bytes=4711\n"));
     assert_non_null(strstr(usher.progress.message.text, "the last restore attempt failed: Error: no"));
 }
@@ -177,9 +177,9 @@ static void whose_snapshot_it_may_be(void **state)
         const char *ours, *written_by;
         enum reason reason;
     } rows[] = {{"3.5.21", "3.6.0", REASON_SNAPSHOT_TOO_NEW},
-                {"3.5.21", "3.5.0", REASON_FOUND_FROM_SNAPSHOT},
-                {"3.6.4", "3.5.0", REASON_FOUND_FROM_SNAPSHOT},
-                {"", "3.6.0", REASON_FOUND_FROM_SNAPSHOT}}; /* nobody knows which etcd will run */
+                {"3.5.21", "3.5.0", REASON_BOOTSTRAP_FROM_SNAPSHOT},
+                {"3.6.4", "3.5.0", REASON_BOOTSTRAP_FROM_SNAPSHOT},
+                {"", "3.6.0", REASON_BOOTSTRAP_FROM_SNAPSHOT}}; /* nobody knows which etcd will run */
     static uint8_t pages[BOLT_BYTES];
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -252,10 +252,10 @@ static void who_was_told_less_keeps_the_plan(void **state)
 {
     (void)state;
     lay_snapshot();
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     fake.settings.join.restores = false;
     fake.settings.restore_from[0] = '\0';
-    assert_int_equal(turn(), REASON_FOUNDING_PLANNED);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_PLANNED);
     assert_int_equal(strncmp(launch, "format=2\n", 9), 0);
 }
 
@@ -279,14 +279,14 @@ static void while_it_is_restored(void **state)
 
     (void)state;
     lay_snapshot();
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     lock = open(scratch_path("%s/" RESTORE_SNAPSHOT, data_dir), O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(lock, LOCK_EX), 0);
     assert_true(wal_is_being_restored(data_dir));
     assert_int_equal(turn(), REASON_ETCD_LIVES);
     close(lock);
     assert_false(wal_is_being_restored(data_dir));
-    assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
+    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
 
 static void write_file(const char *path) { scratch_write(path, "x", 1); }

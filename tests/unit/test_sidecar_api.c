@@ -353,7 +353,7 @@ static void another_pods_grace_is_not_ours(void **state)
 static void a_claim_that_was_not_written_is_not_believed(void **state)
 {
     struct usher *usher = &sidecar.usher;
-    struct join_decision claim = {.action = JOIN_FOUND, .reason = REASON_FOUND};
+    struct join_decision claim = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
     struct usher_error err = {0};
     int64_t again_in_ms = 0;
 

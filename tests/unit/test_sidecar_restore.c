@@ -143,12 +143,12 @@ static void the_staged_snapshot_is_handed_to_the_launcher(void **state)
     assert_int_equal(join(), JOIN_BEGIN_RESTORE);
     assert_int_equal(join(), JOIN_ARCHIVE);
     scratch_write(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir), "of an earlier request", 1);
-    assert_int_equal(join(), JOIN_FOUND);
+    assert_int_equal(join(), JOIN_BOOTSTRAP);
     assert_true(plan_restores(&fake.settings) &&
                 scratch_exists(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)));
     assert_false(scratch_exists(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir)));
     assert_string_equal(sidecar.usher.state_file.nonce, ID);
-    assert_int_equal(join(), JOIN_FOUND); /* until the launcher takes it up */
+    assert_int_equal(join(), JOIN_BOOTSTRAP); /* until the launcher takes it up */
 }
 
 static void another_file_withdraws_the_request(void **state)

@@ -153,7 +153,7 @@ static void each_reason_names_whom_it_is_about(void **state)
         {REASON_VOLUME_TOO_SMALL, "* 300 MB* 200 MB are free*"},
         {REASON_QUOTA_TOO_SMALL, "* 300 MB*quota* 250 MB"},
         {REASON_ETCD_CANNOT_START, "its last words"},
-        {REASON_FOUND_FROM_SNAPSHOT, "of a snapshot"},
+        {REASON_BOOTSTRAP_FROM_SNAPSHOT, "of a snapshot"},
         {REASON_SNAPSHOT_COMES, "of a snapshot"},
         {REASON_NO_SNAPSHOT, "of a snapshot"},
         {REASON_SNAPSHOT_TOO_NEW, "of a snapshot"},
@@ -180,9 +180,9 @@ static void each_reason_names_whom_it_is_about(void **state)
     usher.view.endpoints[0].db_size_bytes = 300 * 1000 * 1000;
     usher.view.endpoints[2].member.value = 0;
     facts->has_own_list = true;
-    facts->ways.ours[0] = REACH_NO_NAME;
-    snprintf(facts->ways.holder.url, sizeof facts->ways.holder.url, "http://held");
-    snprintf(facts->ways.holder.address, sizeof facts->ways.holder.address, "10.0.0.1");
+    facts->reachability.ours[0] = REACH_NO_NAME;
+    snprintf(facts->reachability.holder.url, sizeof facts->reachability.holder.url, "http://held");
+    snprintf(facts->reachability.holder.address, sizeof facts->reachability.holder.address, "10.0.0.1");
     snprintf(facts->downgrade_to, sizeof facts->downgrade_to, "3.5");
     snprintf(usher.view.list.members[1].version, sizeof usher.view.list.members[1].version, "3.4.1");
     snprintf(usher.observed.etcd_error, sizeof usher.observed.etcd_error, "its last words");
@@ -206,7 +206,7 @@ static const char *described(enum reason reason, uint64_t target)
 /* By what another member is known to stand in our place. */
 static void why_it_stands_in_our_way(void **state)
 {
-    struct url_holder *holder = &usher.facts.ways.holder;
+    struct url_holder *holder = &usher.facts.reachability.holder;
 
     (void)state;
     snprintf(holder->url, sizeof holder->url, "http://held");
@@ -217,7 +217,7 @@ static void why_it_stands_in_our_way(void **state)
     assert_matches(described(REASON_LIVE_TWIN, 2), "member 2 (etcd-1, http://etcd-1.peers:2380) * http://1 *peer URL");
     usher.facts.settings.peer_urls.count = 2;
     snprintf(usher.facts.settings.peer_urls.url[1], URL_BYTES, "http://second");
-    usher.facts.ways.ours[1] = REACH_NO_NAME;
+    usher.facts.reachability.ours[1] = REACH_NO_NAME;
     assert_matches(described(REASON_OWN_URL_UNKNOWN, 0), "*resolve http://second");
 }
 

@@ -19,7 +19,7 @@ static bool any_endpoint_may_run(const struct cluster_view *view)
 
 /* A timeout does not prove absence: the network may be partitioned, or the machine off. Only a refused connection or a
  * nonexistent name does. */
-static bool any_endpoint_is_silent(const struct cluster_view *view)
+static bool any_endpoint_is_unresponsive(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].reach != REACH_REFUSED && view->endpoints[i].reach != REACH_NO_NAME)
@@ -52,8 +52,8 @@ static enum reason outside_objection(const struct join_facts *facts)
     if (cluster_id_is_known(facts->bootstrap.remembered))
         return REASON_CLUSTER_REMEMBERED;
     if (facts->bootstrap.rival[0] != '\0')
-        return REASON_FOUNDERS_DISAGREE;
-    if (facts->bootstrap.silent[0] != '\0')
+        return REASON_BOOTSTRAPPERS_DISAGREE;
+    if (facts->bootstrap.unresponsive[0] != '\0')
         return REASON_SILENT_ENDPOINTS;
     if (facts->bootstrap.has_older_volume)
         return REASON_ELDER_VOLUME;
@@ -64,7 +64,7 @@ static enum reason outside_objection(const struct join_facts *facts)
     }
     if (facts->has_api && facts->set.answer != API_NOT_FOUND)
         return REASON_SET_NOT_KNOWN;
-    return any_endpoint_is_silent(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
+    return any_endpoint_is_unresponsive(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
 }
 
 /* The permit is suggested only if `is_safe`, which means that it cannot lose data. A permit that an operator has given
@@ -151,13 +151,14 @@ bool bootstrap_may_claim(const struct join_facts *facts)
 static struct join_decision bootstrap_now(const struct join_facts *facts)
 {
     if (!facts->settings.restores && facts->plan_restores)
-        return join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED);
+        return join_act(JOIN_KEEP, REASON_BOOTSTRAP_PLANNED);
     if (!facts->settings.restores)
-        return facts->record != NULL && set_record_awaits_restore(facts->record) ? wait_here(REASON_RESTORE_UNSAID)
-                                                                                 : join_act(JOIN_FOUND, REASON_FOUND);
+        return facts->record != NULL && set_record_awaits_restore(facts->record)
+                   ? wait_here(REASON_RESTORE_UNSAID)
+                   : join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP);
     switch (facts->restore) {
     case RESTORE_READY:
-        return join_act(JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT);
+        return join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT);
     case RESTORE_FAILED:
         return wait_here(REASON_NO_SNAPSHOT);
     case RESTORE_TOO_NEW:
@@ -222,6 +223,6 @@ struct join_decision bootstrap_decide(const struct join_facts *facts)
         return try_bootstrap(facts);
     if (facts->record != NULL && facts->record->state == RECORD_CLUSTER)
         return wait_for_recorded(facts);
-    return bootstrap_is_planned(facts) ? join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED)
+    return bootstrap_is_planned(facts) ? join_act(JOIN_KEEP, REASON_BOOTSTRAP_PLANNED)
                                        : wait_here(REASON_WAIT_FOR_CLUSTER);
 }

@@ -38,15 +38,15 @@ static enum tri is_rival(const struct join_facts *facts, const struct record_rea
 {
     const struct join_settings *settings = &facts->settings;
 
-    if ((agent->word != PEER_AGENT_EMPTY && agent->word != PEER_AGENT_NO_CLUSTER) || agent->stands_first == TRI_NO)
+    if ((agent->word != PEER_AGENT_EMPTY && agent->word != PEER_AGENT_NO_CLUSTER) || agent->is_first_endpoint == TRI_NO)
         return TRI_NO;
-    if (readers != NULL && (!readers->ours_is_published || agent->stands_first == TRI_UNKNOWN))
+    if (readers != NULL && (!readers->ours_is_published || agent->is_first_endpoint == TRI_UNKNOWN))
         return TRI_UNKNOWN;
     if (agent->reader[0] != '\0')
         return readers != NULL && strstr(readers->ids, agent->reader) != NULL ? TRI_NO : TRI_YES;
     if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record &&
         has_name(agent, settings->bootstrap_once_name))
-        return agent->stands_first;
+        return agent->is_first_endpoint;
     return TRI_NO;
 }
 
@@ -78,7 +78,7 @@ struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, 
         if (rival == TRI_YES)
             memcpy(result.rival, view->endpoints[i].address, sizeof result.rival);
         if ((view->endpoints[i].reach == REACH_REFUSED && agent->word == PEER_AGENT_UNKNOWN) || rival == TRI_UNKNOWN)
-            memcpy(result.silent, view->endpoints[i].address, sizeof result.silent);
+            memcpy(result.unresponsive, view->endpoints[i].address, sizeof result.unresponsive);
         if (agent->word == PEER_AGENT_HAS_CLUSTER &&
             (facts->record == NULL || !set_record_forgot(facts->record, agent->cluster)))
             result.remembered = agent->cluster;

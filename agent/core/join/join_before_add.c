@@ -147,14 +147,15 @@ static bool any_reach_is(const enum reach *results, size_t count, enum reach rea
  * route that we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
+    return facts->reachability.is_asked &&
+           any_reach_is(facts->reachability.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
            wait_for(facts, NULL, REASON_OWN_URL_UNKNOWN, JOIN_AGAIN_MS, out);
 }
 
 /* Whatever runs at that address is not our etcd, which has not started yet. */
 bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *out)
 {
-    const struct url_holder *holder = &facts->ways.holder;
+    const struct url_holder *holder = &facts->reachability.holder;
 
     return holder->is_held && wait_for(facts, member_list_find(&facts->view->list, holder->member), REASON_OWN_URL_HELD,
                                        JOIN_AGAIN_SOON_MS, out);
@@ -165,8 +166,8 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
-        if (any_reach_is(facts->ways.members[i], list->members[i].peer_urls.count, REACH_NO_NAME))
+    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++)
+        if (any_reach_is(facts->reachability.members[i], list->members[i].peer_urls.count, REACH_NO_NAME))
             return wait_for(facts, &list->members[i], REASON_NAME_UNKNOWN, JOIN_AGAIN_MS, out);
     return false;
 }
@@ -178,9 +179,9 @@ static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_de
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++) {
+    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const enum reach *results = facts->ways.members[i];
+        const enum reach *results = facts->reachability.members[i];
         size_t count = member->peer_urls.count;
         if (!any_reach_is(results, count, REACH_ACCEPTS) && !any_reach_is(results, count, REACH_UNKNOWN) &&
             cluster_view_find_endpoint(facts->view, facts->view->cluster, member->id) != NULL)
@@ -192,18 +193,18 @@ static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_de
 static bool any_reach_is_unknown(const struct join_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    bool is_unclear = any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, REACH_UNKNOWN);
+    bool is_unclear = any_reach_is(facts->reachability.ours, facts->settings.peer_urls.count, REACH_UNKNOWN);
 
     for (size_t i = 0; !is_unclear && i < list->count; i++)
-        is_unclear = any_reach_is(facts->ways.members[i], list->members[i].peer_urls.count, REACH_UNKNOWN);
+        is_unclear = any_reach_is(facts->reachability.members[i], list->members[i].peer_urls.count, REACH_UNKNOWN);
     return is_unclear;
 }
 
 /* A DNS timeout says nothing about a name. Wait for a limited time, then let the cluster grow without an answer. */
 static bool names_are_unclear(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_POLL_WINDOW_MS && any_reach_is_unknown(facts) &&
-           wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
+    return facts->reachability.is_asked && facts->reachability.asked_for_ms < JOIN_POLL_WINDOW_MS &&
+           any_reach_is_unknown(facts) && wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
 }
 
 /* The members would replicate their v2 keys to our etcd, and make it exit. */

@@ -18,7 +18,7 @@ static const struct action {
     [JOIN_DELETE_REMAINS] = {"delete-remains", true},
     [JOIN_ADD] = {"add", true},
     [JOIN_REMOVE] = {"remove", true},
-    [JOIN_FOUND] = {"found", true},
+    [JOIN_BOOTSTRAP] = {"found", true},
     [JOIN_FORGET] = {"forget", true},
     [JOIN_CONFIRM_STOP] = {"confirm-stop", true},
     [JOIN_WITHDRAW_RESTORE] = {"withdraw-restore", true},

@@ -78,7 +78,7 @@ static bool while_bootstrapping(const struct join_facts *facts, struct join_deci
     else if (facts->wal.state != WAL_NONE)
         *out = join_about_data(facts, join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED));
     else
-        *out = join_act(JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT);
+        *out = join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT);
     return true;
 }
 
@@ -179,7 +179,7 @@ static struct join_decision wait_with(const struct join_facts *facts, const stru
         bootstrap->reason == REASON_SNAPSHOT_TOO_NEW || bootstrap->reason == REASON_NOTES_UNREADABLE ||
         bootstrap->reason == REASON_VOLUME_HAS_TRACE || bootstrap->reason == REASON_NONCE_USED)
         return *bootstrap;
-    if (bootstrap->reason == REASON_FOUND || bootstrap->reason == REASON_FOUNDING_PLANNED ||
+    if (bootstrap->reason == REASON_BOOTSTRAP || bootstrap->reason == REASON_BOOTSTRAP_PLANNED ||
         bootstrap->reason == REASON_RESTORE_UNSAID)
         reason = REASON_RESTORE_UNSAID;
     else if (bootstrap->reason == REASON_NOT_THE_ONE || bootstrap->reason == REASON_CLAIMED_BY_OTHER)
@@ -194,7 +194,7 @@ static struct join_decision begin_by_permit(const struct join_facts *facts, cons
 
     (void)set_record_replace(&record);
     bootstrap = decide_as_if_empty(facts, &record);
-    if (bootstrap.reason != REASON_FOUND_FROM_SNAPSHOT)
+    if (bootstrap.reason != REASON_BOOTSTRAP_FROM_SNAPSHOT)
         return wait_with(facts, &bootstrap);
     if (facts->others_may_run)
         return join_about(join_wait(REASON_RESTORE_HELD_UP, JOIN_AGAIN_MS), facts->wal.member, facts->record->cluster);
@@ -216,14 +216,14 @@ static bool new_cluster_responds(const struct join_facts *facts)
  * cluster exists. */
 static struct join_decision archive_replaced(const struct join_facts *facts)
 {
-    struct join_decision bootstrap = {.reason = REASON_FOUND_FROM_SNAPSHOT};
+    struct join_decision bootstrap = {.reason = REASON_BOOTSTRAP_FROM_SNAPSHOT};
 
     if (facts->record->state != RECORD_CLUSTER)
         bootstrap = decide_as_if_empty(facts, facts->record);
-    if (bootstrap.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_responds(facts))
+    if (bootstrap.reason != REASON_BOOTSTRAP_FROM_SNAPSHOT && new_cluster_responds(facts))
         bootstrap = join_wait(REASON_CLAIMED_BY_OTHER, JOIN_AGAIN_MS);
-    return bootstrap.reason == REASON_FOUND_FROM_SNAPSHOT ? join_archive_or_refuse(facts, REASON_ARCHIVE_REPLACED)
-                                                          : wait_with(facts, &bootstrap);
+    return bootstrap.reason == REASON_BOOTSTRAP_FROM_SNAPSHOT ? join_archive_or_refuse(facts, REASON_ARCHIVE_REPLACED)
+                                                              : wait_with(facts, &bootstrap);
 }
 
 bool join_follows_restore_permit(const struct join_facts *facts, struct join_decision *out)

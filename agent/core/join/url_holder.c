@@ -15,12 +15,12 @@ static bool is_local(const char *url)
     return false;
 }
 
-static bool is_elsewhere(const struct resolved_url *place)
+static bool is_elsewhere(const struct resolved_url *resolved)
 {
-    for (size_t i = 0; i < place->count; i++)
-        if (strncmp(place->address[i], "127.", 4) == 0 || strncmp(place->address[i], "[::1]", 5) == 0)
+    for (size_t i = 0; i < resolved->count; i++)
+        if (strncmp(resolved->address[i], "127.", 4) == 0 || strncmp(resolved->address[i], "[::1]", 5) == 0)
             return false;
-    return place->count > 0;
+    return resolved->count > 0;
 }
 
 static const char *common_address(const struct resolved_url *a, const struct resolved_url *b)
@@ -49,13 +49,13 @@ bool resolved_urls_overlap(const struct resolved_url *a, size_t a_count, const s
 }
 
 struct members_here url_find_here(const struct url_list *urls, const struct member_list *list,
-                                  const struct resolved_url *places)
+                                  const struct resolved_url *resolved)
 {
-    const struct resolved_url *theirs = places + urls->count;
+    const struct resolved_url *theirs = resolved + urls->count;
     struct members_here here = {0};
 
     for (size_t i = 0; i < list->count; theirs += list->members[i++].peer_urls.count)
-        if (resolved_urls_overlap(places, urls->count, theirs, list->members[i].peer_urls.count))
+        if (resolved_urls_overlap(resolved, urls->count, theirs, list->members[i].peer_urls.count))
             here.ids[here.count++] = list->members[i].id;
     return here;
 }
@@ -95,11 +95,11 @@ static struct url_holder holder_of(const char *url, const struct resolved_url *o
 }
 
 struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
-                                  const struct resolved_url *places, struct member_id except)
+                                  const struct resolved_url *resolved, struct member_id except)
 {
     struct url_holder holder = {0};
 
     for (size_t i = 0; !holder.is_held && i < urls->count; i++)
-        holder = holder_of(urls->url[i], &places[i], list, places + urls->count, except);
+        holder = holder_of(urls->url[i], &resolved[i], list, resolved + urls->count, except);
     return holder;
 }

@@ -3,7 +3,7 @@
 
 #include "preflight_rows.h"
 
-static const struct reachability_facts *ways(const struct preflight_facts *facts) { return &facts->join->ways; }
+static const struct reachability_facts *ways(const struct preflight_facts *facts) { return &facts->join->reachability; }
 
 static bool some_are(const enum reach *reach, size_t count, enum reach wanted)
 {

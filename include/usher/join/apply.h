@@ -19,8 +19,8 @@ enum { WRITE_CALL_MS = 7000, RECORD_SWAP_MS = 2000 };
 USHER_MUST_CHECK enum apply_result apply_join(struct usher *usher, const struct join_decision *decision,
                                               int64_t *out_again_in_ms, struct usher_error *err);
 
-/* Writes the plan for a decision that ends the join (START, START_JOINING, FOUND) or keeps etcd from starting (WAIT,
- * REFUSE, HOLD_REMOVED). */
+/* Writes the plan for a decision that ends the join (START, START_JOINING, BOOTSTRAP) or keeps etcd from starting
+ * (WAIT, REFUSE, HOLD_REMOVED). */
 USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
 
 /* For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted

@@ -7,7 +7,7 @@
 
 struct join_iteration {
     struct join_decision decision;
-    bool is_finished; /* a plan was written (START, START_JOINING, FOUND), or KEEP, HOLD_REMOVED */
+    bool is_finished; /* a plan was written (START, START_JOINING, BOOTSTRAP), or KEEP, HOLD_REMOVED */
     bool is_refused;
     int64_t again_in_ms; /* when not finished */
 };

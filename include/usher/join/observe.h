@@ -48,7 +48,7 @@ void observe_bootstrap(struct usher *usher);
 void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
 void observe_quota(struct usher *usher);
-/* Fills facts.ways, if the facts so far lead to ADD (observe_reachability.c). */
+/* Fills facts.reachability, if the facts so far lead to ADD (observe_reachability.c). */
 void observe_reachability(struct usher *usher);
 /* The first part of that, run unconditionally: probes the reachability of each peer URL. */
 void observe_reach(struct usher *usher, struct deadline deadline);

@@ -113,9 +113,9 @@ struct published_status {
     char client_url[URL_BYTES]; /* of our etcd, from --client-url; "" = not set */
     enum wal_state volume;      /* what the volume holds; read by an agent that is about to bootstrap */
     bool has_free_bytes;
-    uint64_t free_bytes;       /* on the data volume; read by `shrink` */
-    enum tri stands_first;     /* we are first in --endpoints; unknown = not checked yet, or not needed */
-    char reader[READER_BYTES]; /* Our signature beside the set record that allows us to bootstrap; "" = none. */
+    uint64_t free_bytes;        /* on the data volume; read by `shrink` */
+    enum tri is_first_endpoint; /* we are first in --endpoints; unknown = not checked yet, or not needed */
+    char reader[READER_BYTES];  /* Our signature beside the set record that allows us to bootstrap; "" = none. */
 
     /* -- input of the probes (its now_ms is set at the time of the request) -- */
     struct health_facts health;

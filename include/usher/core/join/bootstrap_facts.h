@@ -27,7 +27,7 @@ struct peer_agent {
     char name[NAME_BYTES], slot[NAME_BYTES]; /* as it reports them; "" = not reported */
     /* It is first in its own --endpoints. Unknown until it has polled; TRI_NO from older agents, which do not report
      * this. */
-    enum tri stands_first;
+    enum tri is_first_endpoint;
     char reader[READER_BYTES]; /* its signature at the set record that lets it bootstrap; "" = not reported */
 };
 
@@ -42,11 +42,11 @@ struct bootstrap_facts {
     /* A cluster that does not respond, but is on another agent's volume; 0 = none known. */
     struct cluster_id remembered;
     /* An endpoint whose agent accepted our connection and may know of a cluster, but has not responded; "" = none. */
-    char silent[URL_BYTES];
-    char
-        bootstrapper[URL_BYTES]; /* outside Kubernetes: an earlier entry of --endpoints that may bootstrap; "" = none */
-    bool has_older_volume;       /* another pod's volume is older than ours, and its contents have not been reported */
-    int64_t elder;               /* that pod's ordinal */
+    char unresponsive[URL_BYTES];
+    /* Outside Kubernetes: an earlier entry of --endpoints that may bootstrap; "" = none. */
+    char bootstrapper[URL_BYTES];
+    bool has_older_volume; /* another pod's volume is older than ours, and its contents have not been reported */
+    int64_t older_ordinal; /* that pod's ordinal */
     /* An endpoint whose agent would also bootstrap: each of us is first in its own --endpoints, and once:NAME matches
      * both, or we read different set records. */
     char rival[URL_BYTES];

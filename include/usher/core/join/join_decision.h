@@ -24,7 +24,7 @@ enum join_action {
     JOIN_ADD,            /* add a learner, then write the join record and the set record */
     JOIN_REMOVE,         /* member remove `target` */
     /* bootstrap: write a nonce to the volume, our claim to the set record, then the plan `new` with only our entry */
-    JOIN_FOUND,
+    JOIN_BOOTSTRAP,
     JOIN_FORGET,           /* one compare-and-swap: the record forgets its cluster or claim */
     JOIN_CONFIRM_STOP,     /* tell the restore request that our etcd has exited, and at which revision */
     JOIN_WITHDRAW_RESTORE, /* the request cannot be carried out safely: the old cluster continues */

@@ -150,7 +150,7 @@ struct join_facts {
     bool has_own_list;
     /* A peer connects to our peer port, where no etcd runs yet. Checked only if all other checks lead to
      * START_AWAITED. */
-    enum tri is_called;
+    enum tri is_dialed;
     const struct set_record *record; /* NULL = not read yet */
     int64_t record_unread_ms;        /* how long the record has been unreadable; 0 = readable, or the first attempt */
     struct permit_list file_permits;
@@ -195,7 +195,7 @@ struct join_facts {
     bool sync_is_asked;    /* voters_in_sync is valid; set only if we would be added as a voter */
     size_t voters_in_sync; /* voters that respond and have caught up */
     enum tri etcd_starts;  /* the result of the trial start; unknown if none was possible */
-    struct reachability_facts ways;
+    struct reachability_facts reachability;
     struct join_settings settings;
 };
 

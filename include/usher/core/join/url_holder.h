@@ -26,19 +26,19 @@ struct url_holder {
  * names, letter case and IPv6 spellings. 127.0.0.1 and [::1] never match, because they differ on each host. */
 bool resolved_urls_overlap(const struct resolved_url *a, size_t a_count, const struct resolved_url *b, size_t b_count);
 
-/* The members whose peer URLs resolve to the same address as one of ours. `places` is as below. */
+/* The members whose peer URLs resolve to the same address as one of ours. `resolved` is as below. */
 struct members_here {
     size_t count;
     struct member_id ids[MEMBERS_MAX];
 };
 
 struct members_here url_find_here(const struct url_list *urls, const struct member_list *list,
-                                  const struct resolved_url *places);
+                                  const struct resolved_url *resolved);
 
 /* Finds the first of `urls` that resolves to a listed member other than `except` (our own entry, if any): to an address
- * and port of its peer URL, or to localhost, where each member would reach itself. `places` has one element for each of
- * `urls`, followed by one for each peer URL of the list, in order. */
+ * and port of its peer URL, or to localhost, where each member would reach itself. `resolved` has one element for each
+ * of `urls`, followed by one for each peer URL of the list, in order. */
 struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
-                                  const struct resolved_url *places, struct member_id except);
+                                  const struct resolved_url *resolved, struct member_id except);
 
 #endif

@@ -8,7 +8,7 @@
       "start the existing members, or correct --endpoints. Only if no cluster has ever existed, choose the bootstrap " \
       "member with "                                                                                                   \
       "--bootstrap")                                                                                                   \
-    X(202, FOUND, "found", "J16", "no cluster exists yet: this member bootstraps it", "nothing")                       \
+    X(202, BOOTSTRAP, "found", "J16", "no cluster exists yet: this member bootstraps it", "nothing")                   \
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                          \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                    \
       "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file "             \
@@ -79,10 +79,10 @@
       "if a lost volume can be reattached, do that first. Otherwise run `kubectl usher rescue`, which compares the "   \
       "remaining volumes "                                                                                             \
       "with the last snapshot and restores the newest (docs/disaster-recovery.md)")                                    \
-    X(219, MAY_FOUND_AGAIN, "may-found-again", "J16",                                                                  \
+    X(219, MAY_BOOTSTRAP_AGAIN, "may-found-again", "J16",                                                              \
       "this member would bootstrap a second cluster if it lost its data while the others are down",                    \
       "now that the cluster exists, set --bootstrap=never (USHER_BOOTSTRAP) on this member")                           \
-    X(223, FOUND_FROM_SNAPSHOT, "found-from-snapshot", "J16",                                                          \
+    X(223, BOOTSTRAP_FROM_SNAPSHOT, "found-from-snapshot", "J16",                                                      \
       "no cluster exists yet: this member bootstraps it from a snapshot", "nothing")                                   \
     X(224, SNAPSHOT_COMES, "snapshot-comes", "J16", "fetching the snapshot to bootstrap the cluster from",             \
       "nothing: it is restored when the transfer completes")                                                           \
@@ -111,7 +111,7 @@
       "set --restore-from to the snapshot to restore")                                                                 \
     X(231, ARCHIVE_REPLACED, "archive-replaced", "B1",                                                                 \
       "a restore has replaced this member's cluster: stopping etcd and archiving its data", "nothing")                 \
-    X(232, FOUNDERS_DISAGREE, "founders-disagree", "J16",                                                              \
+    X(232, BOOTSTRAPPERS_DISAGREE, "founders-disagree", "J16",                                                         \
       "not bootstrapping: another machine is also configured to bootstrap a cluster",                                  \
       "give all machines the same --endpoints, in the same order and including their own URLs: the first one "         \
       "bootstraps. Or give each a "                                                                                    \
@@ -122,7 +122,7 @@
       "let that pod start, so that its agent can report what the volume contains. If it cannot start until this pod "  \
       "is ready, set "                                                                                                 \
       "podManagementPolicy to Parallel (docs/kubernetes.md)")                                                          \
-    X(214, FOUNDING_PLANNED, "founding-planned", "J16",                                                                \
+    X(214, BOOTSTRAP_PLANNED, "founding-planned", "J16",                                                               \
       "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", "nothing")
 
 #endif
