@@ -43,6 +43,7 @@ static void test_the_question_follows_the_decision(void **state)
 
     strcpy(settings.set_record, "file:/record");
     decision.would_help = (struct permit){.kind = PERMIT_DROP, .name = "etcd-1"};
+    message_set(&message, "a");
     question_publish(&usher, &decision, &message);
     expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"\",\"next\":\"\",\"permit\":\"drop="
                     "etcd-1\",\"config_map\":null}");
