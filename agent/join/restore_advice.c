@@ -1,13 +1,9 @@
-/* The messages of a restore: its evidence and, during an outage, which source is the newest and which command restores
- * it. */
-#include <inttypes.h>
+/* During an outage: which source is the newest, and which command restores it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/join/restore_objection.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
 #include "usher/util/log.h"
@@ -21,121 +17,6 @@ struct survey {
     struct rescue_facts volumes;
     struct restore_sources sources;
 };
-
-enum { MB = 1000 * 1000, MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
-
-static const char *describe_volume(const struct join_facts *facts)
-{
-    if (facts->wal.is_denied)
-        return "permission denied on the data directory: run etcd-usher as the user that owns it";
-    if (facts->volume.is_readable != TRI_YES)
-        return "usher.json in the data directory cannot be read";
-    return "this volume holds the data of another cluster or pod: restore on another member (the plugin skips a pod "
-           "named by --gone)";
-}
-
-void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
-{
-    const char *text = "";
-
-    switch (restore_object(facts)) {
-    case OBJECTION_TOO_NEW:
-        snprintf(out, out_bytes, "the snapshot is from etcd %s, but this pod runs %s", facts->snapshot.version,
-                 facts->etcd_version);
-        return;
-    case OBJECTION_QUOTA:
-        snprintf(out, out_bytes,
-                 "the snapshot is %" PRId64 " MB, and etcd's quota here is %" PRId64
-                 " MB: raise --quota-backend-bytes on all members",
-                 facts->snapshot.bytes / MB, facts->quota_bytes / MB);
-        return;
-    case OBJECTION_SPACE:
-        snprintf(out, out_bytes,
-                 "the restore needs %" PRId64 " MB on the data volume, but only %" PRId64
-                 " MB are free: enlarge the volume, or delete old data (`etcd-usher archives`)",
-                 restore_needed_bytes(facts) / MB, facts->free_bytes / MB);
-        return;
-    case OBJECTION_NO_SNAPSHOT:
-        text = "the verified snapshot is no longer on this volume";
-        break;
-    case OBJECTION_NO_TOOL:
-        text = "the etcd image has no etcdutl next to etcd (up to etcd 3.5, etcdctl also works): use an image that "
-               "includes it";
-        break;
-    case OBJECTION_CREDENTIALS:
-        text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user "
-               "and --password-file "
-               "(chart: auth.*) to the root password that was valid when the snapshot was taken";
-        break;
-    case OBJECTION_VOLUME:
-        text = describe_volume(facts);
-        break;
-    case OBJECTION_NONE:
-        break;
-    }
-    snprintf(out, out_bytes, "%s", text);
-}
-
-static void describe_stopping(const struct usher *usher, char *out, size_t out_bytes)
-{
-    const char *awaited = set_record_restore_awaited(&usher->record);
-
-    if (awaited != NULL) {
-        snprintf(out, out_bytes, "%s has not confirmed that its etcd has stopped", awaited);
-        return;
-    }
-    for (size_t i = 0; i < usher->view.endpoint_count; i++)
-        if (cluster_id_equals(usher->view.endpoints[i].cluster, usher->record.cluster))
-            snprintf(out, out_bytes, "a member of the old cluster still responds at %s",
-                     usher->view.endpoints[i].address);
-}
-
-void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out,
-                               size_t out_bytes)
-{
-    const struct restore_request *request = &usher->record.restore;
-
-    out[0] = '\0';
-    if (!set_record_is_restoring(&usher->record))
-        return;
-    if (decision->reason == REASON_RESTORE_UNUSABLE)
-        restore_describe_objection(&usher->facts, out, out_bytes);
-    else if (decision->reason == REASON_RESTORE_OLDER)
-        snprintf(out, out_bytes, "a member stopped at revision %" PRIu64 ", and the snapshot has revision %" PRIu64,
-                 restore_request_highest_stopped(request), request->revision);
-    else if (decision->reason == REASON_RESTORE_STOPPING || decision->reason == REASON_RESTORE_SITE_RUNS)
-        describe_stopping(usher, out, out_bytes);
-    else if (decision->reason == REASON_RESTORE_AWAITED)
-        snprintf(out, out_bytes, "%s bootstraps the restored cluster from %.600s", request->slot, request->location);
-}
-
-const char *restore_age_text(int64_t at_s, char out[24])
-{
-    int64_t now_s = time(NULL), age_s = now_s > at_s ? now_s - at_s : 0;
-
-    if (at_s <= 0)
-        snprintf(out, 24, "unknown");
-    else if (age_s < 2 * MINUTE_S)
-        snprintf(out, 24, "%" PRId64 "s", age_s);
-    else if (age_s < 2 * HOUR_S)
-        snprintf(out, 24, "%" PRId64 "m", age_s / MINUTE_S);
-    else if (age_s < 2 * DAY_S)
-        snprintf(out, 24, "%" PRId64 "h", age_s / HOUR_S);
-    else
-        snprintf(out, 24, "%" PRId64 "d", age_s / DAY_S);
-    return out;
-}
-
-void restore_describe_source(const struct restore_source *source, char *out, size_t out_bytes)
-{
-    char age[24];
-
-    if (source->is_volume)
-        snprintf(out, out_bytes, "the volume of %.300s (revision %" PRIu64 ")", source->name, source->revision);
-    else
-        snprintf(out, out_bytes, "snapshot %.300s (revision %" PRIu64 ", age %s)", source->name, source->revision,
-                 restore_age_text(source->at_s, age));
-}
 
 /* A location comes from the set record, and the command is copied into a shell. */
 static void add_quoted(struct bounded_text *text, const char *word)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "join_rows.h"
-#include "usher/core/sidecar/member_owner.h"
 
 /* The member's state according to a quorum of the data's own cluster. */
 enum listing {
@@ -117,24 +116,6 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
 
 /* D4: this set's members have left a cluster that continues elsewhere. A pod that later starts with an empty volume may
  * be meant for a new cluster or for that one. Joining could add an unwanted member to a production cluster. */
-
-bool join_record_knows_our_set(const struct join_facts *facts)
-{
-    const struct set_record *record = facts->record;
-    const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
-    bool names_others = false;
-
-    if (!facts->has_api)
-        return record != NULL && member_id_is_known(set_record_slot(record, facts->settings.slot_name));
-    for (size_t i = 0; record != NULL && record->state == RECORD_CLUSTER && i < record->slot_count; i++) {
-        if (!member_id_is_known(record->slots[i].id))
-            continue;
-        if (stateful_set_ordinal(set.name, record->slots[i].name) >= 0)
-            return true;
-        names_others = true;
-    }
-    return !names_others;
-}
 
 /* --bootstrap=never and --expect-cluster-id mean that the set should join. A volume that was part of that cluster has
  * returned with its set. */

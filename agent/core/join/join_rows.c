@@ -1,7 +1,8 @@
 /* Helpers for the rows of the join table: constructors for decisions, and predicates that several rows share. */
-#include "join_rows.h"
-
 #include <string.h>
+
+#include "join_rows.h"
+#include "usher/core/sidecar/member_owner.h"
 
 struct join_decision join_act(enum join_action action, enum reason reason)
 {
@@ -67,6 +68,24 @@ bool join_is_on_our_host(const struct join_facts *facts, const char *url)
         if (url_has_host_of(facts->settings.peer_urls.url[i], url))
             return true;
     return false;
+}
+
+bool join_record_knows_our_set(const struct join_facts *facts)
+{
+    const struct set_record *record = facts->record;
+    const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
+    bool names_others = false;
+
+    if (!facts->has_api)
+        return record != NULL && member_id_is_known(set_record_slot(record, facts->settings.slot_name));
+    for (size_t i = 0; record != NULL && record->state == RECORD_CLUSTER && i < record->slot_count; i++) {
+        if (!member_id_is_known(record->slots[i].id))
+            continue;
+        if (stateful_set_ordinal(set.name, record->slots[i].name) >= 0)
+            return true;
+        names_others = true;
+    }
+    return !names_others;
 }
 
 /* Counts the other members whose addresses the record remembers. The poll covers every address except ours. */

@@ -35,7 +35,7 @@ void observe_restored_cluster(struct usher *usher);
 USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision,
                                          struct usher_error *err);
 
-/* -- restore_advice.c: evidence -- */
+/* -- restore_text.c -- */
 /* Why restore_object() objects, with the figures and the remedy; "" if it does not. */
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes);
 /* The evidence for a decision of the restore rows; "" if there is none. */
@@ -46,7 +46,7 @@ void restore_describe_source(const struct restore_source *source, char *out, siz
 /* "45s", "12m", "3h" or "9d" since `at_s` (seconds since 1970); "unknown" for 0. Returns `out`. */
 const char *restore_age_text(int64_t at_s, char out[24]);
 
-/* -- restore_advice.c: advice -- */
+/* -- restore_advice.c -- */
 /* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere. */
 void restore_add_command(struct bounded_text *text, const struct settings *settings,
                          const struct restore_source *source);
