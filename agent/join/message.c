@@ -6,7 +6,7 @@
 
 #include "message_seen.h"
 #include "usher/core/join/join_decision.h"
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/util/bounded_text.h"
 

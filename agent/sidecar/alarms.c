@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/core/sidecar/no_space_decision.h"
+#include "usher/core/sidecar/defrag_schedule_decision.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"

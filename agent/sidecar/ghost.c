@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "dead.h"
-#include "usher/core/sidecar/ghost_decision.h"
+#include "usher/core/sidecar/dead_member.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "dead.h"
-#include "usher/core/sidecar/janitor_decision.h"
+#include "usher/core/sidecar/dead_member.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 

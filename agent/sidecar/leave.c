@@ -4,7 +4,7 @@
 
 #include "grace.h"
 #include "leave.h"
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"

@@ -2,7 +2,7 @@
 #ifndef USHER_SIDECAR_NO_SPACE_H
 #define USHER_SIDECAR_NO_SPACE_H
 
-#include "usher/core/sidecar/no_space_decision.h"
+#include "usher/core/sidecar/defrag_schedule_decision.h"
 #include "usher/sidecar/task.h"
 
 struct no_space_memory {

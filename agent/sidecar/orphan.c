@@ -2,7 +2,7 @@
  * to etcd while there is no such learner. */
 #include "progress.h"
 #include "reached.h"
-#include "usher/core/sidecar/orphan_decision.h"
+#include "usher/core/sidecar/promote_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"

@@ -5,7 +5,7 @@
 
 #include "grace.h"
 #include "leave.h"
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"

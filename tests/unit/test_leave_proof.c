@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 
 struct bench {
     struct pod_facts pod;

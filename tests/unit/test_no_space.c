@@ -11,7 +11,6 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/core/sidecar/defrag_schedule_decision.h"
-#include "usher/core/sidecar/no_space_decision.h"
 
 enum { MB = 1000 * 1000, MINUTE_MS = 60 * 1000, MEMBERS = 3 };
 

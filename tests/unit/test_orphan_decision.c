@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "join_bench.h"
-#include "usher/core/sidecar/orphan_decision.h"
+#include "usher/core/sidecar/promote_decision.h"
 
 enum { LEARNER = 0xb1, AFTER_MS = 30000 };
 

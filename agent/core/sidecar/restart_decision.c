@@ -1,6 +1,6 @@
 #include "usher/core/sidecar/restart_decision.h"
 
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 
 enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 

@@ -4,7 +4,7 @@
 #define USHER_KUBE_KUBE_OBJECTS_H
 
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/leave_decision.h"
 #include "usher/kube/kube_client.h"
 
 /* Reads a pod; `name` NULL = the agent's own. The volumes of `data_dir` and `wal_dir` ("" = inside the data directory)

@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "usher/core/join/join_facts.h"
+#include "usher/core/sidecar/dead_member.h"
 #include "usher/core/sidecar/defrag_schedule_decision.h"
-#include "usher/core/sidecar/janitor_decision.h"
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/util/error.h"
 #include "usher/util/log.h"

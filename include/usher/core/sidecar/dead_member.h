@@ -1,9 +1,11 @@
-/* Decides whether an agent may remove another member that appears dead. Both removal tasks (ghost_decision.h,
- * janitor_decision.h) share this rule: the member was down in every round for long enough, the peer metrics of a quorum
+/* Decides whether an agent may remove another member that appears dead. Both removal tasks (below)
+ * share this rule: the member was down in every round for long enough, the peer metrics of a quorum
  * of voters show it as disconnected, and enough healthy voters remain without it. */
 #ifndef USHER_CORE_DEAD_MEMBER_H
 #define USHER_CORE_DEAD_MEMBER_H
 
+#include "usher/core/cluster/api_facts.h"
+#include "usher/core/cluster/set_record.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/quorum.h"
@@ -51,5 +53,70 @@ void dead_watch_set_target(struct dead_watch *watch, struct member_id target);
 /* Records a round in which `target` was down, and returns the next step. Removal is due after `after_ms`. */
 struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
                                  int64_t after_ms, const struct dead_reasons *reasons);
+
+/* --- after a scale-down --- */
+/* Decides whether to remove a dead member left by a scale-down, for example because its node failed meanwhile
+ * (docs/design.md, Dead members; --ghost-after).
+ *
+ * A voter's sidecar removes the member once all of this has held continuously for --ghost-after: it is in our set
+ * record, our pod's StatefulSet no longer wants its ordinal, its pod is gone (404), no endpoint responds with its ID,
+ * and the peer metrics of a quorum of voters show it as disconnected. A learner that never started is removed without
+ * the delay, because it blocks every join. Nothing is removed while replicas is 0, while the StatefulSet is deleted,
+ * missing or replaced, or while any fact is unknown. */
+
+struct ghost_facts {
+    struct dead_facts dead;
+    const struct set_record *record;
+    const struct url_list *peer_urls; /* ours */
+    struct member_id ours;
+    const char *our_uid; /* the UID of our pod */
+    struct pod_facts own_pod;
+    struct stateful_set_facts set;
+    bool is_down[MEMBERS_MAX]; /* by index in the view's list: just probed, and no endpoint responded with its ID */
+    enum api_answer pod;       /* the API's response for the target's pod */
+};
+
+/* Returns the first other member of our set (member_owner.h) that is down and was scaled down, and stores its pod's
+ * ordinal in *out_ordinal. Returns 0 if there is none, or if anything is unknown. Needs all facts except `pod`,
+ * `dead.gauge` and `dead.health`. */
+struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal);
+
+/* Like ghost_choose(), for a started member that is not proven to be of our set (member_owner_may_be_scaled_down). Such
+ * a member is only reported to the operator, never removed. */
+struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ordinal);
+
+/* Runs one round for `target`. A target of 0 resets the watch. */
+struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id target, const struct ghost_facts *facts,
+                                  int64_t after_ms);
+
+/* --- automatic removal --- */
+/* Decides on the automatic removal of dead members (--janitor-after, off by default; docs/design.md, Dead members).
+ *
+ * The leader's sidecar removes any dead member, one at a time, whichever set it belongs to and whether or not its pod
+ * is wanted. The member must have been unresponsive continuously for --janitor-after, and the peer metrics of a quorum
+ * of voters must show it as disconnected. No voter is removed if fewer than --min-voters would remain. Only an operator
+ * can declare an unresponsive machine permanently lost, and setting the flag does that. A member that returns anyway
+ * finds itself removed, and follows its own --rejoin. */
+
+/* The minimum delay: a reboot or an image pull must not count as a dead member. */
+enum { JANITOR_MIN_MS = 60 * 1000 };
+
+struct janitor_facts {
+    struct dead_facts dead;
+    struct member_id ours;
+    struct member_id leader; /* according to the local etcd */
+    size_t min_voters;       /* 0 is taken as 1 */
+    /* By index in the view's list: the member was just probed and did not respond, and the local etcd has been leader
+     * and received no traffic from it since the last round. */
+    bool is_down[MEMBERS_MAX];
+};
+
+/* Returns the watch's target while it is down and removable, otherwise the first such member. Returns 0 if there is
+ * none, if we are not the leader, or if anything is unknown. */
+struct member_id janitor_choose(const struct dead_watch *watch, const struct janitor_facts *facts);
+
+/* Runs one round for `target`. A target of 0 resets the watch. */
+struct dead_decision janitor_decide(struct dead_watch *watch, struct member_id target,
+                                    const struct janitor_facts *facts, int64_t after_ms);
 
 #endif
