@@ -100,10 +100,9 @@ static void add_awaited(struct bounded_text *text, const struct iteration *itera
 
 static void add_tolerance(struct bounded_text *text, const struct member_list *list, const struct quorum_health *health)
 {
-    size_t voters = member_list_voter_count(list), quorum = quorum_size(voters), healthy = 0;
+    size_t voters = member_list_voter_count(list), quorum = quorum_size(voters);
+    size_t healthy = quorum_healthy_voters(list, health, (struct member_id){0});
 
-    for (size_t i = 0; i < list->count; i++)
-        healthy += !list->members[i].is_learner && health->is_healthy[i] ? 1 : 0;
     bounded_text_printf(text, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters,
                         healthy > quorum ? healthy - quorum : 0);
 }

@@ -205,8 +205,6 @@ static void check(void)
                                   is_fit((unsigned)(s.decision.target.value - OURS - 1)));
     if (s.facts.is_deadline_over)
         say(LEAVE_ENDS, action != LEAVE_WAIT);
-    if (action == LEAVE_WAIT)
-        say(I11_WAIT_ENDS, s.decision.again_in_ms > 0);
     if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_WILL_NOT_RETURN &&
         (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ADMIN &&
         s.facts.client_port_accepts != TRI_NO)

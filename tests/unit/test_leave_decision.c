@@ -421,7 +421,6 @@ static void each_row_decides(void **state)
             decision.target.value != rows[i].target)
             fail_msg("%s: %d, %s, %llx", rows[i].name, (int)decision.action, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
-        assert_true((decision.action == LEAVE_WAIT) == (decision.again_in_ms > 0));
         free(bench);
     }
 }

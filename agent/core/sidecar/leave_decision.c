@@ -12,10 +12,7 @@ static struct leave_decision decided(enum leave_action action, enum reason reaso
 /* Returns WAIT with the reason `waiting` until the deadline, then STAY with `staying`. */
 static struct leave_decision wait_then_stay(const struct leave_facts *facts, enum reason waiting, enum reason staying)
 {
-    struct leave_decision decision =
-        facts->is_deadline_over ? decided(LEAVE_STAY, staying) : decided(LEAVE_WAIT, waiting);
-    decision.again_in_ms = facts->is_deadline_over ? 0 : LEAVE_AGAIN_MS;
-    return decision;
+    return facts->is_deadline_over ? decided(LEAVE_STAY, staying) : decided(LEAVE_WAIT, waiting);
 }
 
 static struct leave_decision wait_or_stay(const struct leave_facts *facts, enum reason reason)
@@ -151,13 +148,9 @@ static bool has_never_joined(const struct cluster_facts *facts)
 /* Tries at least once, but not past the deadline: an expired request must not remove the member later. */
 static struct leave_decision remove_ours(const struct leave_facts *facts, enum reason reason)
 {
-    struct leave_decision decision;
-
     if (facts->is_deadline_over && facts->removals_tried > 0)
         return decided(LEAVE_STAY, REASON_STAY_NOT_TAKEN);
-    decision = decided(LEAVE_REMOVE, reason);
-    decision.target = facts->cluster.ours;
-    return decision;
+    return (struct leave_decision){.action = LEAVE_REMOVE, .reason = reason, .target = facts->cluster.ours};
 }
 
 static bool has_learner_of_another_site(const struct cluster_facts *facts)
@@ -217,7 +210,6 @@ static struct leave_decision without_list(const struct leave_facts *facts)
 static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
     const struct cluster_facts *cluster = &facts->cluster;
-    struct leave_decision decision;
     const struct member *ours;
     struct member_id next;
 
@@ -246,11 +238,8 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
     }
     next = cluster_choose_leader(cluster);
     if (!facts->is_deadline_over && member_id_equals(cluster->leader, cluster->ours) && member_id_is_known(next) &&
-        facts->leader_moves_tried < LEADER_MOVES_MAX) {
-        decision = decided(LEAVE_MOVE_LEADER, REASON_LEAVE_MOVE_LEADER);
-        decision.target = next;
-        return decision;
-    }
+        facts->leader_moves_tried < LEADER_MOVES_MAX)
+        return (struct leave_decision){.action = LEAVE_MOVE_LEADER, .reason = REASON_LEAVE_MOVE_LEADER, .target = next};
     return remove_ours(facts, REASON_LEAVE_REMOVE);
 }
 
@@ -322,8 +311,8 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
         return PROOF_UNKNOWN;            /* an orphaned pod, or no response: the intent is unknown */
     if (stateful_set_wants_no_pods(set)) /* like zero replicas: an uninstall keeps the volumes for the next install */
         return PROOF_PAUSED;
-    if (strcmp(set->uid, pod->set_uid) !=
-        0) /* The StatefulSet was recreated under the same name, and our successor would find our volume. */
+    /* The StatefulSet was recreated under the same name, and our successor would find our volume. */
+    if (strcmp(set->uid, pod->set_uid) != 0)
         return stateful_set_excludes(set, pod->ordinal) == TRI_NO ? PROOF_NONE : PROOF_PAUSED;
     switch (stateful_set_excludes(set, pod->ordinal)) {
     case TRI_YES:
@@ -372,9 +361,7 @@ struct member_id leave_choose_dead(const struct leave_facts *facts, const struct
 struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct member_id dead,
                                         const struct pod_facts *pod, enum peer_connectivity gauge)
 {
-    const struct leave_decision nothing = {0}, wait = {.action = LEAVE_WAIT,
-                                                       .reason = REASON_LEAVE_DEAD_FIRST,
-                                                       .again_in_ms = LEAVE_AGAIN_MS};
+    const struct leave_decision nothing = {0};
     bool is_gone = pod->answer == API_NOT_FOUND || (pod->answer == API_FOUND && pod->is_deleted);
 
     if (!member_id_is_known(dead) || !is_gone || gauge == CONNECTIVITY_CONNECTED || facts->is_deadline_over)
@@ -382,6 +369,6 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
     if (quorum_judge_removal(facts->cluster.view, &facts->cluster.health, dead) != QUORUM_ALLOWED)
         return nothing;
     if (gauge != CONNECTIVITY_DISCONNECTED || facts->list_age_ms > LEAVE_LIST_FRESH_MS)
-        return wait;
+        return decided(LEAVE_WAIT, REASON_LEAVE_DEAD_FIRST);
     return (struct leave_decision){.action = LEAVE_REMOVE_DEAD, .reason = REASON_LEAVE_DEAD_FIRST, .target = dead};
 }

@@ -71,8 +71,7 @@ static void take_sample(struct promote_progress *progress, const struct promote_
         progress->target_at_ms = facts->leader_read_at_ms;
     }
     if (facts->own_read_at_ms - progress->target_at_ms > SYNC_WINDOW_MS) {
-        progress->in_sync_in_a_row = 0;
-        progress->has_target = false;
+        start_over(progress);
     } else if (facts->own_applied >= progress->target_committed) {
         progress->in_sync_in_a_row++;
         progress->has_target = false;

@@ -15,27 +15,21 @@ void quorum_health_from_view(const struct cluster_view *view, struct quorum_heal
     }
 }
 
-struct voters {
-    size_t count, healthy;
-};
-
-static struct voters count_voters(const struct member_list *list, const struct quorum_health *health)
+size_t quorum_healthy_voters(const struct member_list *list, const struct quorum_health *health,
+                             struct member_id except)
 {
-    struct voters voters = {0};
+    size_t healthy = 0;
 
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->members[i].is_learner)
-            continue;
-        voters.count++;
-        voters.healthy += health->is_healthy[i] ? 1 : 0;
-    }
-    return voters;
+    for (size_t i = 0; i < list->count; i++)
+        if (!list->members[i].is_learner && health->is_healthy[i] && !member_id_equals(list->members[i].id, except))
+            healthy++;
+    return healthy;
 }
 
 enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const struct quorum_health *health,
                                          struct member_id target)
 {
-    struct voters after;
+    size_t voters;
     const struct member *member;
 
     if (view->live != LIVE_REACHABLE)
@@ -45,10 +39,9 @@ enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const 
         return QUORUM_NO_SUCH_MEMBER;
     if (member->is_learner)
         return QUORUM_ALLOWED;
-    after = count_voters(&view->list, health);
-    if (after.count <= 1)
+    voters = member_list_voter_count(&view->list);
+    if (voters <= 1)
         return QUORUM_LAST_VOTER;
-    after.count--;
-    after.healthy -= health->is_healthy[member - view->list.members] ? 1 : 0;
-    return after.healthy >= quorum_size(after.count) ? QUORUM_ALLOWED : QUORUM_TOO_FEW_LEFT;
+    return quorum_healthy_voters(&view->list, health, target) >= quorum_size(voters - 1) ? QUORUM_ALLOWED
+                                                                                         : QUORUM_TOO_FEW_LEFT;
 }

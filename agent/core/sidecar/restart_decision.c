@@ -4,6 +4,16 @@
 
 enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 
+static const struct member_list *members_of(const struct restart_facts *facts)
+{
+    return &facts->leave->cluster.view->list;
+}
+
+static bool is_ours(const struct restart_facts *facts, size_t index)
+{
+    return member_id_equals(members_of(facts)->members[index].id, facts->leave->cluster.ours);
+}
+
 /* True if our etcd is about to stop, and waits for us first. A signal reaches etcd at the same time, an admin command
  * does not stop etcd, and an HTTP request could come from any host. */
 static bool stops_after_us(const struct restart_facts *facts)
@@ -38,7 +48,7 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
-    if (member_id_equals(facts->leave->cluster.view->list.members[index].id, facts->leave->cluster.ours))
+    if (is_ours(facts, index))
         return false;
     return !facts->health.is_healthy[index] ||
            ((pod->is_ending || pod->is_unread) &&
@@ -50,13 +60,13 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
 static bool all_our_pods_terminate(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member_list *list = &leave->cluster.view->list;
+    const struct member_list *list = members_of(facts);
 
     for (size_t i = 0; leave->cluster.record != NULL && i < list->count; i++) {
         const struct other_pod *pod = &facts->others[i];
         bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
-        if (!member_id_equals(list->members[i].id, leave->cluster.ours) &&
-            set_record_has_id(leave->cluster.record, list->members[i].id) && !pod->is_ending && !is_gone)
+        if (!is_ours(facts, i) && set_record_has_id(leave->cluster.record, list->members[i].id) && !pod->is_ending &&
+            !is_gone)
             return false;
     }
     return leave->cluster.record != NULL;
@@ -79,10 +89,10 @@ static bool can_return(const struct restart_facts *facts, size_t index)
 static bool will_be_promoted(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member *member = &leave->cluster.view->list.members[index];
+    const struct member *member = &members_of(facts)->members[index];
     const struct member_owners owners = cluster_member_owners(&leave->cluster);
 
-    return member->is_learner && !member_id_equals(member->id, leave->cluster.ours) && can_return(facts, index) &&
+    return member->is_learner && !is_ours(facts, index) && can_return(facts, index) &&
            !member_owner_is_scaled_down(&owners, member, NULL);
 }
 
@@ -90,7 +100,7 @@ static size_t count_coming_learners(const struct restart_facts *facts)
 {
     size_t coming = 0;
 
-    for (size_t i = 0; i < facts->leave->cluster.view->list.count; i++)
+    for (size_t i = 0; i < members_of(facts)->count; i++)
         coming += will_be_promoted(facts, i) ? 1 : 0;
     return coming;
 }
@@ -109,7 +119,7 @@ bool restart_awaits_replacement(const struct restart_facts *facts)
 
 bool restart_waits_for(const struct restart_facts *facts, size_t index)
 {
-    const struct member_list *list = &facts->leave->cluster.view->list;
+    const struct member_list *list = members_of(facts);
 
     if (list->members[index].is_learner)
         return will_be_promoted(facts, index) && member_list_voter_count(list) < FAULT_TOLERANT_VOTERS;
@@ -135,11 +145,10 @@ static int64_t restart_rank(const struct leave_facts *leave, const struct member
 static bool can_lead(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
-    const struct member *member = &leave->cluster.view->list.members[index];
+    const struct member *member = &members_of(facts)->members[index];
 
-    return !member->is_learner && !member_id_equals(member->id, leave->cluster.ours) &&
-           facts->health.is_healthy[index] && !facts->others[index].is_ending &&
-           cluster_is_caught_up(&leave->cluster, member->id);
+    return !member->is_learner && !is_ours(facts, index) && facts->health.is_healthy[index] &&
+           !facts->others[index].is_ending && cluster_is_caught_up(&leave->cluster, member->id);
 }
 
 static bool is_better(const struct leave_facts *leave, const struct member *a, const struct member *b)
@@ -150,7 +159,7 @@ static bool is_better(const struct leave_facts *leave, const struct member *a, c
 
 static struct member_id choose_leader(const struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->cluster.view->list;
+    const struct member_list *list = members_of(facts);
     const struct member *best = NULL;
 
     for (size_t i = 0; i < list->count; i++)
@@ -172,7 +181,7 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
 
 static struct restart_decision judge_voters(const struct restart_facts *facts)
 {
-    const struct member_list *list = &facts->leave->cluster.view->list;
+    const struct member_list *list = members_of(facts);
     const struct member *ours = member_list_find(list, facts->leave->cluster.ours);
     struct restart_decision hold = {
         .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};

@@ -76,14 +76,9 @@ static bool former_url_works(const struct url_facts *facts, const struct member 
 static bool others_keep_quorum(const struct url_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    size_t voters = member_list_voter_count(list), healthy = 0;
+    size_t voters = member_list_voter_count(list);
 
-    for (size_t i = 0; i < list->count; i++)
-        healthy += !list->members[i].is_learner && !member_id_equals(list->members[i].id, facts->ours) &&
-                           facts->health.is_healthy[i]
-                       ? 1
-                       : 0;
-    return voters <= 2 || healthy >= quorum_size(voters);
+    return voters <= 2 || quorum_healthy_voters(list, &facts->health, facts->ours) >= quorum_size(voters);
 }
 
 bool url_respell(const char *url, char out_url[URL_BYTES])
@@ -113,10 +108,8 @@ bool url_respell(const char *url, char out_url[URL_BYTES])
 /* True if the member is healthy, and on a different host than our URLs, for example after two volumes were swapped. */
 static bool runs_elsewhere(const struct url_facts *facts, const struct member *member)
 {
-    bool is_healthy = false;
+    bool is_healthy = facts->health.is_healthy[member - facts->view->list.members];
 
-    for (size_t i = 0; i < facts->view->list.count; i++)
-        is_healthy |= &facts->view->list.members[i] == member && facts->health.is_healthy[i];
     for (size_t i = 0; i < member->client_urls.count; i++)
         for (size_t k = 0; k < facts->peer_urls->count; k++)
             is_healthy &= !url_has_host_of(member->client_urls.url[i], facts->peer_urls->url[k]);

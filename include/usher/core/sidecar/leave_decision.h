@@ -66,7 +66,6 @@ struct leave_decision {
     enum leave_action action;
     enum reason reason;
     struct member_id target;
-    int64_t again_in_ms; /* WAIT */
 };
 
 /* False if the poll failed or was interrupted by another request, and there is still time to repeat it. Such a poll
@@ -101,7 +100,7 @@ enum { ELECTION_OVER_MS = 10 * 1000 };
 
 /* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Otherwise no member could leave where every poll runs
  * into its timeout. */
-enum { LEAVE_LIST_FRESH_MS = 3000, LEAVE_AGAIN_MS = 200, LEADER_MOVES_MAX = 3 };
+enum { LEAVE_LIST_FRESH_MS = 3000, LEADER_MOVES_MAX = 3 };
 
 /* --- the proof --- */
 /* Derives from the Kubernetes API whether our pod and its data will return (docs/design.md, Leave). A partial response

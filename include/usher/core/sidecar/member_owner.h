@@ -64,9 +64,8 @@ bool stateful_set_waits_for_us(const struct stateful_set_facts *set);
 
 /* Describes a quorum that cannot return by itself, because the pods whose volumes hold its voters were scaled down. */
 struct missing_voters {
-    int64_t start,
-        /* The smallest change to ordinals.start and replicas that restores the quorum. It keeps `start` if possible. */
-        replicas;
+    /* The smallest change to ordinals.start and replicas that restores the quorum. It keeps `start` if possible. */
+    int64_t start, replicas;
     size_t count; /* of `ordinals`: the voters whose pods are not wanted, lowest first */
     int64_t ordinals[MEMBERS_MAX];
     bool is_guess; /* one is identified only by a public host name, which another set in the same DNS zone may own */

@@ -23,6 +23,10 @@ struct quorum_health {
  * observe_health() also queries the remaining members. */
 void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out);
 
+/* Counts the healthy voters other than `except` (0 = count all). */
+size_t quorum_healthy_voters(const struct member_list *list, const struct quorum_health *health,
+                             struct member_id except);
+
 enum quorum_verdict {
     QUORUM_UNKNOWN = 0, /* no linearizable read: decide nothing */
     QUORUM_ALLOWED,

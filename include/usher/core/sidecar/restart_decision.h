@@ -60,14 +60,16 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index);
 /* Is a removed voter expected to be replaced by a pod that is not in the member list yet? */
 bool restart_awaits_replacement(const struct restart_facts *facts);
 
-/* If the quorum has been lost for longer than this, holding our pod will not bring it back. */
-enum { RESTART_ELECTION_MS = ELECTION_OVER_MS };
-/* A pod that replaces a removed voter adds its learner within this time, including a slow start. */
-enum { RESTART_REPLACEMENT_MS = 2 * 60 * 1000 };
-/* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
-enum { RESTART_MOMENT_MS = 2000 };
-/* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of our
- * set are terminating. */
-enum { RESTART_GONE_MS = 10 * 1000 };
+enum {
+    /* If the quorum has been lost for longer than this, holding our pod will not bring it back. */
+    RESTART_ELECTION_MS = ELECTION_OVER_MS,
+    /* A pod that replaces a removed voter adds its learner within this time, including a slow start. */
+    RESTART_REPLACEMENT_MS = 2 * 60 * 1000,
+    /* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
+    RESTART_MOMENT_MS = 2000,
+    /* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of
+     * our set are terminating. */
+    RESTART_GONE_MS = 10 * 1000,
+};
 
 #endif
