@@ -98,7 +98,7 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
 
 static void describe_no_space(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     char names[NAMES_BYTES];
     enum reason reason;
 

@@ -19,7 +19,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct settings *settings = iteration->usher->settings;
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct usher_error err = {0};
     struct archive_list list;
     struct stat directory;

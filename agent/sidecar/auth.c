@@ -67,7 +67,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = world_now_ms(usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct usher_error problem = {0};
     struct auth_facts facts = {
         .has_credentials = usher->settings->tls.user[0] != '\0',

@@ -23,7 +23,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     }
     if (member_id_equals(memory->reported, watch->id) || iteration->membership != MEMBERSHIP_VOTER ||
-        world_now_ms(usher->world) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
+        iteration_now_ms(iteration) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
         return;
     memory->reported = watch->id;
     usher_describe_learner(usher, text, sizeof text);
@@ -33,7 +33,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
              "start its pod, or remove it with `etcd-usher remove-member %s`",
              text, hex);
     log_warn("%s", line);
-    if (member_id_equals(iteration->own.leader, iteration->id))
+    if (iteration_is_leader(iteration))
         usher_event(usher, true, "LearnerBlocks", line);
 }
 

@@ -74,12 +74,9 @@ static void check_certificates(struct memory *memory, const struct iteration *it
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct world *world = iteration->usher->world;
-    int64_t now_ms = world_now_ms(world);
 
-    if (!iteration->own.answered || now_ms < memory->again_at_ms)
+    if (!iteration->own.answered || !iteration_is_due(iteration, &memory->again_at_ms, CHECK_EVERY_MS))
         return;
-    memory->again_at_ms = now_ms + CHECK_EVERY_MS;
     check_certificates(memory, iteration);
     if (memory->text[0] == '\0' || memory->reported_s == memory->until_s)
         return;

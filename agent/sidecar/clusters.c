@@ -22,20 +22,17 @@ static bool may_bootstrap_again(const struct iteration *iteration)
            member_list_voter_count(&iteration->usher->view.list) > 1;
 }
 
-static void warn_bootstrap_member(struct memory *memory, const struct iteration *iteration)
+static void run_iteration(void *own, const struct iteration *iteration)
 {
+    struct memory *memory = own;
     bool was_reported = memory->may_bootstrap_again;
 
+    if (iteration->usher->record_store.read != NULL || !iteration_is_listed(iteration))
+        return;
     memory->may_bootstrap_again = may_bootstrap_again(iteration);
     if (memory->may_bootstrap_again && !was_reported)
         log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_BOOTSTRAP_AGAIN), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN), reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
-}
-
-static void run_iteration(void *own, const struct iteration *iteration)
-{
-    if (iteration->usher->record_store.read == NULL && iteration_is_listed(iteration))
-        warn_bootstrap_member(own, iteration);
 }
 
 static void report(const void *own, struct report *out)

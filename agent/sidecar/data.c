@@ -29,7 +29,7 @@ enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_S
 
 static bool is_down(struct memory *memory, const struct iteration *iteration)
 {
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
                       !iteration->is_stopping && !iteration->standing.was_removed && !iteration->standing.has_left;
 
@@ -111,7 +111,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     if (!is_down(memory, iteration))
         return;
-    memory->again_at_ms = world_now_ms(usher->world) + POLL_AGAIN_MS;
+    memory->again_at_ms = iteration_now_ms(iteration) + POLL_AGAIN_MS;
     observe_disk(usher); /* etcd's last start may have changed the data */
     observe_log(usher);
     if (usher->facts.etcd_runs_here != TRI_NO) {

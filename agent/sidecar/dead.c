@@ -41,18 +41,11 @@ bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_
     return some_down;
 }
 
-static void log_decision(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration,
-                         const struct dead_decision *decision)
+static void log_decision(struct dead_removal *removal, enum reason reason)
 {
-    char name[NAME_BYTES];
-
-    if (removal->reported == decision->reason)
-        return;
-    removal->reported = decision->reason;
-    if (decision->reason == REASON_UNKNOWN)
-        return;
-    kind->name(kind->memory, iteration, removal->watch.target, name);
-    log_line(LOG_LEVEL_INFO, reason_name(decision->reason), "%s: %s", name, reason_sentence(decision->reason));
+    if (reason != removal->reported && reason != REASON_UNKNOWN)
+        log_line(LOG_LEVEL_INFO, reason_name(reason), "%s: %s", removal->name, reason_sentence(reason));
+    removal->reported = reason;
 }
 
 static void report_removed(struct dead_removal *removal, const struct dead_kind *kind,
@@ -73,21 +66,20 @@ static void remove_dead(struct dead_removal *removal, const struct dead_kind *ki
     struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct etcd_answer answer = {0};
-    char hex[ID_TEXT_BYTES], name[NAME_BYTES];
+    char hex[ID_TEXT_BYTES];
 
-    kind->name(kind->memory, iteration, target, name);
     id_to_hex(target.value, hex);
     world->etcd.remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "removing member %s failed: %s", hex, answer.message);
         if (answer.outcome == CALL_UNKNOWN) {
             removal->asked = target;
-            memcpy(removal->asked_name, name, sizeof name);
+            memcpy(removal->asked_name, removal->name, sizeof removal->name);
         }
         return;
     }
     removal->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
-    report_removed(removal, kind, iteration, target, name);
+    report_removed(removal, kind, iteration, target, removal->name);
 }
 
 static void set_due(struct dead_removal *removal, const struct iteration *iteration, bool is_due)
@@ -116,10 +108,10 @@ static void read_peer_metrics(struct dead_removal *removal, const struct dead_ki
     if (gauge != CONNECTIVITY_DISCONNECTED)
         return;
     iteration_poll_again(iteration); /* the quorum rule needs a fresh member list */
-    if (!kind->read_again(iteration) || !kind->is_applicable(iteration))
+    if ((kind->needs_record && !iteration_read_record(iteration)) || !kind->is_applicable(iteration))
         return;
     decision = kind->check(kind->memory, iteration, gauge, &target);
-    log_decision(removal, kind, iteration, &decision);
+    log_decision(removal, decision.reason);
     if (decision.action == DEAD_REMOVE && member_id_equals(target, asked))
         remove_dead(removal, kind, iteration, target);
 }
@@ -133,8 +125,7 @@ static int64_t round_ms(int64_t after_ms)
 
 void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
 {
-    const struct world *world = iteration->usher->world;
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct dead_decision decision;
     struct member_id target;
 
@@ -154,6 +145,6 @@ void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const 
         return;
     removal->again_at_ms = now_ms + round_ms(kind->is_urgent ? 0 : kind->after_ms);
     decision = kind->check(kind->memory, iteration, CONNECTIVITY_UNKNOWN, &target);
-    log_decision(removal, kind, iteration, &decision);
+    log_decision(removal, decision.reason);
     set_due(removal, iteration, decision.action == DEAD_READ_PEER_METRICS);
 }

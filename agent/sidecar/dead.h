@@ -13,6 +13,7 @@ struct dead_removal { /* part of the task's state */
     bool is_due; /* the peer metrics are being read, and polls query all members */
     int64_t again_at_ms;
     enum reason reported;
+    char name[NAME_BYTES];  /* of the target, for messages; set by the check */
     struct member_id asked; /* a removal with an unknown outcome; it succeeded if the member leaves the list */
     char asked_name[NAME_BYTES];
 };
@@ -21,15 +22,11 @@ struct dead_kind {
     void *memory; /* the task's state, passed to the callbacks */
     /* Returns whether the task applies now. Uses only known facts, and makes no request. */
     bool (*is_applicable)(const struct iteration *iteration);
-    /* Refreshes what only this kind needs right before a removal. Returning false postpones the removal. */
-    bool (*read_again)(const struct iteration *iteration);
+    bool needs_record; /* the set record is read again right before a removal, which a failure postpones */
     /* Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
      * checks the health of all members. */
     struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity gauge,
                                   struct member_id *out_target);
-    /* Writes the member's name for messages, such as "etcd-2". */
-    void (*name)(const void *memory, const struct iteration *iteration, struct member_id target,
-                 char out_name[NAME_BYTES]);
     const char *why, *event; /* `why` follows "member X was removed: " */
     enum reason remove;
     int64_t after_ms;

@@ -19,7 +19,7 @@ static enum peer_connectivity read_connectivity(struct leaving *leaving, const s
 {
     const struct usher *usher = iteration->usher;
     struct connectivity_watch *watch = &leaving->gauge;
-    bool is_second = peer_connectivity_is_second(watch, dead, world_now_ms(usher->world));
+    bool is_second = peer_connectivity_is_second(watch, dead, iteration_now_ms(iteration));
     enum peer_connectivity verdict =
         connectivity_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(PEER_METRICS_READ_MS));
 
@@ -52,8 +52,8 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
 /* A member that could leave without this removal waits for it only briefly. */
 static bool has_time(const struct leaving *leaving, const struct iteration *iteration)
 {
-    const struct world *world = iteration->usher->world;
-    return leaving->last.action == LEAVE_WAIT || world_now_ms(world) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
+    return leaving->last.action == LEAVE_WAIT ||
+           iteration_now_ms(iteration) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
 /* Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
@@ -67,10 +67,10 @@ static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct
 
     if (!member_id_equals(known->member, dead))
         *known = (struct dead_pod){.member = dead};
-    if (world_now_ms(world) < known->again_at_ms)
+    if (iteration_now_ms(iteration) < known->again_at_ms)
         return &known->pod;
     world->kube.read_pod(world->self, pod_name, deadline_in_ms(API_MS), &pod, NULL);
-    known->again_at_ms = world_now_ms(world) + POD_AGAIN_MS;
+    known->again_at_ms = iteration_now_ms(iteration) + POD_AGAIN_MS;
     if (pod.answer != API_UNKNOWN)
         known->pod = pod;
     return &known->pod;

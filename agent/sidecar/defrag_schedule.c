@@ -70,29 +70,15 @@ static int64_t read_quota(const struct usher *usher)
     return how.quota_bytes;
 }
 
-/* Polls all members now. */
-static struct cluster_facts poll_cluster(const struct iteration *iteration)
-{
-    struct usher *usher = iteration->usher;
-    struct cluster_facts cluster = {
-        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
-
-    iteration_poll_all(iteration);
-    cluster.leader = iteration->own.leader;
-    quorum_health_from_view(&usher->view, &cluster.health);
-    return cluster;
-}
-
 static bool is_due_by_schedule(struct memory *memory, const struct iteration *iteration,
-                               const struct defrag_schedule_facts *known, int64_t now_ms)
+                               const struct defrag_schedule_facts *known)
 {
     struct defrag_schedule_facts facts = *known;
     struct cluster_facts cluster;
 
-    if (now_ms < memory->again_at_ms || !defrag_schedule_is_open(known))
+    if (!defrag_schedule_is_open(known) || !iteration_is_due(iteration, &memory->again_at_ms, POLL_AGAIN_MS))
         return false;
-    memory->again_at_ms = now_ms + POLL_AGAIN_MS;
-    cluster = poll_cluster(iteration);
+    cluster = iteration_poll_all(iteration);
     facts.cluster = &cluster;
     facts.snapshot_in_progress = snapshot_is_in_progress(iteration->usher);
     facts.quota_bytes = read_quota(iteration->usher);
@@ -106,7 +92,7 @@ static bool is_due_by_alarm(struct memory *memory, const struct iteration *itera
 
     if (!no_space_is_due(&memory->no_space, iteration, facts->leader_for_ms >= 0, now_ms))
         return false;
-    cluster = poll_cluster(iteration);
+    cluster = iteration_poll_all(iteration);
     return no_space_handle(&memory->no_space, iteration, &cluster, facts->leader_for_ms, facts->since_last_ms);
 }
 
@@ -115,9 +101,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
-    int64_t now_ms = world_now_ms(usher->world);
-    bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) &&
-                 member_id_equals(iteration->own.leader, iteration->id);
+    int64_t now_ms = iteration_now_ms(iteration);
+    bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) && iteration_is_leader(iteration);
     struct defrag_schedule_facts facts = {.span = settings->defrag_at, .minute = minute_of_day()};
 
     if (settings->defrag_at.from == settings->defrag_at.until)
@@ -128,7 +113,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     facts.leader_for_ms = leads ? now_ms - memory->leads_since_ms : -1;
     facts.since_last_ms = memory->began_at_ms == 0 ? -1 : now_ms - memory->began_at_ms;
     if (!memory->is_defragmenting &&
-        (is_due_by_alarm(memory, iteration, &facts, now_ms) || is_due_by_schedule(memory, iteration, &facts, now_ms)))
+        (is_due_by_alarm(memory, iteration, &facts, now_ms) || is_due_by_schedule(memory, iteration, &facts)))
         begin(memory, iteration, now_ms);
 }
 

@@ -88,14 +88,12 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct world *world = iteration->usher->world;
     struct member_settings *how;
 
     memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
     if (!memory->has_joined || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
-        !iteration_is_listed(iteration) || world_now_ms(world) < memory->again_at_ms)
+        !iteration_is_listed(iteration) || !iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
-    memory->again_at_ms = world_now_ms(world) + AGAIN_MS;
     memory->tries++;
     how = calloc(MEMBERS_MAX + 1, sizeof *how);
     if (how != NULL && ask_and_compare(iteration, how))

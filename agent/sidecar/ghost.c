@@ -13,7 +13,6 @@ enum { API_MS = 1000 };
 
 struct memory {
     struct dead_removal removal;
-    char slot[NAME_BYTES];     /* the ghost's pod name */
     bool is_suspect;           /* there is no proof that it belongs to our set */
     struct member_id reported; /* the suspect that was already reported */
 };
@@ -22,8 +21,8 @@ static bool is_applicable(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
 
-    return usher->world->has_kubernetes && iteration->membership == MEMBERSHIP_VOTER && iteration->own.answered &&
-           iteration->own.has_quorum && !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
+    return usher->world->has_kubernetes && iteration->own.answered && iteration_is_serving_voter(iteration) &&
+           !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
            usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
            cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
@@ -50,8 +49,9 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
         target = ghost_suspect(facts, &ordinal);
     if (!member_id_is_known(target))
         return target;
-    snprintf(memory->slot, sizeof memory->slot, "%.*s-%lld", NAME_BYTES - 24, facts->set.name, (long long)ordinal);
-    world->kube.read_pod(world->self, memory->slot, deadline_in_ms(API_MS), &pod, &err);
+    snprintf(memory->removal.name, sizeof memory->removal.name, "%.*s-%lld", NAME_BYTES - 24, facts->set.name,
+             (long long)ordinal);
+    world->kube.read_pod(world->self, memory->removal.name, deadline_in_ms(API_MS), &pod, &err);
     facts->pod = pod.answer;
     return target;
 }
@@ -70,7 +70,7 @@ static struct dead_decision warn_suspect(struct memory *memory, const struct ite
         "it is named like the scaled-down pod %.200s, but the set record does not have its ID" TEXT_NEXT
         "keep it if another site has a pod of that name, as in a migration. Otherwise run `etcd-usher remove-member "
         "%s`",
-        hex, memory->slot, hex);
+        hex, memory->removal.name, hex);
     log_warn("%s", text);
     usher_event(iteration->usher, true, "GhostUnproven", text);
     memory->reported = target;
@@ -82,7 +82,7 @@ static struct dead_decision check(void *own, const struct iteration *iteration, 
 {
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = world_now_ms(usher->world)},
+    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
                                 .record = &usher->record,
                                 .peer_urls = &usher->settings->join.peer_urls,
                                 .ours = iteration->id,
@@ -106,25 +106,14 @@ static struct dead_decision check(void *own, const struct iteration *iteration, 
     return decision;
 }
 
-static void name_slot(const void *own, const struct iteration *iteration, struct member_id target,
-                      char out_name[NAME_BYTES])
-{
-    const struct memory *memory = own;
-
-    (void)iteration;
-    (void)target;
-    snprintf(out_name, NAME_BYTES, "%s", memory->slot);
-}
-
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct dead_kind kind = {
         .memory = memory,
         .is_applicable = is_applicable,
-        .read_again = iteration_read_record,
+        .needs_record = true,
         .check = check,
-        .name = name_slot,
         .why = "it was scaled down, and its pod no longer exists",
         .event = "GhostRemoved",
         .remove = REASON_GHOST_REMOVE,

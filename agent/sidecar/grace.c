@@ -49,6 +49,17 @@ int64_t grace_limit_ms(const struct iteration *iteration)
     return is_admin && admin_ms < iteration->leave_limit_ms ? admin_ms : iteration->leave_limit_ms;
 }
 
+int64_t grace_left_ms(const struct iteration *iteration)
+{
+    return iteration->leaving_since_ms + grace_limit_ms(iteration) - iteration_now_ms(iteration);
+}
+
+struct deadline grace_call_deadline(const struct iteration *iteration, int64_t min_ms, int64_t max_ms)
+{
+    int64_t left_ms = grace_left_ms(iteration);
+    return deadline_in_ms(left_ms < min_ms ? min_ms : left_ms > max_ms ? max_ms : left_ms);
+}
+
 bool grace_is_over(const struct iteration *iteration, int64_t now_ms)
 {
     return iteration->end_since_ms >= 0 && now_ms - iteration->end_since_ms >= iteration->leave_limit_ms;
@@ -75,9 +86,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct pod_facts pod = {0};
 
     if (memory->is_known || !usher->settings->uses_grace_period || !world->has_kubernetes ||
-        !iteration_is_listed(iteration) || world_now_ms(world) < memory->again_at_ms)
+        !iteration_is_listed(iteration) || !iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
-    memory->again_at_ms = world_now_ms(world) + AGAIN_MS;
     world->kube.read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
     if (pod.answer != API_FOUND || pod.grace_ms <= 0 || strcmp(pod.uid, usher->settings->pod_uid) != 0)
         return;

@@ -9,6 +9,12 @@
 void grace_begin_stop(struct iteration *iteration, int64_t now_ms);
 void grace_begin_request(struct iteration *iteration, enum leave_asked how, int64_t now_ms);
 
+/* Returns the time left for the leave request; 0 or less once its deadline has passed. */
+int64_t grace_left_ms(const struct iteration *iteration);
+
+/* Returns the deadline for one call during the request: the time left, but at least `min_ms` and at most `max_ms`. */
+struct deadline grace_call_deadline(const struct iteration *iteration, int64_t min_ms, int64_t max_ms);
+
 /* Returns the time limit of the leave request, counted from leaving_since_ms. */
 int64_t grace_limit_ms(const struct iteration *iteration);
 

@@ -6,12 +6,42 @@
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"
 
-bool iteration_is_listed(const struct iteration *iteration)
+bool iteration_is_due(const struct iteration *iteration, int64_t *at_ms, int64_t interval_ms)
+{
+    int64_t now_ms = iteration_now_ms(iteration);
+
+    if (now_ms < *at_ms)
+        return false;
+    *at_ms = now_ms + interval_ms;
+    return true;
+}
+
+int64_t iteration_without_quorum_ms(const struct iteration *iteration)
+{
+    int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
+
+    return iteration->own.has_quorum ? 0 : iteration_now_ms(iteration) - since_ms;
+}
+
+bool iteration_has_member_list(const struct iteration *iteration)
 {
     const struct cluster_view *view = &iteration->usher->view;
+    return view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, iteration->cluster);
+}
 
-    return view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, iteration->cluster) &&
-           member_id_is_known(iteration->id) && iteration->own.answered &&
+bool iteration_is_serving_voter(const struct iteration *iteration)
+{
+    return iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum;
+}
+
+bool iteration_is_leader(const struct iteration *iteration)
+{
+    return member_id_equals(iteration->own.leader, iteration->id);
+}
+
+bool iteration_is_listed(const struct iteration *iteration)
+{
+    return iteration_has_member_list(iteration) && member_id_is_known(iteration->id) && iteration->own.answered &&
            (iteration->membership == MEMBERSHIP_LEARNER || iteration->membership == MEMBERSHIP_VOTER);
 }
 
@@ -57,11 +87,18 @@ void iteration_poll_local_next(const struct iteration *iteration) { iteration->s
 
 void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }
 
-void iteration_poll_all(const struct iteration *iteration)
+struct cluster_facts iteration_poll_all(const struct iteration *iteration)
 {
+    const struct usher *usher = iteration->usher;
+    struct cluster_facts cluster = {
+        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
+
     iteration->sidecar->look.is_patient = true;
     sidecar_poll(iteration->sidecar);
     iteration->sidecar->look.is_patient = false;
+    cluster.leader = iteration->own.leader;
+    quorum_health_from_view(&usher->view, &cluster.health);
+    return cluster;
 }
 
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change)

@@ -16,9 +16,8 @@ static bool is_applicable(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
 
-    return usher->settings->janitor_after_ms > 0 && iteration->membership == MEMBERSHIP_VOTER &&
-           iteration->own.answered && iteration->own.has_quorum &&
-           member_id_equals(iteration->own.leader, iteration->id) && !iteration->is_stopping &&
+    return usher->settings->janitor_after_ms > 0 && iteration->own.answered && iteration_is_serving_voter(iteration) &&
+           iteration_is_leader(iteration) && !iteration->is_stopping &&
            !iteration->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
@@ -47,32 +46,21 @@ static struct dead_decision check(void *own, const struct iteration *iteration, 
 {
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = world_now_ms(usher->world)},
+    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
                                   .ours = iteration->id,
                                   .leader = iteration->own.leader,
                                   .min_voters = usher->settings->min_voters};
+    const struct member *member;
 
     dead_find_down(iteration, false, facts.is_down);
     check_peer_traffic(memory, iteration, facts.is_down);
     *out_target = janitor_choose(&memory->removal.watch, &facts);
+    member = member_list_find(&usher->view.list, *out_target);
+    snprintf(memory->removal.name, NAME_BYTES, "%s",
+             member == NULL || member->name[0] == '\0' ? "no name" : member->name);
     if (gauge == CONNECTIVITY_DISCONNECTED)
         observe_health(usher, &facts.dead.health);
     return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
-}
-
-static void name_member(const void *own, const struct iteration *iteration, struct member_id target,
-                        char out_name[NAME_BYTES])
-{
-    const struct member *member = member_list_find(&iteration->usher->view.list, target);
-
-    (void)own;
-    snprintf(out_name, NAME_BYTES, "%s", member == NULL || member->name[0] == '\0' ? "no name" : member->name);
-}
-
-static bool read_nothing(const struct iteration *iteration)
-{
-    (void)iteration;
-    return true;
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -81,9 +69,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     const struct dead_kind kind = {
         .memory = memory,
         .is_applicable = is_applicable,
-        .read_again = read_nothing,
         .check = check,
-        .name = name_member,
         .why = "it was unreachable for longer than --janitor-after",
         .event = "DeadMemberRemoved",
         .remove = REASON_JANITOR_REMOVE,

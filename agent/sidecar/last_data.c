@@ -7,20 +7,12 @@
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
 
 struct memory {
-    int64_t read_at_ms; /* 0 = not yet read during this outage */
-    bool is_intact;     /* the database's pages were found intact during this outage */
+    int64_t again_at_ms;
+    bool is_intact; /* the database's pages were found intact during this outage */
     struct voters voters;
     struct database_facts database;
     struct last_data data;
 };
-
-static bool has_lost_its_quorum(const struct iteration *iteration, int64_t now_ms)
-{
-    int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
-
-    return iteration->usher->facts.wal.state == WAL_IDS && !iteration->own.has_quorum &&
-           now_ms - since_ms >= LAST_DATA_AFTER_MS;
-}
 
 /* A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
  * until they pass once. */
@@ -37,17 +29,15 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = world_now_ms(usher->world);
 
-    if (!has_lost_its_quorum(iteration, now_ms)) {
-        memory->read_at_ms = 0;
+    if (usher->facts.wal.state != WAL_IDS || iteration_without_quorum_ms(iteration) < LAST_DATA_AFTER_MS) {
+        memory->again_at_ms = 0;
         memory->is_intact = false;
         memory->data = (struct last_data){0};
         return;
     }
-    if (memory->read_at_ms != 0 && now_ms - memory->read_at_ms < READ_EVERY_MS)
+    if (!iteration_is_due(iteration, &memory->again_at_ms, READ_EVERY_MS))
         return;
-    memory->read_at_ms = now_ms;
     memory->data = (struct last_data){0};
     if (!has_intact_database(memory, usher->settings->data_dir))
         return;

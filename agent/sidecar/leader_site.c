@@ -19,9 +19,8 @@ struct memory {
 
 static bool can_lead(const struct iteration *iteration)
 {
-    return iteration->usher->settings->wants_to_lead && iteration->membership == MEMBERSHIP_VOTER &&
-           iteration->own.has_quorum && iteration_is_listed(iteration) && !iteration->is_stopping &&
-           !iteration->standing.pod_is_terminating;
+    return iteration->usher->settings->wants_to_lead && iteration_is_serving_voter(iteration) &&
+           iteration_is_listed(iteration) && !iteration->is_stopping && !iteration->standing.pod_is_terminating;
 }
 
 static void watch(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -37,12 +36,10 @@ static void watch(struct memory *memory, const struct iteration *iteration, int6
 static enum leader_site_verdict judge(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
-    struct cluster_facts seen = {.view = &usher->view, .ours = iteration->id, .cluster = iteration->cluster};
+    struct cluster_facts seen = iteration_poll_all(iteration);
     struct termination_report told[MEMBERS_MAX] = {{.was_heard = false}};
     struct leader_site_facts facts = {.seen = &seen, .told = told, .leader_stable_ms = now_ms - memory->since_ms};
 
-    iteration_poll_all(iteration);
-    seen.leader = iteration->own.leader;
     observe_health(usher, &seen.health);
     usher->world->agents.read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
     return leader_site_decide(&facts);
@@ -78,7 +75,7 @@ static void warn(struct memory *memory)
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     enum leader_site_verdict verdict;
 
     if (!can_lead(iteration)) {

@@ -42,19 +42,7 @@ static void report_progress(struct leaving *leaving, const struct iteration *ite
     log_line(LOG_LEVEL_INFO, reason_name(leaving->last.reason), "leaving: %s", text);
 }
 
-static bool is_deadline_over(const struct iteration *iteration)
-{
-    const struct world *world = iteration->usher->world;
-    return world_now_ms(world) - iteration->leaving_since_ms >= grace_limit_ms(iteration);
-}
-
-static bool has_lost_quorum(const struct iteration *iteration)
-{
-    const struct world *world = iteration->usher->world;
-    int64_t since_ms = iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms;
-
-    return !iteration->own.has_quorum && world_now_ms(world) - since_ms >= ELECTION_OVER_MS;
-}
+static bool is_deadline_over(const struct iteration *iteration) { return grace_left_ms(iteration) <= 0; }
 
 static void fill_facts(struct leaving *leaving, const struct iteration *iteration, struct leave_facts *facts)
 {
@@ -69,7 +57,7 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
         facts->api_may_respond = leaving->api_may_respond;
     }
     facts->proof = leave_prove(&leaving->pod, &leaving->set, usher->settings->pod_uid);
-    facts->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid);
+    facts->pod_is_deleted = leaving_pod_is_deleted(leaving, iteration);
     facts->cluster.set = &leaving->set;
     facts->ordinal = leaving->pod.ordinal;
     facts->cluster.peer_urls = &usher->settings->join.peer_urls;
@@ -80,10 +68,10 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     facts->cluster.record = &usher->record;
     facts->leader_moves_tried = leaving->leader_moves_tried;
     facts->removals_tried = leaving->removals_tried;
-    facts->list_age_ms = world_now_ms(usher->world) - iteration->list_read_at_ms;
+    facts->list_age_ms = iteration_now_ms(iteration) - iteration->list_read_at_ms;
     facts->removal_may_have_applied = iteration->standing.removal_was_asked && leaving->removals_tried > 0;
     facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id);
-    facts->has_lost_quorum = has_lost_quorum(iteration);
+    facts->has_lost_quorum = iteration_without_quorum_ms(iteration) >= ELECTION_OVER_MS;
     facts->has_other_sites = usher->has_seen_other_site;
     facts->was_last_voter = iteration->is_last_voter;
     for (size_t i = 0; i < usher->state_file.voter_count && usher->record.state == RECORD_CLUSTER; i++)
@@ -101,29 +89,24 @@ static bool needs_health(const struct leave_facts *facts)
     return facts->proof == PROOF_PAUSED || leave_objection(facts, &may_pass) == REASON_UNKNOWN;
 }
 
-/* Returns the deadline for one call: the time left for this request, but at least one second. */
 static struct deadline call_deadline(const struct iteration *iteration)
 {
-    const struct world *world = iteration->usher->world;
-    int64_t left_ms = grace_limit_ms(iteration) - (world_now_ms(world) - iteration->leaving_since_ms);
-
-    return deadline_in_ms(left_ms < LAST_CALL_MS ? LAST_CALL_MS : left_ms > WRITE_CALL_MS ? WRITE_CALL_MS : left_ms);
+    return grace_call_deadline(iteration, LAST_CALL_MS, WRITE_CALL_MS);
 }
 
-static void move_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to)
+bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
+                             struct deadline deadline)
 {
     struct usher *usher = iteration->usher;
-    const struct world *world = usher->world;
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    world->etcd.move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(iteration), &answer);
-    if (answer.outcome == CALL_OK) {
+    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, to, deadline, &answer);
+    if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
-        usher_event(usher, false, "LeaderMoved", "transferred the leadership before this member leaves the cluster");
-    } else {
+    else
         log_warn("the leadership transfer failed: %s", answer.message);
-    }
+    return answer.outcome == CALL_OK;
 }
 
 /* etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
@@ -173,14 +156,13 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
 static void read_record_sometimes(struct leaving *leaving, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
-    const struct world *world = usher->world;
     bool names_ours = cluster_id_equals(usher->record.cluster, iteration->cluster);
 
-    if (usher->record_store.read == NULL || world_now_ms(world) < leaving->record_again_at_ms)
+    if (usher->record_store.read == NULL || iteration_now_ms(iteration) < leaving->record_again_at_ms)
         return;
     if (iteration_read_record(iteration) && names_ours && !cluster_id_equals(usher->record.cluster, iteration->cluster))
         usher->record = usher->edited;
-    leaving->record_again_at_ms = world_now_ms(world) + RECORD_AGAIN_MS;
+    leaving->record_again_at_ms = iteration_now_ms(iteration) + RECORD_AGAIN_MS;
 }
 
 /* A member that joined just before the request is missing from our copy of the record. It would pass for a member of
@@ -255,8 +237,8 @@ static void finish_gone(struct leaving *leaving, const struct iteration *iterati
 {
     if (!record_migration(leaving, iteration))
         return;
-    finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT,
-           iteration->standing.has_left); /* a member that others removed may rejoin */
+    /* A member that others removed may rejoin. */
+    finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT, iteration->standing.has_left);
     if (!leaving->left_event_was_sent)
         usher_event(iteration->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->left_event_was_sent = true;
@@ -280,18 +262,17 @@ static void finish_stay(struct leaving *leaving, const struct iteration *iterati
 /* Most waits are over within a moment. Only longer ones are worth the requests that find their cause, and an event. */
 static void report_wait(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
 {
-    const struct world *world = iteration->usher->world;
     struct leave_wait *wait = &leaving->wait;
-    int64_t waited_ms = world_now_ms(world) - iteration->leaving_since_ms;
+    int64_t waited_ms = iteration_now_ms(iteration) - iteration->leaving_since_ms;
 
     if (wait->reason == REASON_UNKNOWN)
-        wait->again_at_ms = world_now_ms(world) + DESCRIBE_AFTER_MS;
+        wait->again_at_ms = iteration_now_ms(iteration) + DESCRIBE_AFTER_MS;
     if (wait->reason != leaving->last.reason)
         answer_for(leaving->last.reason, false, wait->text);
     wait->reason = leaving->last.reason;
-    if (world_now_ms(world) >= wait->again_at_ms) {
+    if (iteration_now_ms(iteration) >= wait->again_at_ms) {
         leave_describe(iteration, leaving, facts, wait->text);
-        wait->again_at_ms = world_now_ms(world) + DESCRIBE_AGAIN_MS;
+        wait->again_at_ms = iteration_now_ms(iteration) + DESCRIBE_AGAIN_MS;
         if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
             wait->has_event = true;
             usher_event(iteration->usher, true, "LeaveHeld", wait->text);
@@ -324,7 +305,9 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
     case LEAVE_MOVE_LEADER:
         iteration_report(iteration, "move-leader", leaving->last.reason, "");
         report_progress(leaving, iteration, reason_sentence(leaving->last.reason));
-        move_leader(leaving, iteration, leaving->last.target);
+        if (leaving_transfer_leader(leaving, iteration, leaving->last.target, call_deadline(iteration)))
+            usher_event(iteration->usher, false, "LeaderMoved",
+                        "transferred the leadership before this member leaves the cluster");
         break;
     case LEAVE_REMOVE:
         iteration_report(iteration, "remove", leaving->last.reason, "");
@@ -357,7 +340,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         decide_and_act(leaving, iteration);
     /* Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
      * another site, and queries our /status. */
-    leaving->termination_is_published |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
+    leaving->termination_is_published |= leaving_pod_is_deleted(leaving, iteration) == TRI_YES;
 }
 
 static void report(const void *own, struct report *out)

@@ -89,6 +89,13 @@ struct leaving {
 /* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
 void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration);
 
+/* proof.c: whether our pod was terminating when it was last read. */
+enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iteration *iteration);
+
+/* leave.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
+bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
+                             struct deadline deadline);
+
 /* dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
  * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again. */
 void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *iteration,

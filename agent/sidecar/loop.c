@@ -58,7 +58,7 @@ static const struct {
     {&task_leave, WHEN_ASKED},               /* may our member leave, and may our etcd stop now? */
 };
 enum { TASKS = sizeof tasks / sizeof tasks[0] };
-_Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "DUTIES_MAX is too small");
+_Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "SIDECAR_TASKS_MAX is too small");
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_channel *door, struct usher_error *err)
@@ -181,7 +181,7 @@ static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
 /* Publishes early, so that readiness does not wait for the remaining tasks. */
 static void publish_when_serving(struct sidecar *sidecar)
 {
-    bool serves = sidecar->iteration.membership == MEMBERSHIP_VOTER && sidecar->iteration.own.has_quorum;
+    bool serves = iteration_is_serving_voter(&sidecar->iteration);
 
     if (serves && !sidecar->was_serving)
         publish(sidecar);

@@ -2,6 +2,12 @@
 
 enum { ASK_MS = 1000 };
 
+const char *member_poll_address_of(const struct iteration *iteration, struct member_id id)
+{
+    const struct usher *usher = iteration->usher;
+    return member_id_equals(id, iteration->id) ? usher->settings->local_endpoint : usher_address_of(usher, id);
+}
+
 void member_poll_begin(struct member_poll *member_poll, struct member_id about, const char *address)
 {
     *member_poll = (struct member_poll){.about = about, .count = 1, .addresses = {address}};
@@ -27,8 +33,7 @@ void member_poll_add_voters(struct member_poll *member_poll, const struct iterat
     member_poll->reads_metrics = true;
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const char *address = member_id_equals(member->id, iteration->id) ? usher->settings->local_endpoint
-                                                                          : usher_address_of(usher, member->id);
+        const char *address = member_poll_address_of(iteration, member->id);
         bool votes =
             !member->is_learner || (is_wrong && cluster_view_may_vote(&usher->view, iteration->cluster, member));
         if (!votes || member_id_equals(member->id, member_poll->about))
@@ -42,7 +47,7 @@ void member_poll_add_voters(struct member_poll *member_poll, const struct iterat
 void member_poll_run(struct member_poll *member_poll, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t began_ms = world_now_ms(world);
+    int64_t began_ms = iteration_now_ms(iteration);
 
     if (member_poll->addresses[0] == NULL)
         return;
@@ -53,7 +58,7 @@ void member_poll_run(struct member_poll *member_poll, const struct iteration *it
     else
         world->etcd.read_statuses(world->self, member_poll->addresses, member_poll->count, deadline_in_ms(ASK_MS),
                                   member_poll->statuses, member_poll->known);
-    member_poll->took_ms = world_now_ms(world) - began_ms;
+    member_poll->took_ms = iteration_now_ms(iteration) - began_ms;
 }
 
 size_t member_poll_find(const struct member_poll *member_poll, const struct iteration *iteration, struct member_id id)

@@ -20,6 +20,8 @@ struct member_poll {
     struct member_id voters[MEMBERS_MAX];
 };
 
+/* Like usher_address_of(), but returns --local-endpoint for our own member. */
+const char *member_poll_address_of(const struct iteration *iteration, struct member_id id);
 /* Starts a round about the member at `address`. If that is NULL (unknown), the round sends no requests. */
 void member_poll_begin(struct member_poll *member_poll, struct member_id about, const char *address);
 /* Adds all voters, and requests their peer metrics too. */

@@ -28,18 +28,17 @@ static bool is_still_silent(const struct iteration *iteration)
 /* A small database arrives within moments, so the first iteration waits for it. Later iterations check once. */
 static bool needs_restart(struct memory *memory, const struct iteration *iteration, struct missed_publish_facts facts)
 {
-    const struct world *world = iteration->usher->world;
     const char *data_dir = iteration->usher->settings->data_dir;
     struct database_facts database;
     enum missed_publish_action action;
 
     if (memory->watch_until_ms == 0)
-        memory->watch_until_ms = world_now_ms(world) + WATCH_MS;
+        memory->watch_until_ms = iteration_now_ms(iteration) + WATCH_MS;
     facts.database = &database;
     do {
         data_read_facts(data_dir, &database);
         facts.database_bytes = data_dir_snap_bytes(data_dir);
-        facts.watch_is_over = world_now_ms(world) >= memory->watch_until_ms;
+        facts.watch_is_over = iteration_now_ms(iteration) >= memory->watch_until_ms;
         facts.is_silent = TRI_UNKNOWN;
         if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
             facts.is_silent = is_still_silent(iteration) ? TRI_YES : TRI_NO;

@@ -139,7 +139,7 @@ bool snapshot_is_in_progress(const struct usher *usher)
 bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
                      const struct cluster_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
 {
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct no_space_facts facts = {
         .cluster = cluster,
         .snapshot_in_progress = snapshot_is_in_progress(iteration->usher),

@@ -41,7 +41,7 @@ static void reread_record(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     const struct learner_watch *learner = &usher->other_learner;
-    int64_t now_ms = world_now_ms(usher->world), age_ms = now_ms - learner->since_ms;
+    int64_t now_ms = iteration_now_ms(iteration), age_ms = now_ms - learner->since_ms;
 
     if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
         set_record_has_id(&usher->record, learner->id) || age_ms < UNRECORDED_MS ||
@@ -59,7 +59,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct member_id orphan;
     struct member_poll member_poll;
 
-    if (!usher->settings->promotes_orphans || iteration->membership != MEMBERSHIP_VOTER || !iteration->own.has_quorum ||
+    if (!usher->settings->promotes_orphans || !iteration_is_serving_voter(iteration) ||
         !cluster_id_equals(usher->view.cluster, iteration->cluster))
         return;
     orphan = orphan_choose(&usher->view, &usher->record, iteration->id);

@@ -8,8 +8,6 @@
 
 enum { POD_MS = 2000, POD_LEAST_MS = 200, ITERATION_BUDGET_MS = 1000, AGENTS_MS = 1000 };
 
-static int64_t now_ms(const struct iteration *iteration) { return world_now_ms(iteration->usher->world); }
-
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
 {
     for (size_t i = 0; i < MEMBERS_MAX; i++)
@@ -45,13 +43,6 @@ bool other_pods_include_other_sites(const struct iteration *iteration, const str
     return false;
 }
 
-static struct deadline pod_deadline(const struct iteration *iteration)
-{
-    int64_t left_ms = iteration->leaving_since_ms + grace_limit_ms(iteration) - now_ms(iteration);
-
-    return deadline_in_ms(left_ms > POD_MS ? POD_MS : left_ms < POD_LEAST_MS ? POD_LEAST_MS : left_ms);
-}
-
 /* A failed read keeps the previous result. One that is forbidden will not succeed later, so it is not waited for. */
 static void read_pod(struct known_pod *known, const struct pod_facts *ours, const struct iteration *iteration,
                      const char *name)
@@ -60,14 +51,14 @@ static void read_pod(struct known_pod *known, const struct pod_facts *ours, cons
     struct pod_facts pod = {0};
     int64_t ordinal = stateful_set_ordinal(ours->set_name, name);
 
-    world->kube.read_pod(world->self, name, pod_deadline(iteration), &pod, NULL);
+    world->kube.read_pod(world->self, name, grace_call_deadline(iteration, POD_LEAST_MS, POD_MS), &pod, NULL);
     if (pod.answer == API_UNKNOWN) {
         known->pod.is_unread = !pod.is_forbidden;
         known->pod.ordinal = ordinal;
         return;
     }
     if (pod.answer == API_NOT_FOUND && known->pod.answer != API_NOT_FOUND)
-        known->gone_since_ms = now_ms(iteration);
+        known->gone_since_ms = iteration_now_ms(iteration);
     known->pod = (struct other_pod){
         .answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
     if (pod.answer != API_FOUND)
@@ -103,7 +94,7 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
                      const struct leave_facts *facts)
 {
     const struct member_list *list = &facts->cluster.view->list;
-    int64_t began_ms = now_ms(iteration);
+    int64_t began_ms = iteration_now_ms(iteration);
 
     if (!iteration->usher->world->has_kubernetes || facts->pod_is_deleted != TRI_YES)
         return true;
@@ -115,7 +106,7 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
         struct known_pod *known = slot == NULL || member_id_equals(id, iteration->id) ? NULL : entry_of(others, id);
         if (known == NULL)
             continue;
-        if (now_ms(iteration) - began_ms >= ITERATION_BUDGET_MS)
+        if (iteration_now_ms(iteration) - began_ms >= ITERATION_BUDGET_MS)
             return false;
         read_pod(known, &leaving->pod, iteration, slot->name);
     }
@@ -140,12 +131,12 @@ void other_pods_fill(struct other_pods *others, const struct iteration *iteratio
             continue;
         facts->others[i] = known->pod;
         facts->others[i].gone_for_ms =
-            known->pod.answer == API_NOT_FOUND ? now_ms(iteration) - known->gone_since_ms : 0;
+            known->pod.answer == API_NOT_FOUND ? iteration_now_ms(iteration) - known->gone_since_ms : 0;
         is_any_ending |= (known->pod.is_ending || known->pod.is_unread) && facts->health.is_healthy[i];
     }
     if (!is_any_ending)
         others->end_since_ms = -1;
     else if (others->end_since_ms < 0)
-        others->end_since_ms = now_ms(iteration);
+        others->end_since_ms = iteration_now_ms(iteration);
     facts->others_end_for_ms = is_any_ending ? observed_at_ms - others->end_since_ms : 0;
 }

@@ -142,7 +142,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct stateful_set_facts set = {.replicas = -1, .created = -1};
     struct pod_facts pod;
     bool were_missing = memory->are_not_created;
@@ -157,7 +157,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     world->kube.read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
     if (pod.answer == API_FOUND && pod.set_name[0] != '\0')
         world->kube.read_set(world->self, pod.set_name, deadline_in_ms(ASK_MS), &set, NULL);
-    memory->asked_at_ms = world_now_ms(world);
+    memory->asked_at_ms = iteration_now_ms(iteration);
     voters_read(iteration, &memory->voters);
     memory->are_not_created = usher->state_file.was_voter &&
                               health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,

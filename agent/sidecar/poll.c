@@ -228,8 +228,7 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
 
     if (!member_id_is_known(sidecar->iteration.id))
         sidecar->iteration.membership = MEMBERSHIP_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->iteration.cluster) ||
-        !member_id_is_known(sidecar->iteration.id))
+    if (!iteration_has_member_list(&sidecar->iteration) || !member_id_is_known(sidecar->iteration.id))
         return;
     ours = member_list_find(&view->list, sidecar->iteration.id);
     if (ours == NULL && cluster_is_older(sidecar)) {
@@ -275,9 +274,8 @@ void sidecar_poll(struct sidecar *sidecar)
                                    .wanted = sidecar->iteration.cluster,
                                    .wanted_is_ours = true};
     bool is_leave_pending = sidecar->iteration.asked != LEAVE_NOT_ASKED;
-    bool local_is_enough = sidecar->look.local_is_enough ||
-                           (sidecar->iteration.membership == MEMBERSHIP_VOTER && sidecar->iteration.own.has_quorum &&
-                            sidecar->iteration.standing.start_is_settled);
+    bool local_is_enough = sidecar->look.local_is_enough || (iteration_is_serving_voter(&sidecar->iteration) &&
+                                                             sidecar->iteration.standing.start_is_settled);
     int64_t began_ms = world_now_ms(world);
 
     sidecar->look.local_is_enough = false;

@@ -7,7 +7,7 @@ enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
 static void take_learner(const struct iteration *iteration, struct member_id learner, const struct etcd_status *status,
                          bool is_known, struct promote_facts *facts)
 {
-    facts->own_read_at_ms = facts->now_ms = world_now_ms(iteration->usher->world);
+    facts->own_read_at_ms = facts->now_ms = iteration_now_ms(iteration);
     facts->own_answers = is_known && member_id_equals(status->member, learner) &&
                          !cluster_id_differs(status->cluster, iteration->cluster);
     if (!facts->own_answers)
@@ -97,13 +97,12 @@ static void take_leader(const struct iteration *iteration, struct leader_watch *
 void progress_read(const struct iteration *iteration, struct leader_watch *watch, struct member_poll *member_poll,
                    struct promote_facts *facts)
 {
-    const struct world *world = iteration->usher->world;
     /* According to the member list; only its own status has yet to confirm it. */
     bool is_voter = facts->list_shows_learner == TRI_NO;
     const char *source;
     size_t at, leader;
 
-    facts->leader_read_at_ms = world_now_ms(world);
+    facts->leader_read_at_ms = iteration_now_ms(iteration);
     source = is_voter ? NULL : commit_index_source(iteration, watch, member_poll->about, facts->leader_read_at_ms);
     at = source != NULL ? member_poll_add(member_poll, source) : 0;
     member_poll_run(member_poll, iteration);
@@ -121,7 +120,7 @@ static void append_noop_entry(const struct iteration *iteration, struct leader_w
 {
     const struct world *world = iteration->usher->world;
     const char *address = usher_some_voter(iteration->usher, learner);
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct etcd_answer answer = {0};
 
     if (address == NULL || now_ms - watch->nudged_at_ms < STATUS_MS)
@@ -133,7 +132,6 @@ static void append_noop_entry(const struct iteration *iteration, struct leader_w
 enum tri progress_leader_has_traffic(const struct iteration *iteration, struct leader_watch *watch,
                                      const struct member_poll *member_poll, const struct promote_facts *facts)
 {
-    const struct world *world = iteration->usher->world;
     struct member_id leader = leader_of(iteration, facts);
     size_t at = member_poll_find(member_poll, iteration, leader);
     /* Only the leader sends log entries, and it continues only for a member that responds. */
@@ -142,7 +140,8 @@ enum tri progress_leader_has_traffic(const struct iteration *iteration, struct l
 
     if (!uses_substitute(watch, leader))
         reading = at > 0 ? member_poll->gauges[at] : (struct peer_metrics){0};
-    has_traffic = peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, world_now_ms(world));
+    has_traffic =
+        peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, iteration_now_ms(iteration));
     if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
         append_noop_entry(iteration, watch, member_poll->about);
     return has_traffic;

@@ -183,8 +183,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
     char text[TEXT_BYTES];
     struct usher *usher = iteration->usher;
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
-    bool list_is_read =
-        usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster);
+    bool list_is_read = iteration_has_member_list(iteration);
     bool was_done = memory->last.action == PROMOTE_DONE;
     bool can_ask = iteration->own.port_accepts == TRI_YES;
     struct member_poll member_poll;
@@ -196,7 +195,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
         return;
     if (list_is_read)
         facts.list_shows_learner = iteration->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
-    facts.now_ms = world_now_ms(usher->world);
+    facts.now_ms = iteration_now_ms(iteration);
     if (facts.list_shows_learner == TRI_YES)
         note_that_it_never_ran(memory, iteration, facts.now_ms);
     member_poll_begin(&member_poll, iteration->id, usher->settings->local_endpoint);
@@ -236,21 +235,20 @@ static void promote(struct memory *memory, const struct iteration *iteration)
 static void check_reachability(struct memory *memory, const struct iteration *iteration)
 {
     struct reached *reached = &memory->reached;
-    const struct world *world = iteration->usher->world;
     int64_t asked_for_ms;
     char text[TEXT_BYTES];
 
     if (iteration->own.port_accepts == TRI_NO) /* check again after etcd's next start */
         *reached = (struct reached){0};
-    if (iteration->membership != MEMBERSHIP_VOTER || !iteration->own.has_quorum || reached->is_shown ||
-        iteration->is_stopping || iteration->access != REASON_UNKNOWN)
+    if (!iteration_is_serving_voter(iteration) || reached->is_shown || iteration->is_stopping ||
+        iteration->access != REASON_UNKNOWN)
         return;
     if (reached_ask(reached, iteration, iteration->id) == TRI_YES) {
         if (reached->was_reported)
             iteration_report(iteration, "serve", REASON_IS_VOTER, "");
         return;
     }
-    asked_for_ms = world_now_ms(world) - reached->since_ms;
+    asked_for_ms = iteration_now_ms(iteration) - reached->since_ms;
     if (asked_for_ms >= REPORT_AFTER_MS) {
         reached->was_reported = true;
         reached_describe(reached, iteration, REASON_UNREADY_UNREACHED, text, sizeof text);

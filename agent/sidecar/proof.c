@@ -15,13 +15,7 @@ enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };
 /* A starting API server briefly forbids requests that it later allows. A missing Role is permanent. */
 enum { FORBIDDEN_PERMANENT_MS = 10 * 1000 };
 
-static int64_t now_ms(const struct iteration *iteration)
-{
-    const struct world *world = iteration->usher->world;
-    return world_now_ms(world);
-}
-
-static enum tri is_terminating(const struct leaving *leaving, const struct iteration *iteration)
+enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iteration *iteration)
 {
     return leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
 }
@@ -29,7 +23,8 @@ static enum tri is_terminating(const struct leaving *leaving, const struct itera
 /* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
 static void update_limit(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t asked_for_ms = now_ms(iteration) - iteration->leaving_since_ms; /* the limit counts from leaving_since_ms */
+    int64_t asked_for_ms =
+        iteration_now_ms(iteration) - iteration->leaving_since_ms; /* the limit counts from leaving_since_ms */
 
     if (iteration->usher->settings->uses_grace_period && leaving->pod.grace_left_ms >= 0)
         iteration_limit_leave(iteration, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
@@ -41,16 +36,16 @@ static bool read_pod(struct leaving *leaving, const struct iteration *iteration,
 {
     const struct world *world = iteration->usher->world;
 
-    if (is_terminating(leaving, iteration) == TRI_YES)
+    if (leaving_pod_is_deleted(leaving, iteration) == TRI_YES)
         return true;
     world->kube.read_pod(world->self, NULL, deadline, &leaving->pod, err);
     leaving->refusal = (struct api_refusal){leaving->pod.is_forbidden, leaving->pod.again_in_ms};
     if (leaving->pod.answer == API_UNKNOWN)
         return false;
-    if (is_terminating(leaving, iteration) != TRI_UNKNOWN)
+    if (leaving_pod_is_deleted(leaving, iteration) != TRI_UNKNOWN)
         iteration_change_state(iteration,
                                leaving->pod.is_deleted ? MEMBER_STATE_POD_TERMINATES : MEMBER_STATE_POD_STAYS);
-    if (is_terminating(leaving, iteration) == TRI_YES)
+    if (leaving_pod_is_deleted(leaving, iteration) == TRI_YES)
         update_limit(leaving, iteration);
     return true;
 }
@@ -82,7 +77,8 @@ static bool is_cached(const struct leaving *leaving, const struct iteration *ite
     bool is_over =
         leaving->pod.answer == API_NOT_FOUND || (leaving->pod.answer == API_FOUND && leaving->pod.is_deleted);
 
-    return leaving->proof_read_at_ms != 0 && now_ms(iteration) - leaving->proof_read_at_ms < PROOF_CACHED_MS &&
+    return leaving->proof_read_at_ms != 0 &&
+           iteration_now_ms(iteration) - leaving->proof_read_at_ms < PROOF_CACHED_MS &&
            (is_over ||
             (iteration->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= iteration->stopping_since_ms));
 }
@@ -99,7 +95,7 @@ static int64_t ask_again_at(const struct leaving *leaving, const struct iteratio
 
 static void back_off(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t at_ms = now_ms(iteration), pause_ms = leaving->api_pause_ms * 2;
+    int64_t at_ms = iteration_now_ms(iteration), pause_ms = leaving->api_pause_ms * 2;
 
     leaving->api_pause_ms = pause_ms < PAUSE_LEAST_MS  ? PAUSE_LEAST_MS
                             : pause_ms > PAUSE_MOST_MS ? PAUSE_MOST_MS
@@ -117,7 +113,7 @@ static void back_off(struct leaving *leaving, const struct iteration *iteration)
  * same termination, and gets the same result. */
 static bool is_given_up(struct leaving *leaving, const struct iteration *iteration)
 {
-    if (leaving->proof_read_at_ms >= iteration->end_since_ms || !grace_is_over(iteration, now_ms(iteration)))
+    if (leaving->proof_read_at_ms >= iteration->end_since_ms || !grace_is_over(iteration, iteration_now_ms(iteration)))
         return false;
     leaving->api_may_respond = false;
     return true;
@@ -130,19 +126,16 @@ bool leaving_is_forbidden(const struct leaving *leaving)
 
 void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t left_ms = iteration->leaving_since_ms + grace_limit_ms(iteration) - now_ms(iteration);
-    struct deadline deadline = deadline_in_ms(left_ms < ASK_LEAST_MS ? ASK_LEAST_MS
-                                              : left_ms > ASK_MS     ? ASK_MS
-                                                                     : left_ms);
+    struct deadline deadline = grace_call_deadline(iteration, ASK_LEAST_MS, ASK_MS);
     struct usher_error err = {0};
 
     if (!iteration->usher->world->has_kubernetes || is_cached(leaving, iteration) ||
-        now_ms(iteration) < leaving->api_again_at_ms || is_given_up(leaving, iteration))
+        iteration_now_ms(iteration) < leaving->api_again_at_ms || is_given_up(leaving, iteration))
         return;
     if (read_pod(leaving, iteration, deadline, &err) && read_set(leaving, iteration, deadline, &err)) {
         leaving->api_again_at_ms = leaving->api_pause_ms = leaving->api_forbids_since_ms = 0;
         leaving->api_may_respond = false;
-        leaving->proof_read_at_ms = now_ms(iteration);
+        leaving->proof_read_at_ms = iteration_now_ms(iteration);
     } else {
         log_warn("cannot check in the Kubernetes API whether this pod was scaled down: %s", err.text);
         back_off(leaving, iteration);

@@ -33,7 +33,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct endpoint_view *endpoint = &usher->view.endpoints[0];
-    int64_t now_ms = world_now_ms(usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     bool was_near = memory->text[0] != '\0';
 
     if (!iteration->own.answered)

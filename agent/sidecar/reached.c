@@ -28,21 +28,20 @@ static void note_callers(struct reached *reached, const struct iteration *iterat
     if (member_id_equals(reached->watch.target, iteration->id) &&
         !member_id_is_known(iteration->usher->other_learner.id))
         world->network.read_peer_connections(world->self, &now);
-    tcp_callers_update(&reached->callers, &now, world_now_ms(world));
+    tcp_callers_update(&reached->callers, &now, iteration_now_ms(iteration));
 }
 
 static void take_voter(const struct reached *reached, const struct iteration *iteration,
                        const struct member_poll *member_poll, size_t at, struct reached_voter *out)
 {
     const struct peer_metrics *gauges = &member_poll->gauges[at];
-    const struct world *world = iteration->usher->world;
     bool is_ours = member_id_equals(member_poll->about, iteration->id);
 
     out->is_up = !gauges->was_read ? TRI_UNKNOWN : gauges->shows_connected ? TRI_YES : TRI_NO;
     out->response_ms = gauges->response_ms;
     out->is_here = is_ours && gauges->is_here;
     if (is_ours && !gauges->is_here && !has_address_of_another(member_poll, at))
-        out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world_now_ms(world));
+        out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, iteration_now_ms(iteration));
 }
 
 /* Members of another set may be in another network that drops packets which ours delivers, so their connection attempts
@@ -64,7 +63,7 @@ static void set_target(struct reached *reached, const struct iteration *iteratio
 
     if (member_id_equals(reached->watch.target, member->id) && strcmp(reached->url, member->peer_urls.url[0]) == 0)
         return;
-    *reached = (struct reached){.watch.target = member->id, .since_ms = world_now_ms(world)};
+    *reached = (struct reached){.watch.target = member->id, .since_ms = iteration_now_ms(iteration)};
     memcpy(reached->url, member->peer_urls.url[0], sizeof reached->url);
     for (size_t i = 0; i < member->peer_urls.count; i++)
         urls[i] = member->peer_urls.url[i];
@@ -92,8 +91,7 @@ static bool is_answered(struct reached *reached, const struct iteration *iterati
     const struct member *member = member_list_find(&view->list, target);
 
     *out_verdict = TRI_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, iteration->cluster) || member == NULL ||
-        member->peer_urls.count == 0)
+    if (!iteration_has_member_list(iteration) || member == NULL || member->peer_urls.count == 0)
         return true;
     if (!member->is_learner && member_list_voter_count(&view->list) == 1)
         reached->is_shown = true; /* there is no other voter */
@@ -107,7 +105,6 @@ static bool is_answered(struct reached *reached, const struct iteration *iterati
 enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,
                           const struct member_poll *member_poll)
 {
-    const struct world *world = iteration->usher->world;
     struct reached_facts facts = {.target = member_poll->about, .voter_count = member_poll->voter_count};
     enum tri verdict;
 
@@ -122,7 +119,7 @@ enum tri reached_evaluate(struct reached *reached, const struct iteration *itera
         if (at > 0)
             take_voter(reached, iteration, member_poll, at, &facts.voters[i]);
     }
-    facts.now_ms = world_now_ms(world);
+    facts.now_ms = iteration_now_ms(iteration);
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
                      member_poll->took_ms > FAR_MS || /* connecting takes several round trips */
                      asks_another_set(iteration->usher, &facts);
@@ -137,15 +134,12 @@ enum tri reached_evaluate(struct reached *reached, const struct iteration *itera
 
 enum tri reached_ask(struct reached *reached, const struct iteration *iteration, struct member_id target)
 {
-    const struct usher *usher = iteration->usher;
     struct member_poll member_poll;
     enum tri verdict;
 
     if (is_answered(reached, iteration, target, &verdict))
         return verdict;
-    member_poll_begin(&member_poll, target,
-                      member_id_equals(target, iteration->id) ? usher->settings->local_endpoint
-                                                              : usher_address_of(usher, target));
+    member_poll_begin(&member_poll, target, member_poll_address_of(iteration, target));
     member_poll_add_voters(&member_poll, iteration);
     member_poll_run(&member_poll, iteration);
     return reached_evaluate(reached, iteration, &member_poll);
@@ -175,9 +169,7 @@ void reached_name_denied(const struct reached *reached, const struct iteration *
     bounded_text_init(&text, DENIED_BYTES);
     for (size_t i = 0; i < reached->denied_count; i++) {
         const struct member *voter = member_list_find(&iteration->usher->view.list, reached->denied[i]);
-        bool is_ours = member_id_equals(reached->denied[i], iteration->id);
-        const char *address = is_ours ? iteration->usher->settings->local_endpoint
-                                      : usher_address_of(iteration->usher, reached->denied[i]);
+        const char *address = member_poll_address_of(iteration, reached->denied[i]);
         if (voter != NULL)
             bounded_text_printf(&text, "%s%.100s (%.200s)", text.length_bytes > 0 ? ", " : "",
                                 usher_name_of(iteration->usher, voter), address != NULL ? address : "no URL");

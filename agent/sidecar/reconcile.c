@@ -85,8 +85,7 @@ static void handle_removal(const struct iteration *iteration)
  * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies. */
 static void settle_removal(struct memory *memory, const struct iteration *iteration, bool list_is_fresh)
 {
-    const struct world *world = iteration->usher->world;
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
 
     if (!iteration->standing.removal_was_asked || iteration->asked != LEAVE_NOT_ASKED ||
         iteration->membership == MEMBERSHIP_NONE)
@@ -191,8 +190,8 @@ static bool hold_if_replaced(struct memory *memory, const struct iteration *iter
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
-    if (iteration->plan == PLAN_START ||
-        iteration->own.port_accepts != TRI_NO) /* once etcd is on hold, the join decision takes over */
+    /* Once etcd is on hold, the join decision takes over. */
+    if (iteration->plan == PLAN_START || iteration->own.port_accepts != TRI_NO)
         iteration_report(iteration, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
@@ -263,7 +262,7 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
 static void update_record(struct memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
 
     if (iteration->usher->record_store.read == NULL || now_ms < iteration->record_again_at_ms ||
         (iteration->leaving_since_ms >= 0 &&
@@ -279,8 +278,8 @@ static void keep_archives(struct memory *memory, const struct iteration *iterati
 {
     struct usher_error err = {0};
 
-    if (iteration->membership !=
-        MEMBERSHIP_VOTER) /* it may have rejoined, and archived data, since the sidecar started */
+    /* Our member may have rejoined, and archived data, since the sidecar started. */
+    if (iteration->membership != MEMBERSHIP_VOTER)
         memory->archives_are_pruned = false;
     if (memory->archives_are_pruned || iteration->membership != MEMBERSHIP_VOTER)
         return;
@@ -312,8 +311,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
-    bool is_fresh = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster) &&
-                    member_id_is_known(iteration->id);
+    bool is_fresh = iteration_has_member_list(iteration) && member_id_is_known(iteration->id);
     const struct membership_facts seat = {
         .list_is_fresh = is_fresh,
         .is_listed = iteration->membership != MEMBERSHIP_NONE,

@@ -22,15 +22,14 @@ static void begin(struct restart_hold *hold, int64_t asked_since_ms)
 static void report_hold(struct leaving *leaving, const struct iteration *iteration, const struct restart_facts *facts,
                         const struct restart_decision *decision)
 {
-    const struct world *world = iteration->usher->world;
     struct restart_hold *hold = &leaving->restart;
     char text[sizeof hold->reported];
 
-    if (hold->reported_reason == decision->reason && world_now_ms(world) < hold->report_again_at_ms)
+    if (hold->reported_reason == decision->reason && iteration_now_ms(iteration) < hold->report_again_at_ms)
         return;
     restart_describe(iteration, hold, facts, decision, text);
     hold->reported_reason = decision->reason;
-    hold->report_again_at_ms = world_now_ms(world) + OTHER_PODS_AGAIN_MS;
+    hold->report_again_at_ms = iteration_now_ms(iteration) + OTHER_PODS_AGAIN_MS;
     if (strcmp(hold->reported, text) == 0)
         return;
     memcpy(hold->reported, text, sizeof text);
@@ -41,23 +40,6 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
         hold->events++;
         usher_event(iteration->usher, true, "RestartHeld", hold->reported);
     }
-}
-
-static void move_leader(struct leaving *leaving, const struct iteration *iteration,
-                        const struct restart_decision *decision)
-{
-    struct usher *usher = iteration->usher;
-    const struct world *world = usher->world;
-    struct etcd_answer answer = {0};
-
-    leaving->leader_moves_tried++;
-    iteration_report(iteration, "move-leader", decision->reason, "");
-    world->etcd.move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(TRANSFER_MS),
-                            &answer);
-    if (answer.outcome == CALL_OK)
-        usher->counters.leader_moves++;
-    else
-        log_warn("the leadership transfer failed: %s", answer.message);
 }
 
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
@@ -128,7 +110,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
                                      struct restart_facts *restart, struct leave_facts *leave)
 {
     const struct world *world = iteration->usher->world;
-    int64_t now_ms = world_now_ms(world);
+    int64_t now_ms = iteration_now_ms(iteration);
 
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
@@ -144,7 +126,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
         observe_health(iteration->usher, &restart->health);
     /* Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that. */
     leaving_read_proof(leaving, iteration);
-    leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
+    leave->pod_is_deleted = leaving_pod_is_deleted(leaving, iteration);
     leave->ordinal = leaving->pod.ordinal;
     restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
     restart->is_orphaned = leaving->pod.answer == API_FOUND && leaving->pod.set_name[0] == '\0';
@@ -160,8 +142,7 @@ static bool publish_termination(struct leaving *leaving, const struct iteration 
         !other_pods_include_other_sites(iteration, list))
         return false;
     leaving_read_proof(leaving, iteration);
-    leaving->termination_is_published =
-        leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid) == TRI_YES;
+    leaving->termination_is_published = leaving_pod_is_deleted(leaving, iteration) == TRI_YES;
     return leaving->termination_is_published;
 }
 
@@ -195,7 +176,8 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
         world->clock.wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
-        move_leader(leaving, iteration, &decision);
+        iteration_report(iteration, "move-leader", decision.reason, "");
+        (void)leaving_transfer_leader(leaving, iteration, decision.target, deadline_in_ms(TRANSFER_MS));
         return true;
     case RESTART_GO:
         break;

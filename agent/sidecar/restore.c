@@ -28,15 +28,14 @@ struct memory {
     char advice[RESTORE_ADVICE_BYTES];
 };
 
-static int64_t outage_ms(const struct iteration *iteration, int64_t now_ms)
+static int64_t outage_ms(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
 
     /* A member with an empty volume accepts a response from any cluster. */
-    return iteration->own.has_quorum || (usher->view.live == LIVE_REACHABLE &&
-                                         !cluster_id_differs(usher->view.cluster, usher->record.cluster))
-               ? 0
-               : now_ms - (iteration->quorum_read_at_ms < 0 ? iteration->started_at_ms : iteration->quorum_read_at_ms);
+    if (usher->view.live == LIVE_REACHABLE && !cluster_id_differs(usher->view.cluster, usher->record.cluster))
+        return 0;
+    return iteration_without_quorum_ms(iteration);
 }
 
 /* A healthy member reads the record only every few minutes, and a member whose etcd is down reads it in the join loop.
@@ -44,7 +43,7 @@ static int64_t outage_ms(const struct iteration *iteration, int64_t now_ms)
 static void refresh_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t since_ms = now_ms - memory->read_at_ms;
-    bool is_in_outage = iteration->plan == PLAN_START && outage_ms(iteration, now_ms) >= READ_IN_OUTAGE_MS;
+    bool is_in_outage = iteration->plan == PLAN_START && outage_ms(iteration) >= READ_IN_OUTAGE_MS;
 
     memory->is_prompted |= iteration->is_prompted;
     if (iteration->asked != LEAVE_NOT_ASKED ||
@@ -53,7 +52,7 @@ static void refresh_record(struct memory *memory, const struct iteration *iterat
         return;
     memory->is_prompted = false;
     (void)iteration_read_record(iteration);
-    memory->read_at_ms = world_now_ms(iteration->usher->world);
+    memory->read_at_ms = iteration_now_ms(iteration);
 }
 
 static void hold_etcd(const struct iteration *iteration)
@@ -78,15 +77,14 @@ static void stop_etcd(struct memory *memory, const struct iteration *iteration, 
         memory->signal_at_ms = now_ms + SIGNAL_AGAIN_MS;
 }
 
-static void follow_request(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void follow_request(struct memory *memory, const struct iteration *iteration)
 {
     if (iteration->plan == PLAN_START)
         hold_etcd(iteration);
     /* The command that made the request may have been killed before it told the others. */
-    if (now_ms >= memory->prompt_at_ms && set_record_restore_awaited(&iteration->usher->record) != NULL) {
+    if (set_record_restore_awaited(&iteration->usher->record) != NULL &&
+        iteration_is_due(iteration, &memory->prompt_at_ms, PROMPT_AGAIN_MS))
         observe_prompt_agents(iteration->usher);
-        memory->prompt_at_ms = now_ms + PROMPT_AGAIN_MS;
-    }
     if (iteration->plan == PLAN_START || iteration->usher->facts.etcd_runs_here == TRI_YES)
         iteration_again_in(iteration, STOPPING_ITERATION_MS);
 }
@@ -105,19 +103,19 @@ static void delete_staged(struct memory *memory, const struct iteration *iterati
         memcpy(memory->cleaned_id, record->restore.id, sizeof memory->cleaned_id);
 }
 
-static void advise(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void advise(struct memory *memory, const struct iteration *iteration)
 {
     memory->advice[0] = '\0';
     if (iteration->asked == LEAVE_NOT_ASKED && iteration->access == REASON_UNKNOWN)
         snprintf(memory->advice, sizeof memory->advice, "%s",
-                 restore_advise_in_outage(iteration->usher, outage_ms(iteration, now_ms), &memory->advice_line_at_ms));
+                 restore_advise_in_outage(iteration->usher, outage_ms(iteration), &memory->advice_line_at_ms));
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct set_record *record = &iteration->usher->record;
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     bool is_stopping, is_superseded;
 
     if (iteration->usher->record_store.read == NULL)
@@ -132,9 +130,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
         (set_record_replaced(record, iteration->cluster) && iteration->usher->facts.wal.state == WAL_IDS))
         stop_etcd(memory, iteration, now_ms);
     if (is_stopping)
-        follow_request(memory, iteration, now_ms);
+        follow_request(memory, iteration);
     delete_staged(memory, iteration);
-    advise(memory, iteration, now_ms);
+    advise(memory, iteration);
 }
 
 static void report(const void *own, struct report *out)

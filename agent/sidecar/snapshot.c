@@ -183,15 +183,14 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
 /* --- which member takes the snapshot --- */
 static bool may_take(const struct iteration *iteration)
 {
-    return iteration_is_listed(iteration) && iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum &&
-           !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded;
+    return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
+           !iteration->standing.other_cluster_is_recorded;
 }
 
 static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
-    struct cluster_facts cluster = {
-        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
+    const struct cluster_facts cluster = iteration_poll_all(iteration);
     struct schedule_facts facts = {.cluster = &cluster,
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,
@@ -199,9 +198,6 @@ static struct schedule_decision decide(const struct memory *memory, const struct
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
 
-    iteration_poll_all(iteration);
-    cluster.leader = iteration->own.leader;
-    quorum_health_from_view(&usher->view, &cluster.health);
     for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since the sidecars were queried */
         const struct member *member = member_list_find(&usher->view.list, memory->stores_elsewhere[i]);
         if (member != NULL)
@@ -230,7 +226,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = world_now_ms(usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
     struct schedule_decision decision;
 
     if (usher->settings->snapshot_every_ms == 0)

@@ -267,7 +267,7 @@ static void inspect_next(struct memory *memory, const struct iteration *iteratio
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = world_now_ms(iteration->usher->world);
+    int64_t now_ms = iteration_now_ms(iteration);
 
     if (cluster_id_differs(memory->ours, iteration->cluster))
         *memory = (struct memory){0};
@@ -281,8 +281,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         inspect_next(memory, iteration, now_ms);
     } else if (memory->step == STEP_SCAN) {
         scan(memory, iteration);
-    } else if (now_ms >= memory->poll_at_ms) {
-        memory->poll_at_ms = now_ms + CHECK_EVERY_MS;
+    } else if (iteration_is_due(iteration, &memory->poll_at_ms, CHECK_EVERY_MS)) {
         poll_members(memory, iteration);
     }
     if (memory->step == STEP_INSPECT && memory->inspected < memory->candidate_count)

@@ -90,7 +90,7 @@ static struct url_facts facts_of(const struct iteration *iteration)
                               .peer_urls = &iteration->usher->settings->join.peer_urls};
 }
 
-static void correct_entry(struct memory *memory, const struct iteration *iteration, const char *through, int64_t now_ms)
+static void correct_entry(struct memory *memory, const struct iteration *iteration, const char *through)
 {
     struct usher *usher = iteration->usher;
     struct url_facts facts = facts_of(iteration);
@@ -102,9 +102,8 @@ static void correct_entry(struct memory *memory, const struct iteration *iterati
         memory->are_unusable = false;
         return;
     }
-    if (now_ms < memory->again_at_ms)
+    if (!iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
-    memory->again_at_ms = now_ms + AGAIN_MS;
     former = member_list_find(&usher->view.list, iteration->id)->peer_urls;
     observe_health(usher, &facts.health);
     read_reach(iteration, &former, &facts);
@@ -119,7 +118,7 @@ static void correct_entry(struct memory *memory, const struct iteration *iterati
 }
 
 /* Our etcd serves nothing while it waits for a snapshot that the leader sends to the former URL. */
-static void correct_scheme_through_peer(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void correct_scheme_through_peer(struct memory *memory, const struct iteration *iteration)
 {
     struct url_facts facts = facts_of(iteration);
     const struct cluster_view *view = facts.view;
@@ -132,7 +131,7 @@ static void correct_scheme_through_peer(struct memory *memory, const struct iter
         if (view->endpoints[i].state == ENDPOINT_SERVING &&
             cluster_id_equals(view->endpoints[i].cluster, iteration->cluster)) {
             memcpy(through, view->endpoints[i].address, sizeof through);
-            correct_entry(memory, iteration, through, now_ms);
+            correct_entry(memory, iteration, through);
             return;
         }
 }
@@ -152,7 +151,7 @@ static void remember_entry(const struct iteration *iteration)
     const struct member *ours = NULL;
     struct usher_error err = {0};
 
-    if (usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, iteration->cluster))
+    if (iteration_has_member_list(iteration))
         ours = member_list_find(&usher->view.list, iteration->id);
     if (ours == NULL || usher->state_file_status != STATE_FILE_READ || ours->peer_urls.count == 0 ||
         is_same(&ours->peer_urls, &usher->state_file.registered))
@@ -164,9 +163,10 @@ static void remember_entry(const struct iteration *iteration)
 
 /* The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
  * and the member list cannot be changed without a quorum. */
-static void report_address_change(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void report_address_change(struct memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
+    int64_t now_ms = iteration_now_ms(iteration);
 
     if (iteration->own.has_quorum || iteration->own.port_accepts != TRI_YES) {
         memory->no_quorum_since_ms = 0;
@@ -179,9 +179,8 @@ static void report_address_change(struct memory *memory, const struct iteration 
         usher->state_file_status != STATE_FILE_READ ||
         !url_has_moved(&usher->state_file.registered, &usher->settings->join.peer_urls))
         return;
-    if (observe_resolves_to_us(usher, &usher->state_file.registered,
-                               deadline_in_ms(REACH_MS))) { /* same host, spelled differently: resolve again later */
-        memory->no_quorum_since_ms = now_ms;
+    if (observe_resolves_to_us(usher, &usher->state_file.registered, deadline_in_ms(REACH_MS))) {
+        memory->no_quorum_since_ms = now_ms; /* same host, spelled differently: resolve again later */
         return;
     }
     memory->has_moved = true;
@@ -191,14 +190,13 @@ static void report_address_change(struct memory *memory, const struct iteration 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    int64_t now_ms = world_now_ms(iteration->usher->world);
 
-    report_address_change(memory, iteration, now_ms);
+    report_address_change(memory, iteration);
     if (!iteration->own.answered || !iteration->own.has_quorum) {
-        correct_scheme_through_peer(memory, iteration, now_ms);
+        correct_scheme_through_peer(memory, iteration);
         return;
     }
-    correct_entry(memory, iteration, iteration->usher->settings->local_endpoint, now_ms);
+    correct_entry(memory, iteration, iteration->usher->settings->local_endpoint);
     remember_entry(iteration);
 }
 

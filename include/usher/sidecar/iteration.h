@@ -66,6 +66,24 @@ struct iteration {
     int64_t record_again_at_ms; /* when the set record is next updated (reconcile.c) */
 };
 
+static inline int64_t iteration_now_ms(const struct iteration *iteration)
+{
+    return world_now_ms(iteration->usher->world);
+}
+
+/* Returns true if the time `*at_ms` has come, and then moves it `interval_ms` into the future. */
+bool iteration_is_due(const struct iteration *iteration, int64_t *at_ms, int64_t interval_ms);
+
+/* Returns for how long our etcd has served no linearizable read, or since the sidecar's start if it never has. Returns
+ * 0 if it served one in this iteration. */
+int64_t iteration_without_quorum_ms(const struct iteration *iteration);
+
+/* Returns true if this iteration's poll has read a linearizable member list of our cluster. */
+bool iteration_has_member_list(const struct iteration *iteration);
+/* Returns true if our member is a voter, and our etcd served a linearizable read in this iteration. */
+bool iteration_is_serving_voter(const struct iteration *iteration);
+/* Returns true if our etcd reports itself as the leader. */
+bool iteration_is_leader(const struct iteration *iteration);
 /* Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
  * of etcd may then be updated from that list. */
 bool iteration_is_listed(const struct iteration *iteration);
