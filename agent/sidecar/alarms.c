@@ -1,26 +1,18 @@
 /* Reports every active alarm, whichever member it names, with the remedy that applies. etcd never clears an alarm by
  * itself: not when the quota is raised, and not when the member leaves. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "usher/core/sidecar/defrag_schedule_decision.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
+#include "usher/util/bounded_text.h"
 
-enum {
-    MEASURE_EVERY_MS = 10 * 1000,
-    CALL_MS = 500,
-    ASKED_MAX = ALARMS_MAX + 1,
-    NAMES_BYTES = 200,
-    WARNING_BYTES = 512
-};
+enum { MEASURE_EVERY_MS = 10 * 1000, CALL_MS = 500, ASKED_MAX = ALARMS_MAX + 1, NAMES_BYTES = 200 };
 
 struct memory {
     struct alarm_list list; /* as our etcd last reported them */
     int64_t measure_at_ms;
     enum reason no_space; /* the reason last logged for NOSPACE; UNKNOWN = no such alarm */
-    char no_space_text[WARNING_BYTES], corrupt_text[WARNING_BYTES];
+    struct message no_space_warning, corrupt_warning;
 };
 
 /* NULL also while no member list is known. */
@@ -39,7 +31,6 @@ static bool name_members(const struct iteration *iteration, const struct alarm_l
                          char out[NAMES_BYTES])
 {
     bool all_have_left = true;
-    size_t used = 0;
 
     out[0] = '\0';
     for (size_t i = 0; i < list->count; i++) {
@@ -49,9 +40,8 @@ static bool name_members(const struct iteration *iteration, const struct alarm_l
             continue;
         all_have_left &= has_left(iteration, alarm->member);
         id_to_hex(alarm->member.value, hex);
-        if (used < NAMES_BYTES)
-            used += (size_t)snprintf(out + used, NAMES_BYTES - used, "%s%s%s", used > 0 ? ", " : "", hex,
-                                     has_left(iteration, alarm->member) ? " (no longer in the cluster)" : "");
+        text_append(out, NAMES_BYTES, ", ", "%s%s", hex,
+                    has_left(iteration, alarm->member) ? " (no longer in the cluster)" : "");
     }
     return all_have_left;
 }
@@ -104,7 +94,7 @@ static void describe_no_space(struct memory *memory, const struct iteration *ite
 
     if (alarm_list_count(&memory->list, ALARM_NO_SPACE) == 0) {
         memory->no_space = REASON_UNKNOWN;
-        memory->no_space_text[0] = '\0';
+        message_clear(&memory->no_space_warning);
         return;
     }
     if (memory->no_space != REASON_UNKNOWN && now_ms < memory->measure_at_ms)
@@ -112,10 +102,10 @@ static void describe_no_space(struct memory *memory, const struct iteration *ite
     memory->measure_at_ms = now_ms + MEASURE_EVERY_MS;
     reason = are_below_quota(iteration, &memory->list) ? REASON_ALARM_OUTDATED : REASON_ALARM_NO_SPACE;
     (void)name_members(iteration, &memory->list, ALARM_NO_SPACE, names);
-    snprintf(memory->no_space_text, sizeof memory->no_space_text, "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s",
-             reason_sentence(reason), names, reason_remedy(reason));
+    message_set_reason(&memory->no_space_warning, reason);
+    message_seen(&memory->no_space_warning, "raised for member %s", names);
     if (reason != memory->no_space)
-        log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", memory->no_space_text);
+        log_message(LOG_LEVEL_WARN, reason_name(reason), &memory->no_space_warning);
     memory->no_space = reason;
 }
 
@@ -125,10 +115,11 @@ static void describe_corrupt(struct memory *memory, const struct iteration *iter
     char names[NAMES_BYTES];
     bool all_have_left = name_members(iteration, &memory->list, ALARM_CORRUPT, names);
 
-    memory->corrupt_text[0] = '\0';
-    if (names[0] != '\0')
-        snprintf(memory->corrupt_text, sizeof memory->corrupt_text,
-                 "a CORRUPT alarm is active for member %s" TEXT_NEXT "%s", names,
+    message_clear(&memory->corrupt_warning);
+    if (names[0] == '\0')
+        return;
+    message_set(&memory->corrupt_warning, "a CORRUPT alarm is active for member %s", names);
+    message_next(&memory->corrupt_warning, "%s",
                  all_have_left ? "run `etcd-usher verify`. If the remaining members agree, run `etcdctl alarm disarm`"
                                : reason_remedy(REASON_UNREADY_CORRUPT));
 }
@@ -150,8 +141,8 @@ static void report(const void *own, struct report *out)
     const struct memory *memory = own;
 
     out->alarms = memory->list;
-    out->no_space_alarm = memory->no_space_text;
-    out->corrupt_alarm = memory->corrupt_text;
+    out->no_space_alarm = &memory->no_space_warning;
+    out->corrupt_alarm = &memory->corrupt_warning;
 }
 
 const struct sidecar_task task_alarms = {run_iteration, report, sizeof(struct memory)};

@@ -5,7 +5,6 @@
 
 #include "usher/disk/archives.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };
 
@@ -33,7 +32,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     *memory = (struct memory){.modified = directory.st_mtim, .measure_at_ms = now_ms + MEASURE_EVERY_MS};
     if (!archive_list_read(settings->data_dir, settings->wal_dir, &list, &err)) {
-        log_warn("cannot measure the size of the archives (old data directories): %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot measure the size of the archives (old data directories)");
         return;
     }
     memory->usage = archive_list_usage(&list);

@@ -1,11 +1,7 @@
 /* The agent has credentials (--user), but etcd's authentication is disabled: enables it (--enable-auth), or warns. That
  * setting is part of the data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
-#include <stdio.h>
-
 #include "usher/core/sidecar/auth_decision.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
@@ -13,7 +9,7 @@ struct memory {
     struct cluster_id cluster; /* the cluster that was checked last */
     int64_t check_at_ms;
     enum tri is_enabled; /* the last known state */
-    char warning[1024];
+    struct message warning;
 };
 
 static enum tri check(const struct usher *usher)
@@ -55,12 +51,14 @@ static enum tri decide_and_act(const struct iteration *iteration, const struct a
 
 static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
 {
-    snprintf(memory->warning, sizeof memory->warning, "%s" TEXT_SEEN "--user is %.100s%s%.300s" TEXT_NEXT "%s",
-             reason_sentence(REASON_AUTH_DISABLED), usher->settings->tls.user,
-             usher->settings->enables_auth ? "; --enable-auth has not succeeded, and is retried: " : "", problem->text,
-             usher->settings->enables_auth ? "correct that cause; the agent keeps retrying (docs/security.md)"
-                                           : reason_remedy(REASON_AUTH_DISABLED));
-    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning);
+    message_set(&memory->warning, "%s", reason_sentence(REASON_AUTH_DISABLED));
+    message_seen(&memory->warning, "--user is %.100s%s%.300s", usher->settings->tls.user,
+                 usher->settings->enables_auth ? "; --enable-auth has not succeeded, and is retried: " : "",
+                 problem->text);
+    message_next(&memory->warning, "%s",
+                 usher->settings->enables_auth ? "correct that cause; the agent keeps retrying (docs/security.md)"
+                                               : reason_remedy(REASON_AUTH_DISABLED));
+    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning.text);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -92,7 +90,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (is_enabled == TRI_NO) {
         warn(memory, usher, &problem);
     } else if (memory->is_enabled == TRI_NO) {
-        memory->warning[0] = '\0';
+        message_clear(&memory->warning);
         log_info("etcd's authentication is now enabled");
     }
     memory->is_enabled = is_enabled;
@@ -103,7 +101,7 @@ static void report(const void *own, struct report *out)
     const struct memory *memory = own;
 
     out->auth_is_enabled = memory->is_enabled;
-    out->auth_warning = memory->warning;
+    out->auth_warning = &memory->warning;
 }
 
 const struct sidecar_task task_auth = {run_iteration, report, sizeof(struct memory)};

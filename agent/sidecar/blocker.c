@@ -1,11 +1,7 @@
 /* Warns about a learner that was added but never started, because it blocks the next join. Every voter's sidecar logs
  * the warning, since any of the others may be down. Only the leader's sidecar emits the event. */
-#include <stdio.h>
-
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 struct memory {
     struct member_id reported; /* the learner that was reported */
@@ -16,7 +12,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
     const struct learner_watch *watch = &usher->other_learner;
-    char text[LEARNER_TEXT_BYTES], line[LEARNER_TEXT_BYTES + 256], hex[ID_TEXT_BYTES];
+    char text[LEARNER_TEXT_BYTES], hex[ID_TEXT_BYTES];
+    struct message message;
 
     if (!member_id_is_known(watch->id) || watch->is_started) {
         memory->reported = (struct member_id){0};
@@ -28,13 +25,12 @@ static void run_iteration(void *own, const struct iteration *iteration)
     memory->reported = watch->id;
     usher_describe_learner(usher, text, sizeof text);
     id_to_hex(watch->id.value, hex);
-    snprintf(line, sizeof line,
-             "a learner that never started blocks new members from joining" TEXT_SEEN "%s" TEXT_NEXT
-             "start its pod, or remove it with `etcd-usher remove-member %s`",
-             text, hex);
-    log_warn("%s", line);
+    message_set(&message, "a learner that never started blocks new members from joining");
+    message_seen(&message, "%s", text);
+    message_next(&message, "start its pod, or remove it with `etcd-usher remove-member %s`", hex);
+    log_message(LOG_LEVEL_WARN, NULL, &message);
     if (iteration_is_leader(iteration))
-        usher_event(usher, true, "LearnerBlocks", line);
+        usher_event(usher, true, "LearnerBlocks", message.text);
 }
 
 const struct sidecar_task task_blocker = {run_iteration, NULL, sizeof(struct memory)};

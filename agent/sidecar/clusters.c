@@ -3,8 +3,6 @@
 #include <string.h>
 
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 struct memory {
     bool may_bootstrap_again;
@@ -26,13 +24,15 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
     bool was_reported = memory->may_bootstrap_again;
+    struct message message;
 
     if (iteration->usher->record_store.read != NULL || !iteration_is_listed(iteration))
         return;
     memory->may_bootstrap_again = may_bootstrap_again(iteration);
-    if (memory->may_bootstrap_again && !was_reported)
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_BOOTSTRAP_AGAIN), "%s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN), reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
+    if (!memory->may_bootstrap_again || was_reported)
+        return;
+    message_set_reason(&message, REASON_MAY_BOOTSTRAP_AGAIN);
+    log_message(LOG_LEVEL_WARN, reason_name(REASON_MAY_BOOTSTRAP_AGAIN), &message);
 }
 
 static void report(const void *own, struct report *out)

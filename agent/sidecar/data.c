@@ -1,7 +1,6 @@
 /* Checks whether damaged data is why etcd keeps exiting without ever serving. A wrong flag or certificate has the same
  * symptoms and must never cost a volume, so this task reads the data as etcd would, while no etcd holds its lock.
  * etcd's last log lines are quoted, but never cause a change. */
-#include <stdio.h>
 #include <string.h>
 
 #include "usher/core/join/damage_decision.h"
@@ -10,8 +9,6 @@
 #include "usher/join/observe.h"
 #include "usher/join/question.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 struct memory {
     bool is_down; /* etcd should be running, but does not serve */
@@ -51,41 +48,39 @@ static bool is_down(struct memory *memory, const struct iteration *iteration)
 
 /* Describes the damage. Without damage, quotes etcd's log, and adds low disk space, which etcd may not have
  * mentioned. */
-static void describe(const struct memory *memory, const struct usher *usher, char *out, size_t out_bytes)
+static void describe(const struct memory *memory, const struct usher *usher, struct message *message)
 {
-    char free_space[64] = "";
-
+    if (memory->health == DATA_DAMAGED) {
+        message_seen(message, "%.400s", memory->damage.text);
+        return;
+    }
     if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LOW_SPACE_BYTES)
-        snprintf(free_space, sizeof free_space, "only %lld KB are free on the volume; ",
-                 (long long)(usher->facts.free_bytes / 1000));
-    if (memory->health == DATA_DAMAGED)
-        snprintf(out, out_bytes, TEXT_SEEN "%.400s", memory->damage.text);
-    else if (memory->log_tail[0] != '\0')
-        snprintf(out, out_bytes, TEXT_SEEN "%setcd's last log output: %s", free_space, memory->log_tail);
+        message_seen(message, "only %lld KB are free on the volume; ", (long long)(usher->facts.free_bytes / 1000));
+    if (memory->log_tail[0] != '\0')
+        message_seen(message, "etcd's last log output: %s", memory->log_tail);
     else
-        snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", free_space);
+        message_seen(message, "no output was captured; see etcd's log");
 }
 
 static void report_decision(struct memory *memory, const struct iteration *iteration,
                             const struct join_decision *decision, const char log_tail[EXIT_LOG_BYTES])
 {
     bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
-    char text[2000], seen[1000], hex[ID_TEXT_BYTES];
+    char hex[ID_TEXT_BYTES];
     struct message message;
 
     memory->reported = decision->reason;
     memcpy(memory->log_tail, log_tail, EXIT_LOG_BYTES);
-    describe(memory, iteration->usher, seen, sizeof seen);
     id_to_hex(decision->target.value, hex);
-    snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s. The member ID is %s", reason_sentence(decision->reason), seen,
-             reason_remedy(decision->reason), hex);
-    message_parse_line(&message, text);
+    message_set_reason(&message, decision->reason);
+    describe(memory, iteration->usher, &message);
+    message_next(&message, ". The member ID is %s", hex);
     question_publish(iteration->usher, decision, &message);
     if (is_repeated)
         return;
-    iteration_note(iteration, join_action_name(decision->action), decision->reason, text);
-    log_line(LOG_LEVEL_ERROR, reason_name(decision->reason), "%s", text);
-    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", text);
+    iteration_note(iteration, join_action_name(decision->action), decision->reason, &message);
+    log_message(LOG_LEVEL_ERROR, reason_name(decision->reason), &message);
+    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", message.text);
 }
 
 static void apply_decision(struct memory *memory, const struct iteration *iteration,
@@ -95,7 +90,7 @@ static void apply_decision(struct memory *memory, const struct iteration *iterat
     int64_t again_in_ms = 0;
 
     if (apply_join(iteration->usher, decision, &again_in_ms, &err) != APPLY_DONE) {
-        log_warn("cannot archive the data: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot archive the data");
         return;
     }
     memory->is_down = false;
@@ -126,8 +121,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     }
     exit_log_read(usher->settings, log_tail);
     decision = damage_decide(&usher->facts, memory->health);
-    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_INTACT &&
-        log_tail[0] != '\0') /* no action, but the log is worth reporting */
+    /* No action is needed, but the log is worth reporting. */
+    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_INTACT && log_tail[0] != '\0')
         decision =
             (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
     if (decision.action == JOIN_UNKNOWN) {

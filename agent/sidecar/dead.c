@@ -1,6 +1,5 @@
 #include "dead.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "usher/core/sidecar/member_owner.h"
@@ -8,7 +7,6 @@
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum {
     STATUS_MS = 1000,
@@ -51,13 +49,14 @@ static void log_decision(struct dead_removal *removal, enum reason reason)
 static void report_removed(struct dead_removal *removal, const struct dead_kind *kind,
                            const struct iteration *iteration, struct member_id id, const char *name)
 {
-    char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
+    char hex[ID_TEXT_BYTES];
+    struct message message;
 
     removal->asked = (struct member_id){0};
     iteration->usher->counters.removals++;
     id_to_hex(id.value, hex);
-    snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, name, kind->why);
-    usher_warn(iteration->usher, kind->remove, kind->event, text);
+    message_set(&message, "member %s (%.200s) was removed: %s", hex, name, kind->why);
+    usher_warn(iteration->usher, kind->remove, kind->event, message.text);
 }
 
 static void remove_dead(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration,

@@ -8,7 +8,6 @@
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { API_MS = 1000, POD_AGAIN_MS = 1000, OPTIONAL_WAIT_MS = 10 * 1000 };
 
@@ -31,11 +30,12 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
     struct usher *usher = iteration->usher;
     const char *address = usher_some_voter(usher, dead);
     struct etcd_answer answer = {0};
-    char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
+    char hex[ID_TEXT_BYTES];
+    struct message message;
 
     if (address == NULL)
         return;
-    iteration_report(iteration, "remove", REASON_LEAVE_DEAD_FIRST, "");
+    iteration_report(iteration, "remove", REASON_LEAVE_DEAD_FIRST, NULL);
     id_to_hex(dead.value, hex);
     usher->world->etcd.remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
@@ -44,9 +44,9 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
         return;
     }
     usher->counters.removals++;
-    snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, pod_name,
-             reason_sentence(REASON_LEAVE_DEAD_FIRST));
-    usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", text);
+    message_set(&message, "member %s (%.200s) was removed: %s", hex, pod_name,
+                reason_sentence(REASON_LEAVE_DEAD_FIRST));
+    usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", message.text);
 }
 
 /* A member that could leave without this removal waits for it only briefly. */

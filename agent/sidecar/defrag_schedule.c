@@ -1,6 +1,5 @@
 /* Scheduled defragmentation (--shrink-at). The leader's sidecar defragments the members in the configured window if
  * that is worthwhile, and immediately if a database is full. */
-#include <stdio.h>
 #include <time.h>
 
 #include "no_space.h"
@@ -8,8 +7,6 @@
 #include "usher/core/sidecar/defrag_schedule_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { POLL_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000, ASK_MS = 1000 };
 
@@ -33,7 +30,6 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
-    char text[sizeof err.text + 128];
     enum tri is_done = world->host.poll_defrag(world->self, &err);
 
     if (is_done == TRI_UNKNOWN)
@@ -43,9 +39,9 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
         log_info("defragmentation finished");
         return;
     }
-    snprintf(text, sizeof text, "defragmentation failed: %.1500s", err.text);
-    log_warn("%s", text);
-    usher_event(iteration->usher, true, "ShrinkFailed", text);
+    message_prepend(&err.message, "defragmentation failed: ");
+    log_message(LOG_LEVEL_WARN, NULL, &err.message);
+    usher_event(iteration->usher, true, "ShrinkFailed", err.message.text);
 }
 
 static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -58,7 +54,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
     if (memory->is_defragmenting)
         log_info("defragmenting all members, one at a time");
     else
-        log_warn("defragmentation failed to start: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "defragmentation failed to start");
 }
 
 static int64_t read_quota(const struct usher *usher)
@@ -120,7 +116,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
-    out->database_is_full = memory->no_space.text;
+    out->database_is_full = &memory->no_space.warning;
 }
 
 const struct sidecar_task task_defrag_schedule = {run_iteration, report, sizeof(struct memory)};

@@ -5,10 +5,8 @@
 
 #include "usher/sidecar/task.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
-enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, TEXT_BYTES = 2048 };
+enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, DIFFERENCES_BYTES = 1024 };
 
 struct memory {
     bool has_joined; /* this sidecar has seen our member as a learner */
@@ -16,15 +14,14 @@ struct memory {
     int64_t again_at_ms;
 };
 
-static void add_difference(struct bounded_text *text, const char *member_name, const char *flag, const char *theirs,
-                           const char *ours)
+static void add_difference(char *text, const char *member_name, const char *flag, const char *theirs, const char *ours)
 {
-    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "",
-                        member_name, flag, theirs, ours);
+    text_append(text, DIFFERENCES_BYTES, "; ", "%s has --%s=%s, but this member has %s", member_name, flag, theirs,
+                ours);
 }
 
 static void compare(const struct member_settings *ours, const struct member_settings *theirs, const char *member_name,
-                    struct bounded_text *text)
+                    char text[DIFFERENCES_BYTES])
 {
     char quota[2][24];
 
@@ -42,20 +39,16 @@ static void compare(const struct member_settings *ours, const struct member_sett
 }
 
 /* Reports only one member that differs: the others of its site have the same flags. */
-static void warn_differences(const struct iteration *iteration, const struct bounded_text *differences)
+static void warn_differences(const struct iteration *iteration, const char *differences)
 {
-    struct bounded_text text;
+    struct message message;
 
-    bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_printf(&text,
-                        "this member's etcd flags differ from those of an existing member" TEXT_SEEN "%s" TEXT_NEXT
-                        "use the same flags on all members: the smallest quota limits the whole cluster, and other "
-                        "differences make its "
-                        "behaviour depend on the member that a client connects to",
-                        bounded_text_c(differences));
-    log_warn("%s", bounded_text_c(&text));
-    usher_event(iteration->usher, true, "FlagsDiffer", bounded_text_c(&text));
-    bounded_text_done(&text);
+    message_set(&message, "this member's etcd flags differ from those of an existing member");
+    message_seen(&message, "%s", differences);
+    message_next(&message, "use the same flags on all members: the smallest quota limits the whole cluster, and other "
+                           "differences make its behaviour depend on the member that a client connects to");
+    log_message(LOG_LEVEL_WARN, NULL, &message);
+    usher_event(iteration->usher, true, "FlagsDiffer", message.text);
 }
 
 /* Returns false if our etcd does not report its flags, so that nothing could be compared. */
@@ -64,7 +57,7 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
     const char *addresses[MEMBERS_MAX + 1] = {usher->settings->local_endpoint}, *names[MEMBERS_MAX + 1] = {""};
-    struct bounded_text differences;
+    char differences[DIFFERENCES_BYTES] = "";
     size_t count = 1;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -76,12 +69,10 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
     usher->world->etcd.read_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
     if (how[0].quota_bytes == 0 && !how[0].flags.is_whole)
         return false;
-    bounded_text_init(&differences, TEXT_BYTES / 2);
-    for (size_t i = 1; i < count && differences.length_bytes == 0; i++)
-        compare(&how[0], &how[i], names[i], &differences);
-    if (differences.length_bytes > 0)
-        warn_differences(iteration, &differences);
-    bounded_text_done(&differences);
+    for (size_t i = 1; i < count && differences[0] == '\0'; i++)
+        compare(&how[0], &how[i], names[i], differences);
+    if (differences[0] != '\0')
+        warn_differences(iteration, differences);
     return true;
 }
 

@@ -6,8 +6,6 @@
 #include "usher/core/sidecar/dead_member.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { API_MS = 1000 };
 
@@ -40,7 +38,7 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
     if (facts->own_pod.answer == API_FOUND && facts->own_pod.set_name[0] != '\0')
         world->kube.read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
     if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
-        log_debug("cannot check for scaled-down members in the Kubernetes API: %s", err.text);
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot check for scaled-down members in the Kubernetes API");
         return memory->removal.watch.target; /* unknown: the timer keeps running for a while, without action */
     }
     target = ghost_choose(facts, &ordinal);
@@ -61,18 +59,21 @@ static struct member_id ask_api(struct memory *memory, const struct iteration *i
 static struct dead_decision warn_suspect(struct memory *memory, const struct iteration *iteration,
                                          struct member_id target)
 {
-    char hex[ID_TEXT_BYTES], text[NAME_BYTES + 512];
+    char hex[ID_TEXT_BYTES];
+    struct message message;
 
     id_to_hex(target.value, hex);
-    snprintf(
-        text, sizeof text,
-        "member %s is down, and is not removed automatically because it may belong to another StatefulSet" TEXT_SEEN
-        "it is named like the scaled-down pod %.200s, but the set record does not have its ID" TEXT_NEXT
-        "keep it if another site has a pod of that name, as in a migration. Otherwise run `etcd-usher remove-member "
-        "%s`",
-        hex, memory->removal.name, hex);
-    log_warn("%s", text);
-    usher_event(iteration->usher, true, "GhostUnproven", text);
+    message_set(&message,
+                "member %s is down, and is not removed automatically because it may belong to another StatefulSet",
+                hex);
+    message_seen(&message, "it is named like the scaled-down pod %.200s, but the set record does not have its ID",
+                 memory->removal.name);
+    message_next(&message,
+                 "keep it if another site has a pod of that name, as in a migration. Otherwise run "
+                 "`etcd-usher remove-member %s`",
+                 hex);
+    log_message(LOG_LEVEL_WARN, NULL, &message);
+    usher_event(iteration->usher, true, "GhostUnproven", message.text);
     memory->reported = target;
     return dead_forget(&memory->removal.watch);
 }

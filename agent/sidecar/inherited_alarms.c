@@ -10,9 +10,7 @@
 
 #include "usher/core/sidecar/record_verdict.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 #define MARKER_FILE ".usher-restore-alarms"
 
@@ -31,12 +29,11 @@ static void marker_path(const struct iteration *iteration, char out[MARKER_PATH_
 static bool marker_names_our_cluster(const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = ID_TEXT_BYTES};
     bool is_ours;
 
     marker_path(iteration, path);
     id_to_hex(iteration->cluster.value, hex);
-    bounded_text_init(&text, ID_TEXT_BYTES);
     is_ours =
         text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
     bounded_text_done(&text);
@@ -45,10 +42,14 @@ static bool marker_names_our_cluster(const struct iteration *iteration)
 
 static void warn_once(struct memory *memory, const char *problem)
 {
-    if (!memory->has_warned)
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_ALARMS_INHERITED), "%s" TEXT_SEEN "%s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_ALARMS_INHERITED), problem, reason_remedy(REASON_ALARMS_INHERITED));
+    struct message message;
+
+    if (memory->has_warned)
+        return;
     memory->has_warned = true;
+    message_set_reason(&message, REASON_ALARMS_INHERITED);
+    message_seen(&message, "%s", problem);
+    log_message(LOG_LEVEL_WARN, reason_name(REASON_ALARMS_INHERITED), &message);
 }
 
 static void write_marker(struct memory *memory, const struct iteration *iteration)
@@ -72,7 +73,7 @@ static void finish(struct memory *memory, const struct iteration *iteration)
 
     marker_path(iteration, path);
     if (!text_file_remove(path, &err))
-        log_warn("%s", err.text);
+        log_message(LOG_LEVEL_WARN, NULL, &err.message);
     memory->is_done = true;
     memory->is_pending = memory->has_marker = false;
 }
@@ -101,7 +102,8 @@ static bool select_inherited(const struct iteration *iteration, struct alarm_lis
 static void disarm_all(struct memory *memory, const struct iteration *iteration, const struct alarm_list *list)
 {
     const struct usher *usher = iteration->usher;
-    char hex[ID_TEXT_BYTES], text[256];
+    char hex[ID_TEXT_BYTES];
+    struct message message;
 
     for (size_t i = 0; i < list->count; i++) {
         struct etcd_answer answer = {0};
@@ -112,9 +114,10 @@ static void disarm_all(struct memory *memory, const struct iteration *iteration,
             return;
         }
         id_to_hex(list->alarms[i].member.value, hex);
-        snprintf(text, sizeof text, "%s" TEXT_SEEN "%s, raised for member %s of the original cluster",
-                 reason_sentence(REASON_ALARM_CLEARED), alarm_type_name(list->alarms[i].type), hex);
-        usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", text);
+        message_set(&message, "%s", reason_sentence(REASON_ALARM_CLEARED));
+        message_seen(&message, "%s, raised for member %s of the original cluster",
+                     alarm_type_name(list->alarms[i].type), hex);
+        usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", message.text);
     }
     iteration_again_in(iteration, CONFIRM_MS);
 }

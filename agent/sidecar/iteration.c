@@ -6,6 +6,8 @@
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"
 
+enum { CHANNEL_LINE_BYTES = 1024 };
+
 bool iteration_is_due(const struct iteration *iteration, int64_t *at_ms, int64_t interval_ms)
 {
     int64_t now_ms = iteration_now_ms(iteration);
@@ -45,23 +47,43 @@ bool iteration_is_listed(const struct iteration *iteration)
            (iteration->membership == MEMBERSHIP_LEARNER || iteration->membership == MEMBERSHIP_VOTER);
 }
 
-void iteration_note(const struct iteration *iteration, const char *action, enum reason reason, const char *text)
+void describe_reason(struct message *message, enum reason reason)
+{
+    message_set(message, "%s", reason_sentence(reason));
+    if (strcmp(reason_remedy(reason), "nothing") != 0)
+        message_next(message, "%s", reason_remedy(reason));
+}
+
+void log_action(enum log_level level, const char *action, enum reason reason, const struct message *message)
+{
+    struct message line = *message;
+
+    message_prepend(&line, "%s: ", action);
+    log_message(level, reason_name(reason), &line);
+}
+
+void iteration_note(const struct iteration *iteration, const char *action, enum reason reason,
+                    const struct message *message)
 {
     struct reported_decision *last = &iteration->sidecar->last;
 
     last->reason = reason;
     snprintf(last->action, sizeof last->action, "%s", action);
-    snprintf(last->text, sizeof last->text, "%s", text[0] != '\0' ? text : reason_sentence(reason));
+    if (message != NULL && message->text[0] != '\0')
+        last->message = *message;
+    else
+        message_set(&last->message, "%s", reason_sentence(reason));
 }
 
-void iteration_report(const struct iteration *iteration, const char *action, enum reason reason, const char *text)
+void iteration_report(const struct iteration *iteration, const char *action, enum reason reason,
+                      const struct message *message)
 {
     const struct reported_decision *last = &iteration->sidecar->last;
     bool is_new = last->reason != reason || strcmp(last->action, action) != 0;
 
-    iteration_note(iteration, action, reason, text);
+    iteration_note(iteration, action, reason, message);
     if (is_new)
-        log_line(LOG_LEVEL_INFO, reason_name(reason), "%s: %s", action, last->text);
+        log_action(LOG_LEVEL_INFO, action, reason, &last->message);
 }
 
 void iteration_again_in(const struct iteration *iteration, int64_t again_in_ms)
@@ -128,18 +150,23 @@ void iteration_defer_record_read(const struct iteration *iteration, int64_t at_m
     iteration->sidecar->look.seeds_again_at_ms = at_ms;
 }
 
-void iteration_send_progress(const struct iteration *iteration, const char *text)
+void iteration_send_progress(const struct iteration *iteration, const struct message *message)
 {
     const struct leave_channel *door = &iteration->sidecar->door;
-    door->say(door->self, text);
+    char line[CHANNEL_LINE_BYTES];
+
+    message_copy_line(message, line, sizeof line);
+    door->say(door->self, line);
 }
 
 void iteration_answer_leave(const struct iteration *iteration, enum usher_exit exit, enum reason reason,
-                            const char *text, bool is_final)
+                            const struct message *message, bool is_final)
 {
     const struct leave_channel *door = &iteration->sidecar->door;
+    char line[CHANNEL_LINE_BYTES];
 
-    door->done(door->self, exit, reason, text, is_final);
+    message_copy_line(message, line, sizeof line);
+    door->done(door->self, exit, reason, line, is_final);
     iteration->sidecar->iteration.leaving_since_ms = -1;
 }
 

@@ -28,11 +28,11 @@ static int64_t join(const struct iteration *iteration)
     struct usher_error err = {0};
 
     if (!join_iteration(usher, &joined, &err)) {
-        iteration_report(iteration, "failed", joined.decision.reason, err.text);
+        iteration_report(iteration, "failed", joined.decision.reason, &err.message);
         return AGAIN_MS;
     }
     iteration_note(iteration, join_action_name(joined.decision.action), joined.decision.reason,
-                   usher->progress.message.text);
+                   &usher->progress.message);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
         iteration_change_state(iteration, joined.decision.action == JOIN_BOOTSTRAP && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS

@@ -3,8 +3,6 @@
 #include "usher/core/sidecar/leader_site_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000, COOLDOWN_MS = 10 * 60 * 1000 };
 
@@ -54,7 +52,7 @@ static void transfer_to_us(const struct iteration *iteration, struct member_id l
 
     if (address == NULL)
         return;
-    iteration_report(iteration, "move-leader", REASON_LEAD_COMES_BACK, "");
+    iteration_report(iteration, "move-leader", REASON_LEAD_COMES_BACK, NULL);
     usher->world->etcd.move_leader(usher->world->self, address, iteration->id, deadline_in_ms(TRANSFER_MS), &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
@@ -62,13 +60,17 @@ static void transfer_to_us(const struct iteration *iteration, struct member_id l
         log_warn("the leadership transfer to this member failed: %s", answer.message);
 }
 
-static void warn(struct memory *memory)
+static void warn_once(struct memory *memory)
 {
-    if (!memory->is_warned)
-        log_warn("not transferring the leadership to this site, although --leader-side=ours is set" TEXT_SEEN
-                 "the leader's agent does not report whether its site has the same setting" TEXT_NEXT
-                 "allow connections from here to that agent's --listen port (2383 by default)");
+    struct message message;
+
+    if (memory->is_warned)
+        return;
     memory->is_warned = true;
+    message_set(&message, "not transferring the leadership to this site, although --leader-side=ours is set");
+    message_seen(&message, "the leader's agent does not report whether its site has the same setting");
+    message_next(&message, "allow connections from here to that agent's --listen port (2383 by default)");
+    log_message(LOG_LEVEL_WARN, NULL, &message);
 }
 
 /* Pauses after every attempt, even a successful one: a site that keeps losing the leadership should not have it. */
@@ -90,7 +92,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     memory->is_settled = verdict == LEADER_SITE_KEEP;
     memory->again_at_ms = now_ms + (verdict == LEADER_SITE_TRANSFER ? COOLDOWN_MS : ASK_AGAIN_MS);
     if (verdict == LEADER_SITE_UNREPORTED)
-        warn(memory);
+        warn_once(memory);
     if (verdict == LEADER_SITE_TRANSFER && member_id_equals(memory->leader, iteration->own.leader))
         transfer_to_us(iteration, memory->leader);
 }

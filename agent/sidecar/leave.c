@@ -1,5 +1,4 @@
 /* The leave task: evaluates a pending leave request once per iteration, until it is answered. */
-#include <stdio.h>
 #include <string.h>
 
 #include "grace.h"
@@ -9,37 +8,39 @@
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum {
     LAST_CALL_MS = 1000,
     RECORD_AGAIN_MS = 2000,
     DESCRIBE_AFTER_MS = 2000,
     DESCRIBE_AGAIN_MS = 5000,
-    EVENT_AFTER_MS = 5000,
-    ANSWER_BYTES = WAIT_TEXT_BYTES
+    EVENT_AFTER_MS = 5000
 };
 
-/* Formats the reason's message, and its remedy if there is one. */
-static const char *answer_for(enum reason reason, bool is_asked_for, char out[ANSWER_BYTES])
+/* Sets the reason's message. A remedy that starts with "nothing" is included only for a caller whose request failed. */
+static void describe_answer(struct message *message, enum reason reason, bool has_failed)
 {
-    const char *remedy = reason_remedy(reason);
-    bool has_remedy = is_asked_for || strncmp(remedy, "nothing", strlen("nothing")) != 0;
-
-    snprintf(out, ANSWER_BYTES, "%s%s%s", reason_sentence(reason), has_remedy ? TEXT_NEXT : "",
-             has_remedy ? remedy : "");
-    return out;
+    message_set(message, "%s", reason_sentence(reason));
+    if (has_failed || strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
+        message_next(message, "%s", reason_remedy(reason));
 }
 
-/* Reports each new text once: the evaluation runs many times a second. */
-static void report_progress(struct leaving *leaving, const struct iteration *iteration, const char *text)
+/* Reports each new message once: the evaluation runs many times a second. */
+static void report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message)
 {
-    if (strncmp(leaving->last_progress, text, sizeof leaving->last_progress - 1) == 0)
+    if (strcmp(leaving->last_progress.text, message->text) == 0)
         return;
-    snprintf(leaving->last_progress, sizeof leaving->last_progress, "%s", text);
-    iteration_send_progress(iteration, text);
-    log_line(LOG_LEVEL_INFO, reason_name(leaving->last.reason), "leaving: %s", text);
+    leaving->last_progress = *message;
+    iteration_send_progress(iteration, message);
+    log_action(LOG_LEVEL_INFO, "leaving", leaving->last.reason, message);
+}
+
+static void report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline)
+{
+    struct message message;
+
+    message_set(&message, "%s", headline);
+    report_progress(leaving, iteration, &message);
 }
 
 static bool is_deadline_over(const struct iteration *iteration) { return grace_left_ms(iteration) <= 0; }
@@ -118,7 +119,7 @@ static void mark_as_left(const struct iteration *iteration)
     iteration->usher->state_file.left.cluster = iteration->cluster;
     iteration->usher->state_file.left.member = iteration->id;
     if (!apply_state(iteration->usher, &err))
-        log_error("cannot mark the removed member's data as stale: %s", err.text);
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
 }
 
 /* Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
@@ -143,11 +144,11 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         leaving->acknowledged_removal = iteration->id;
         mark_as_left(iteration);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
-        report_progress(leaving, iteration,
-                        "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
-                        "unhealthy cluster)");
+        report_step(leaving, iteration,
+                    "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
+                    "unhealthy cluster)");
     } else {
-        report_progress(leaving, iteration, answer.message);
+        report_step(leaving, iteration, answer.message);
     }
 }
 
@@ -197,7 +198,7 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
                    bool is_final)
 {
     struct usher_counters *counters = &iteration->usher->counters;
-    char text[ANSWER_BYTES];
+    struct message message;
 
     if (is_final)
         counters->leaves_done++;
@@ -205,9 +206,10 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
         counters->leaves_stayed++;
     else
         counters->leaves_failed++;
-    iteration_answer_leave(iteration, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
+    describe_answer(&message, reason, exit != USHER_EXIT_DONE);
+    iteration_answer_leave(iteration, exit, reason, &message, is_final);
     leaving->leader_moves_tried = leaving->removals_tried = 0;
-    leaving->last_progress[0] = '\0';
+    message_clear(&leaving->last_progress);
     leaving->wait = (struct leave_wait){0};
 }
 
@@ -228,7 +230,8 @@ static bool record_migration(struct leaving *leaving, const struct iteration *it
     leaving->migration_was_recorded =
         iteration_read_record(iteration) && apply_record_migrated(iteration->usher, call_deadline(iteration), &err);
     if (!leaving->migration_was_recorded)
-        log_warn("cannot note in the set record that the cluster has migrated to another site: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err,
+                    "cannot note in the set record that the cluster has migrated to another site");
     return leaving->migration_was_recorded || is_deadline_over(iteration);
 }
 
@@ -248,14 +251,14 @@ static void finish_gone(struct leaving *leaving, const struct iteration *iterati
 static void finish_stay(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
 {
     enum reason reason = leaving->last.reason;
-    char text[ANSWER_BYTES];
+    struct message message;
 
-    answer_for(reason, false, text);
+    describe_answer(&message, reason, false);
     if (leaving->stayed_for != reason)
-        iteration_report(iteration, "stay", reason, text);
+        iteration_report(iteration, "stay", reason, &message);
     finish(leaving, iteration, stay_exit(facts, reason), reason, false);
     if (leaving->stayed_for != reason)
-        usher_event(iteration->usher, false, "Stayed", text);
+        usher_event(iteration->usher, false, "Stayed", message.text);
     leaving->stayed_for = reason;
 }
 
@@ -268,18 +271,18 @@ static void report_wait(struct leaving *leaving, const struct iteration *iterati
     if (wait->reason == REASON_UNKNOWN)
         wait->again_at_ms = iteration_now_ms(iteration) + DESCRIBE_AFTER_MS;
     if (wait->reason != leaving->last.reason)
-        answer_for(leaving->last.reason, false, wait->text);
+        describe_answer(&wait->message, leaving->last.reason, false);
     wait->reason = leaving->last.reason;
     if (iteration_now_ms(iteration) >= wait->again_at_ms) {
-        leave_describe(iteration, leaving, facts, wait->text);
+        leave_describe(iteration, leaving, facts, &wait->message);
         wait->again_at_ms = iteration_now_ms(iteration) + DESCRIBE_AGAIN_MS;
         if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
             wait->has_event = true;
-            usher_event(iteration->usher, true, "LeaveHeld", wait->text);
+            usher_event(iteration->usher, true, "LeaveHeld", wait->message.text);
         }
     }
-    iteration_report(iteration, "wait", wait->reason, wait->text);
-    report_progress(leaving, iteration, wait->text);
+    iteration_report(iteration, "wait", wait->reason, &wait->message);
+    report_progress(leaving, iteration, &wait->message);
 }
 
 static void decide_and_act(struct leaving *leaving, const struct iteration *iteration)
@@ -303,16 +306,16 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
         finish_gone(leaving, iteration);
         break;
     case LEAVE_MOVE_LEADER:
-        iteration_report(iteration, "move-leader", leaving->last.reason, "");
-        report_progress(leaving, iteration, reason_sentence(leaving->last.reason));
+        iteration_report(iteration, "move-leader", leaving->last.reason, NULL);
+        report_step(leaving, iteration, reason_sentence(leaving->last.reason));
         if (leaving_transfer_leader(leaving, iteration, leaving->last.target, call_deadline(iteration)))
             usher_event(iteration->usher, false, "LeaderMoved",
                         "transferred the leadership before this member leaves the cluster");
         break;
     case LEAVE_REMOVE:
-        iteration_report(iteration, "remove", leaving->last.reason, "");
+        iteration_report(iteration, "remove", leaving->last.reason, NULL);
         if (leaving->removals_tried == 0)
-            report_progress(leaving, iteration, reason_sentence(leaving->last.reason));
+            report_step(leaving, iteration, reason_sentence(leaving->last.reason));
         remove_ourselves(leaving, iteration);
         break;
     case LEAVE_WAIT:

@@ -5,7 +5,7 @@
 #include "usher/core/sidecar/restart_decision.h"
 #include "usher/sidecar/iteration.h"
 
-enum { WAIT_TEXT_BYTES = 1024, OTHER_PODS_AGAIN_MS = 2000 };
+enum { OTHER_PODS_AGAIN_MS = 2000 };
 
 /* Another member's pod, as last reported by the Kubernetes API or by its own agent. */
 struct known_pod {
@@ -27,7 +27,7 @@ struct restart_hold { /* delays a restart that would lose the quorum */
     bool is_holding;
     int64_t asked_since_ms; /* the request that the times below belong to: its leaving_since_ms */
     struct other_pods others;
-    char reported[WAIT_TEXT_BYTES]; /* the last text reported, to avoid repeats */
+    struct message reported; /* the last text reported, to avoid repeats */
     enum reason reported_reason;
     int64_t report_again_at_ms;
     unsigned events; /* number of RestartHeld events sent */
@@ -35,9 +35,9 @@ struct restart_hold { /* delays a restart that would lose the quorum */
 
 /* The explanation of a leave that waits. */
 struct leave_wait {
-    enum reason reason; /* the reason that `text` explains */
-    char text[WAIT_TEXT_BYTES];
-    int64_t again_at_ms; /* when `text` is refreshed */
+    enum reason reason; /* the reason that `message` explains */
+    struct message message;
+    int64_t again_at_ms; /* when `message` is refreshed */
     bool has_event;      /* LeaveHeld was sent for this request */
 };
 
@@ -56,7 +56,7 @@ struct dead_pod {
 struct leaving {
     /* -- this request -- */
     unsigned leader_moves_tried, removals_tried;
-    char last_progress[WAIT_TEXT_BYTES];
+    struct message last_progress;
     struct leave_wait wait;
     struct leave_decision last;
 
@@ -127,9 +127,8 @@ const struct known_pod *other_pods_find(const struct other_pods *others, struct 
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
  * call them in every iteration. */
 void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
-                      const struct restart_facts *facts, const struct restart_decision *decision,
-                      char out[WAIT_TEXT_BYTES]);
+                      const struct restart_facts *facts, const struct restart_decision *decision, struct message *out);
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
-                    char out[WAIT_TEXT_BYTES]);
+                    struct message *out);
 
 #endif

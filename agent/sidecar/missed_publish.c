@@ -4,7 +4,6 @@
 #include "usher/disk/data_health.h"
 #include "usher/join/etcd_stop.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { ANSWER_MS = 200, WATCH_MS = 2000 };
 

@@ -1,10 +1,8 @@
 #include "no_space.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum {
     POLL_AGAIN_MS = 10 * 1000, /* writes are failing, so check more often than for the schedule */
@@ -12,7 +10,6 @@ enum {
     REFUSED_AGAIN_MS = 60 * 1000,
     ASK_MS = 1000,
     WRITE_MS = 5000,
-    SEEN_BYTES = 256,
 };
 
 #define MB(bytes) ((double)(bytes) / 1e6)
@@ -21,7 +18,7 @@ bool no_space_is_due(struct no_space_memory *memory, const struct iteration *ite
 {
     if (!leads || no_space_alarms(&iteration->usher->view) == NULL) {
         memory->reason = REASON_UNKNOWN;
-        memory->text[0] = '\0';
+        message_clear(&memory->warning);
         return false;
     }
     return now_ms >= memory->again_at_ms;
@@ -55,7 +52,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
 }
 
 static void describe(const struct iteration *iteration, const struct no_space_facts *facts,
-                     const struct no_space_decision *decision, bool never_compacts, char out[SEEN_BYTES])
+                     const struct no_space_decision *decision, bool never_compacts, struct message *message)
 {
     const struct usher *usher = iteration->usher;
     const struct member *member = member_list_find(&usher->view.list, decision->target);
@@ -64,33 +61,31 @@ static void describe(const struct iteration *iteration, const struct no_space_fa
     const char *name = member == NULL ? "" : usher_name_of(usher, member);
 
     if (member == NULL)
-        snprintf(out, SEEN_BYTES, "the alarm was raised again, although no database is close to its quota");
+        message_seen(message, "the alarm was raised again, although no database is close to its quota");
     else if (decision->reason == REASON_ROOM_HELD_UP || endpoint == NULL)
-        snprintf(out, SEEN_BYTES, "%.100s %s", name,
-                 member->is_learner ? "is still a learner" : "is unreachable, lagging or corrupt");
+        message_seen(message, "%.100s %s", name,
+                     member->is_learner ? "is still a learner" : "is unreachable, lagging or corrupt");
     else
-        snprintf(out, SEEN_BYTES, "%.100s has %.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB%s", name,
-                 MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
-                 MB(facts->quota_bytes[member - usher->view.list.members]),
-                 never_compacts ? "; --auto-compaction-retention is off" : "");
+        message_seen(message, "%.100s has %.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB%s", name,
+                     MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
+                     MB(facts->quota_bytes[member - usher->view.list.members]),
+                     never_compacts ? "; --auto-compaction-retention is off" : "");
 }
 
-/* Logs the problem and emits an event once, after it has persisted for a while. */
+/* Adds the remedy to the warning. Logs it and emits an event once, after the problem has persisted for a while. */
 static void warn_if_persistent(struct no_space_memory *memory, const struct iteration *iteration, enum reason reason,
-                               const char *seen, int64_t now_ms)
+                               int64_t now_ms)
 {
     if (memory->reason != reason) {
         memory->reason = reason;
         memory->since_ms = now_ms;
         memory->is_reported = false;
     }
-    snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), seen,
-             reason_remedy(reason));
+    message_next(&memory->warning, "%s", reason_remedy(reason));
     if (memory->is_reported || now_ms - memory->since_ms < WARN_AFTER_MS)
         return;
     memory->is_reported = true;
-    log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", memory->text);
-    usher_event(iteration->usher, true, "DatabaseFull", memory->text);
+    usher_warn(iteration->usher, reason, "DatabaseFull", memory->warning.text);
 }
 
 /* Each alarm names the member that raised it, which may have left since. */
@@ -99,7 +94,7 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
     const struct usher *usher = iteration->usher;
     const struct alarm_members *alarms = no_space_alarms(&usher->view);
     struct etcd_answer answer = {.outcome = CALL_NOT_SENT};
-    char text[SEEN_BYTES + 256];
+    struct message message;
     int64_t largest_bytes = 0;
 
     for (size_t i = 0; i < alarms->count && (i == 0 || answer.outcome == CALL_OK); i++)
@@ -115,11 +110,11 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
         if (usher->view.endpoints[i].db_size_bytes > largest_bytes)
             largest_bytes = usher->view.endpoints[i].db_size_bytes;
     memory->disarmed_at_ms = now_ms;
-    memory->text[0] = '\0';
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "the largest database is %.1f MB; the NOSPACE alarm was disarmed",
-             reason_sentence(REASON_ROOM_MADE), MB(largest_bytes));
-    log_line(LOG_LEVEL_INFO, reason_name(REASON_ROOM_MADE), "%s", text);
-    usher_event(usher, false, "RoomMade", text);
+    message_clear(&memory->warning);
+    message_set(&message, "%s", reason_sentence(REASON_ROOM_MADE));
+    message_seen(&message, "the largest database is %.1f MB; the NOSPACE alarm was disarmed", MB(largest_bytes));
+    log_message(LOG_LEVEL_INFO, reason_name(REASON_ROOM_MADE), &message);
+    usher_event(usher, false, "RoomMade", message.text);
 }
 
 bool snapshot_is_in_progress(const struct usher *usher)
@@ -149,7 +144,6 @@ bool no_space_handle(struct no_space_memory *memory, const struct iteration *ite
     };
     struct no_space_decision decision;
     bool never_compacts = read_quotas(iteration->usher, &facts);
-    char seen[SEEN_BYTES];
 
     memory->again_at_ms = now_ms + POLL_AGAIN_MS;
     decision = no_space_decide(&facts);
@@ -157,12 +151,12 @@ bool no_space_handle(struct no_space_memory *memory, const struct iteration *ite
         disarm(memory, iteration, now_ms);
     if (decision.action != NO_SPACE_WAIT && decision.action != NO_SPACE_DEFRAG)
         return false;
-    describe(iteration, &facts, &decision, never_compacts, seen);
+    message_set(&memory->warning, "%s", reason_sentence(decision.reason));
+    describe(iteration, &facts, &decision, never_compacts, &memory->warning);
     if (decision.action == NO_SPACE_WAIT) {
-        warn_if_persistent(memory, iteration, decision.reason, seen, now_ms);
+        warn_if_persistent(memory, iteration, decision.reason, now_ms);
         return false;
     }
-    snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s", reason_sentence(decision.reason), seen);
-    log_line(LOG_LEVEL_INFO, reason_name(decision.reason), "%s", memory->text);
+    log_message(LOG_LEVEL_INFO, reason_name(decision.reason), &memory->warning);
     return true;
 }

@@ -11,7 +11,7 @@ struct no_space_memory {
     enum reason reason;     /* why the alarm stays active; UNKNOWN = no known cause */
     int64_t since_ms;
     bool is_reported;
-    char text[512]; /* why writes are rejected, and the remedy; "" = nothing to report */
+    struct message warning; /* why writes are rejected, and the remedy; empty = nothing to report */
 };
 
 /* Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,

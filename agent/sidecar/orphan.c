@@ -6,7 +6,6 @@
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { UNRECORDED_MS = 5000 };
 

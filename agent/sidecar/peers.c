@@ -9,8 +9,7 @@
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
+#include "usher/util/bounded_text.h"
 #include "voters.h"
 
 enum { ASK_EVERY_MS = 5000, ASK_MS = 1000, QUORUM_GRACE_MS = 5000, LIST_BYTES = 2048 };
@@ -19,7 +18,7 @@ struct memory {
     bool are_not_created;
     struct voters voters;
     int64_t asked_at_ms; /* 0 = never */
-    char logged[LIST_BYTES];
+    struct message logged;
 };
 
 static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
@@ -57,38 +56,33 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
 /* "etcd-1", "etcd-1 and etcd-2", "etcd-1, etcd-2 and etcd-3" */
 static void list_pods(const struct missing_voters *missing, const char *set_name, char out[LIST_BYTES])
 {
-    size_t length = 0;
-
-    for (size_t i = 0; i < missing->count && length < LIST_BYTES; i++) {
-        const char *separator = i == 0 ? "" : i + 1 == missing->count ? " and " : ", ";
-        length += (size_t)snprintf(out + length, LIST_BYTES - length, "%s%.60s-%lld", separator, set_name,
-                                   (long long)missing->ordinals[i]);
-    }
+    for (size_t i = 0; i < missing->count; i++)
+        text_append(out, LIST_BYTES, i + 1 == missing->count ? " and " : ", ", "%.60s-%lld", set_name,
+                    (long long)missing->ordinals[i]);
 }
 
 static void report_pods_wait(const struct iteration *iteration)
 {
-    char text[LIST_BYTES];
+    struct message message;
 
-    snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(REASON_PODS_WAIT_FOR_US),
-             reason_remedy(REASON_PODS_WAIT_FOR_US));
-    iteration_report(iteration, "wait", REASON_PODS_WAIT_FOR_US, text);
+    message_set_reason(&message, REASON_PODS_WAIT_FOR_US);
+    iteration_report(iteration, "wait", REASON_PODS_WAIT_FOR_US, &message);
 }
 
 /* Logs each message once per outage. */
 static void log_once(struct memory *memory, const struct iteration *iteration, enum log_level level, enum reason reason,
-                     const char *text)
+                     const struct message *message)
 {
-    iteration_note(iteration, "wait", reason, text);
-    if (strcmp(memory->logged, text) != 0)
-        log_line(level, reason_name(reason), "%s", text);
-    snprintf(memory->logged, sizeof memory->logged, "%s", text);
+    iteration_note(iteration, "wait", reason, message);
+    if (strcmp(memory->logged.text, message->text) != 0)
+        log_message(level, reason_name(reason), message);
+    memory->logged = *message;
 }
 
 /* Reports a permanently lost quorum: our data is intact, but too many other voters have lost theirs. */
 static bool report_lost_quorum(struct memory *memory, const struct iteration *iteration)
 {
-    char text[LIST_BYTES];
+    struct message message;
     const char *advice;
     size_t lost;
 
@@ -96,10 +90,10 @@ static bool report_lost_quorum(struct memory *memory, const struct iteration *it
         !quorum_is_lost(&iteration->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
         return false;
     advice = restore_advice(iteration->usher);
-    snprintf(text, sizeof text,
-             "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
-             memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
-    log_once(memory, iteration, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
+    message_set(&message, "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes", lost,
+                memory->voters.count);
+    message_next(&message, "%s", advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
+    log_once(memory, iteration, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, &message);
     return true;
 }
 
@@ -114,7 +108,8 @@ static void report_scaled_down_voters(struct memory *memory, const struct iterat
                                          .cluster = iteration->cluster};
     const struct voters *voters = &memory->voters;
     struct missing_voters missing;
-    char pods[LIST_BYTES] = "", start[64] = "", text[LIST_BYTES];
+    char pods[LIST_BYTES] = "", start[64] = "";
+    struct message message;
 
     iteration_read_record(iteration); /* it shows which pods restarted with an empty volume */
     if (report_lost_quorum(memory, iteration))
@@ -128,13 +123,13 @@ static void report_scaled_down_voters(struct memory *memory, const struct iterat
     list_pods(&missing, set->name, pods);
     if (missing.start != set->start)
         snprintf(start, sizeof start, " with ordinals.start %lld", (long long)missing.start);
-    snprintf(text, sizeof text,
-             "no quorum: the StatefulSet was scaled down, but the removed pods are still voters" TEXT_NEXT
-             "scale the StatefulSet to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
-             (long long)missing.replicas, start, missing.count == 1 ? "" : "s", pods, missing.count == 1 ? "s" : "",
-             missing.count == 1 ? "" : "s",
-             missing.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
-    log_once(memory, iteration, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
+    message_set(&message, "no quorum: the StatefulSet was scaled down, but the removed pods are still voters");
+    message_next(&message, "scale the StatefulSet to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
+                 (long long)missing.replicas, start, missing.count == 1 ? "" : "s", pods, missing.count == 1 ? "s" : "",
+                 missing.count == 1 ? "" : "s",
+                 missing.is_guess ? " (matched by name only: first check that no other site has a pod of that name)"
+                                  : "");
+    log_once(memory, iteration, LOG_LEVEL_WARN, REASON_SEATS_MISSING, &message);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -149,7 +144,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     if (!has_to_ask(iteration, now_ms)) {
         memory->are_not_created = false;
-        memory->logged[0] = '\0';
+        message_clear(&memory->logged);
         return;
     }
     if (memory->asked_at_ms != 0 && now_ms - memory->asked_at_ms < ASK_EVERY_MS)
@@ -163,7 +158,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
                               health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
                                                            count_voters_without_pod(&memory->voters, iteration, &set));
     if (memory->are_not_created && !were_missing)
-        iteration_report(iteration, "serve", REASON_PEERS_NOT_CREATED, "");
+        iteration_report(iteration, "serve", REASON_PEERS_NOT_CREATED, NULL);
     /* Reporting ready does not help if voters were scaled down: the controller will not create their pods. */
     report_scaled_down_voters(memory, iteration, &set);
 }

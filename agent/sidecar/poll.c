@@ -1,14 +1,10 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
-#include <stdio.h>
-#include <string.h>
-
 #include "usher/core/cluster/known_bad.h"
 #include "usher/disk/data_health.h"
 #include "usher/disk/wal_header.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { POLL_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
@@ -80,14 +76,15 @@ static void take_alarm(struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
     char hex[ID_TEXT_BYTES];
+    struct message message;
 
     if (!sidecar->iteration.own.answered)
         return;
     if (own->is_corrupt && !sidecar->iteration.is_corrupt) {
         id_to_hex(own->corrupt_member.value, hex);
-        log_line(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT),
-                 "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s", reason_sentence(REASON_UNREADY_CORRUPT), hex,
-                 reason_remedy(REASON_UNREADY_CORRUPT));
+        message_set_reason(&message, REASON_UNREADY_CORRUPT);
+        message_seen(&message, "raised for member %s", hex);
+        log_message(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT), &message);
     }
     sidecar->iteration.is_corrupt = own->is_corrupt;
     sidecar->iteration.corrupt_member = own->corrupt_member;
@@ -99,7 +96,8 @@ static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
     enum reason seen = usher->view.access, before = sidecar->iteration.access;
-    char text[PROBLEM_BYTES + 512];
+    const char *problem = usher->view.endpoints[0].problem;
+    struct message message;
 
     sidecar->iteration.access = seen == sidecar->look.access_seen ? seen : before;
     sidecar->look.access_seen = seen;
@@ -109,11 +107,9 @@ static void take_access(struct sidecar *sidecar)
         log_line(LOG_LEVEL_INFO, reason_name(before), "resolved: etcd accepts the agent's requests again");
         return;
     }
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(seen),
-             usher->view.endpoints[0].problem[0] != '\0' ? usher->view.endpoints[0].problem
-                                                         : "reported by another member",
-             reason_remedy(seen));
-    usher_warn(usher, seen, "AccessRefused", text);
+    message_set_reason(&message, seen);
+    message_seen(&message, "%s", problem[0] != '\0' ? problem : "reported by another member");
+    usher_warn(usher, seen, "AccessRefused", message.text);
 }
 
 static bool answers_as_us(const struct sidecar *sidecar)
@@ -127,6 +123,29 @@ static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, str
 {
     sidecar->iteration.cluster = cluster;
     sidecar->iteration.id = id;
+}
+
+static void warn_other_member(const struct usher *usher)
+{
+    const struct wal_facts *wal = &usher->facts.wal;
+    struct message message;
+
+    if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN) {
+        message_set(&message, "cannot identify the etcd at --local-endpoint, because the data directory cannot be "
+                              "read; this member is reported as not ready");
+        message_seen(&message, "%.2000s", usher->observed.wal_problem.text);
+        message_next(&message, "%s",
+                     wal->is_denied ? "run etcd-usher as the user that owns etcd's data"
+                                    : "check --data-dir and --wal-dir");
+    } else {
+        message_set(&message,
+                    "the etcd at --local-endpoint is a different member, so this member is reported as not ready");
+        message_seen(&message, "the member at %s does not match the data in %s", usher->settings->local_endpoint,
+                     usher->settings->data_dir);
+        message_next(&message,
+                     "set --local-endpoint to this member's client URL, and --data-dir to its data directory");
+    }
+    log_message(LOG_LEVEL_WARN, NULL, &message);
 }
 
 /* Our identity comes from the WAL, or from the join record until there is a WAL, and never from the etcd at
@@ -155,20 +174,8 @@ static void read_identity(struct sidecar *sidecar)
         return;
     sidecar->look.is_other_member = true;
     sidecar->iteration.own = (struct own_etcd){0};
-    if (was_other_member)
-        return;
-    if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN)
-        log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member "
-                 "is reported as not "
-                 "ready" TEXT_SEEN "%.2000s" TEXT_NEXT "%s",
-                 usher->observed.wal_problem.text,
-                 wal->is_denied ? "run etcd-usher as the user that owns etcd's data"
-                                : "check --data-dir and --wal-dir");
-    else
-        log_warn("the etcd at --local-endpoint is a different member, so this member is reported as not ready" TEXT_SEEN
-                 "the member at %s does not match the data in %s" TEXT_NEXT
-                 "set --local-endpoint to this member's client URL, and --data-dir to its data directory",
-                 usher->settings->local_endpoint, usher->settings->data_dir);
+    if (!was_other_member)
+        warn_other_member(usher);
 }
 
 /* Warns if etcd is running but does not listen at --local-endpoint. Nothing else would explain why this member never
@@ -177,15 +184,17 @@ static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
+    struct message message;
 
     if (usher->facts.etcd_runs_here != TRI_YES || sidecar->iteration.own.port_accepts != TRI_NO || since_ms < 0 ||
         sidecar->look.address_was_logged || world_now_ms(usher->world) - since_ms < WRONG_ADDRESS_MS)
         return;
     sidecar->look.address_was_logged = true;
-    log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN
-             "an etcd process uses %s, and %s is unreachable" TEXT_NEXT
-             "set --local-endpoint to this etcd's client URL",
-             usher->settings->data_dir, usher->settings->local_endpoint);
+    message_set(&message, "etcd is running, but nothing listens at --local-endpoint");
+    message_seen(&message, "an etcd process uses %s, and %s is unreachable", usher->settings->data_dir,
+                 usher->settings->local_endpoint);
+    message_next(&message, "set --local-endpoint to this etcd's client URL");
+    log_message(LOG_LEVEL_WARN, NULL, &message);
 }
 
 /* A linearizable read proves a quorum only for the time at which it was sent. The port was open until the poll ended,
@@ -204,6 +213,7 @@ static bool cluster_is_older(struct sidecar *sidecar)
     const struct cluster_view *view = &sidecar->usher.view;
     uint64_t ours = view->endpoints[0].raft_applied_index;
     struct database_facts database;
+    struct message message;
 
     if (!sidecar->iteration.own.answered) {
         data_read_facts(sidecar->usher.settings->data_dir, &database);
@@ -215,9 +225,10 @@ static bool cluster_is_older(struct sidecar *sidecar)
     }
     /* Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
      * not have applied our removal yet. */
-    if (++sidecar->look.older_cluster_polls == 2)
-        log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_CLUSTER_IS_OLDER), reason_remedy(REASON_CLUSTER_IS_OLDER));
+    if (++sidecar->look.older_cluster_polls == 2) {
+        message_set_reason(&message, REASON_CLUSTER_IS_OLDER);
+        log_message(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), &message);
+    }
     return true;
 }
 

@@ -1,7 +1,6 @@
 /* Takes our member from learner to ready voter. A learner polls its own and the leader's status, and asks the leader to
  * promote it. A voter is ready once the others reach its advertised peer URL. That check costs a few reads after each
  * start of etcd, and none afterwards. */
-#include <stdio.h>
 #include <string.h>
 
 #include "progress.h"
@@ -10,18 +9,9 @@
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { STATUS_MS = 1000, NUDGE_AFTER_MS = 500, NUDGE_EVERY_MS = 3000 };
-enum {
-    REPORT_AFTER_MS = 5000,
-    SOON_MS = 50,
-    LATER_MS = 1000,
-    APPLIED_SOON_MS = 5,
-    LONG_MS = 20 * 1000,
-    TEXT_BYTES = 1536
-};
+enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
 struct memory {
     struct promote_progress progress;
@@ -89,7 +79,8 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
 {
     const struct promote_decision *last = &memory->last;
     const char *remedy = reason_remedy(last->reason);
-    char text[2 * LEARNER_TEXT_BYTES + TEXT_BYTES], hex[ID_TEXT_BYTES], denied[TEXT_BYTES / 2];
+    char hex[ID_TEXT_BYTES], denied[DENIED_BYTES];
+    struct message message;
 
     if (last->is_stalled == memory->stall_was_reported)
         return;
@@ -102,17 +93,18 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
     }
     if (etcd_runs(iteration)) /* an unreachable learner receives no data */
         (void)reached_ask(&memory->reached, iteration, iteration->id);
-    reached_name_denied(&memory->reached, iteration, denied, sizeof denied);
-    snprintf(text, sizeof text,
-             "learner %s (%.100s) has made no progress for %lld s" TEXT_SEEN
-             "%u %%, %llu entries to go; %s%s%s%s%s" TEXT_NEXT "%s",
-             hex, iteration->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent,
-             (unsigned long long)last->entries_to_go, reason_sentence(last->reason), denied[0] != '\0' ? "; " : "",
-             denied[0] != '\0' ? memory->reached.url : "", denied[0] != '\0' ? " is unreachable from " : "", denied,
-             denied[0] != '\0'                ? reason_remedy(REASON_LEARNER_UNREACHED)
-             : strcmp(remedy, "nothing") != 0 ? remedy
-                                              : "check the etcd logs of this pod and of the leader");
-    usher_warn(iteration->usher, last->reason, "LearnerStalled", text);
+    reached_name_denied(&memory->reached, iteration, denied);
+    message_set(&message, "learner %s (%.100s) has made no progress for %lld s", hex,
+                iteration->usher->settings->join.name, (long long)(last->idle_ms / 1000));
+    message_seen(&message, "%u %%, %llu entries to go; %s", last->percent, (unsigned long long)last->entries_to_go,
+                 reason_sentence(last->reason));
+    if (denied[0] != '\0') {
+        message_seen(&message, "; %s is unreachable from %s", memory->reached.url, denied);
+        remedy = reason_remedy(REASON_LEARNER_UNREACHED);
+    }
+    message_next(&message, "%s",
+                 strcmp(remedy, "nothing") != 0 ? remedy : "check the etcd logs of this pod and of the leader");
+    usher_warn(iteration->usher, last->reason, "LearnerStalled", message.text);
 }
 
 /* Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
@@ -163,24 +155,23 @@ static void promote_now(const struct memory *memory, const struct iteration *ite
 
 /* A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which
  * URL. */
-static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
-                          char out[TEXT_BYTES])
+static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms, struct message *out)
 {
     struct reached *reached = &memory->reached;
 
-    out[0] = '\0';
+    message_clear(out);
     if (memory->last.reason != REASON_LEARNER_UNREACHED || reached->denied_count == 0 ||
         now_ms - reached->since_ms < LONG_MS)
         return;
-    reached_describe(reached, iteration, memory->last.reason, out, TEXT_BYTES);
+    reached_describe(reached, iteration, memory->last.reason, out);
     if (!reached->was_reported)
-        log_line(LOG_LEVEL_WARN, reason_name(memory->last.reason), "wait: %s", out);
+        log_action(LOG_LEVEL_WARN, "wait", memory->last.reason, out);
     reached->was_reported = true;
 }
 
 static void promote(struct memory *memory, const struct iteration *iteration)
 {
-    char text[TEXT_BYTES];
+    struct message message;
     struct usher *usher = iteration->usher;
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
     bool list_is_read = iteration_has_member_list(iteration);
@@ -218,12 +209,12 @@ static void promote(struct memory *memory, const struct iteration *iteration)
     propose_noop(memory, iteration, facts.now_ms);
     if (!can_ask)
         return; /* etcd is down: other tasks pace and report that */
-    describe_wait(memory, iteration, facts.now_ms, text);
+    describe_wait(memory, iteration, facts.now_ms, &message);
     iteration_report(iteration,
                      memory->last.action == PROMOTE_NOW    ? "promote"
                      : memory->last.action == PROMOTE_DONE ? "serve"
                                                            : "wait",
-                     memory->last.reason, text);
+                     memory->last.reason, &message);
     if (memory->last.action == PROMOTE_NOW)
         promote_now(memory, iteration);
     else if (facts.list_shows_learner == TRI_YES && memory->last.again_in_ms == PROMOTE_NEAR_MS)
@@ -236,7 +227,7 @@ static void check_reachability(struct memory *memory, const struct iteration *it
 {
     struct reached *reached = &memory->reached;
     int64_t asked_for_ms;
-    char text[TEXT_BYTES];
+    struct message message;
 
     if (iteration->own.port_accepts == TRI_NO) /* check again after etcd's next start */
         *reached = (struct reached){0};
@@ -245,14 +236,14 @@ static void check_reachability(struct memory *memory, const struct iteration *it
         return;
     if (reached_ask(reached, iteration, iteration->id) == TRI_YES) {
         if (reached->was_reported)
-            iteration_report(iteration, "serve", REASON_IS_VOTER, "");
+            iteration_report(iteration, "serve", REASON_IS_VOTER, NULL);
         return;
     }
     asked_for_ms = iteration_now_ms(iteration) - reached->since_ms;
     if (asked_for_ms >= REPORT_AFTER_MS) {
         reached->was_reported = true;
-        reached_describe(reached, iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
-        iteration_report(iteration, "wait", REASON_UNREADY_UNREACHED, text);
+        reached_describe(reached, iteration, REASON_UNREADY_UNREACHED, &message);
+        iteration_report(iteration, "wait", REASON_UNREADY_UNREACHED, &message);
     }
     iteration_again_in(iteration, asked_for_ms < REPORT_AFTER_MS ? SOON_MS : LATER_MS);
 }

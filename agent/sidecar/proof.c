@@ -8,7 +8,6 @@
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { PROOF_CACHED_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };
 enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };
@@ -137,7 +136,7 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
         leaving->api_may_respond = false;
         leaving->proof_read_at_ms = iteration_now_ms(iteration);
     } else {
-        log_warn("cannot check in the Kubernetes API whether this pod was scaled down: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot check in the Kubernetes API whether this pod was scaled down");
         back_off(leaving, iteration);
     }
     leaving->api_problem = err;

@@ -1,11 +1,7 @@
 /* Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
  * applies to the file size, including free pages. */
-#include <stdio.h>
-
 #include "usher/core/sidecar/defrag_schedule_decision.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
 
@@ -14,7 +10,7 @@ enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
 struct memory {
     int64_t quota_bytes; /* 0 = unknown */
     int64_t ask_at_ms;
-    char text[512]; /* the warning, or "" */
+    struct message warning;
 };
 
 static void ask(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -34,7 +30,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     const struct usher *usher = iteration->usher;
     const struct endpoint_view *endpoint = &usher->view.endpoints[0];
     int64_t now_ms = iteration_now_ms(iteration);
-    bool was_near = memory->text[0] != '\0';
+    bool was_near = memory->warning.text[0] != '\0';
 
     if (!iteration->own.answered)
         memory->ask_at_ms = 0; /* etcd may restart with another quota */
@@ -46,23 +42,20 @@ static void run_iteration(void *own, const struct iteration *iteration)
         ask(memory, iteration, now_ms);
     if (!quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes,
                              was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
-        memory->text[0] = '\0';
+        message_clear(&memory->warning);
         return;
     }
-    snprintf(memory->text, sizeof memory->text,
-             "%s" TEXT_SEEN "%.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB" TEXT_NEXT "%s",
-             reason_sentence(REASON_ROOM_NEAR_QUOTA), MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
-             MB(memory->quota_bytes), reason_remedy(REASON_ROOM_NEAR_QUOTA));
-    if (was_near)
-        return;
-    log_line(LOG_LEVEL_WARN, reason_name(REASON_ROOM_NEAR_QUOTA), "%s", memory->text);
-    usher_event(usher, true, "DatabaseNearQuota", memory->text);
+    message_set_reason(&memory->warning, REASON_ROOM_NEAR_QUOTA);
+    message_seen(&memory->warning, "%.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB",
+                 MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(memory->quota_bytes));
+    if (!was_near)
+        usher_warn(usher, REASON_ROOM_NEAR_QUOTA, "DatabaseNearQuota", memory->warning.text);
 }
 
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
-    out->quota_is_near = memory->text;
+    out->quota_is_near = &memory->warning;
 }
 
 const struct sidecar_task task_quota = {run_iteration, report, sizeof(struct memory)};

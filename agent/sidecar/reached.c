@@ -1,12 +1,10 @@
 #include "reached.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "usher/util/bounded_text.h"
-#include "usher/util/text_parts.h"
 
-enum { REACH_MS = 1000, FAR_MS = 100, DENIED_BYTES = 400 };
+enum { REACH_MS = 1000, FAR_MS = 100 };
 
 /* Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
  * them. */
@@ -162,32 +160,28 @@ static const char *reach_text(enum reach reach)
     return "the connection was not tested";
 }
 
-void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char *out, size_t out_bytes)
+void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char out[DENIED_BYTES])
 {
-    struct bounded_text text;
-
-    bounded_text_init(&text, DENIED_BYTES);
+    out[0] = '\0';
     for (size_t i = 0; i < reached->denied_count; i++) {
         const struct member *voter = member_list_find(&iteration->usher->view.list, reached->denied[i]);
         const char *address = member_poll_address_of(iteration, reached->denied[i]);
         if (voter != NULL)
-            bounded_text_printf(&text, "%s%.100s (%.200s)", text.length_bytes > 0 ? ", " : "",
-                                usher_name_of(iteration->usher, voter), address != NULL ? address : "no URL");
+            text_append(out, DENIED_BYTES, ", ", "%.100s (%.200s)", usher_name_of(iteration->usher, voter),
+                        address != NULL ? address : "no URL");
     }
-    text_parts_fit(bounded_text_c(&text), out, out_bytes);
-    bounded_text_done(&text);
 }
 
-void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason, char *out,
-                      size_t out_bytes)
+void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason,
+                      struct message *out)
 {
     char denied[DENIED_BYTES];
 
-    reached_name_denied(reached, iteration, denied, sizeof denied);
-    snprintf(
-        out, out_bytes,
-        "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",
-        reason_sentence(reason), reached->reached_count < reached->needed ? reached->reached_count : reached->needed,
-        reached->needed, reached->url, reach_text(reached->from_here),
-        denied[0] != '\0' ? "; it is unreachable from " : "", denied, reason_remedy(reason));
+    reached_name_denied(reached, iteration, denied);
+    message_set_reason(out, reason);
+    message_seen(out, "%zu of the %zu required voters can connect to %.300s; from this pod, %s",
+                 reached->reached_count < reached->needed ? reached->reached_count : reached->needed, reached->needed,
+                 reached->url, reach_text(reached->from_here));
+    if (denied[0] != '\0')
+        message_seen(out, "; it is unreachable from %s", denied);
 }

@@ -8,6 +8,8 @@
 #include "usher/core/net/tcp_callers.h"
 #include "usher/core/sidecar/reached.h"
 
+enum { DENIED_BYTES = 400 };
+
 struct reached { /* zeroed = nothing proven yet */
     struct reached_watch watch;
     struct tcp_callers callers;   /* connections to our member's peer port */
@@ -28,9 +30,9 @@ enum tri reached_ask(struct reached *reached, const struct iteration *iteration,
 enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,
                           const struct member_poll *member_poll);
 /* Formats the message for `reason`, with the voters that cannot reach the member, its URL, and the remedy. */
-void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason, char *out,
-                      size_t out_bytes);
+void reached_describe(const struct reached *reached, const struct iteration *iteration, enum reason reason,
+                      struct message *out);
 /* Lists the voters that cannot reach the member, as "etcd-0 (http://etcd-0:2379), etcd-1 (...)"; "" if none. */
-void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char *out, size_t out_bytes);
+void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char out[DENIED_BYTES]);
 
 #endif

@@ -14,9 +14,7 @@
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 enum { LAUNCH_BYTES = 64 * 1024 };
@@ -38,12 +36,11 @@ struct memory {
 static bool started_unseen(const struct usher *usher)
 {
     char path[PATH_BYTES + 32], line[64];
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = LAUNCH_BYTES};
     bool is_unseen;
 
     snprintf(path, sizeof path, "%s/launch", usher->settings->plan_dir);
     snprintf(line, sizeof line, "\nreason=%s\n", reason_name(REASON_START_UNSEEN));
-    bounded_text_init(&text, LAUNCH_BYTES);
     is_unseen = text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ &&
                 strstr(bounded_text_c(&text), line) != NULL;
     bounded_text_done(&text);
@@ -59,26 +56,25 @@ static void handle_removal(const struct iteration *iteration)
     bool by_us = iteration->standing.has_left || iteration->standing.removal_was_asked;
     bool was_before = !by_us && started_unseen(usher); /* read it before the plan is changed */
     enum reason reason = by_us ? REASON_LEFT : was_before ? REASON_REMOVED_BEFORE : REASON_POD_WAS_REMOVED;
-    const char *remedy = strcmp(reason_remedy(reason), "nothing") == 0 ? "" : reason_remedy(reason);
     struct usher_error err = {0};
-    char text[1024];
+    struct message message;
 
     usher->state_file.left.cluster = iteration->cluster;
     usher->state_file.left.member = iteration->id;
     if (!apply_state(usher, &err)) {
-        log_error("cannot mark the removed member's data as stale: %s", err.text);
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
         return;
     }
-    snprintf(text, sizeof text, "%s%s%s", reason_sentence(reason), remedy[0] == '\0' ? "" : TEXT_NEXT, remedy);
-    if (!apply_hold(usher, PLAN_REMOVED, reason, text, &err) ||
+    describe_reason(&message, reason);
+    if (!apply_hold(usher, PLAN_REMOVED, reason, message.text, &err) ||
         (!was_before && !plan_remember_removed(usher->settings, &err))) {
-        log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot update the start plan to keep the removed member's etcd stopped");
         return;
     }
     iteration_change_state(iteration, by_us        ? MEMBER_STATE_LEFT
                                       : was_before ? MEMBER_STATE_REMOVED_BEFORE
                                                    : MEMBER_STATE_REMOVED);
-    iteration_report(iteration, by_us ? "left" : "removed", reason, text);
+    iteration_report(iteration, by_us ? "left" : "removed", reason, &message);
 }
 
 /* We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
@@ -110,7 +106,7 @@ static void settle_start(const struct iteration *iteration)
     usher->state_file.nonce_was_used |= marks_nonce;
     join_clear_message(usher);
     if ((marks_nonce && !apply_state(usher, &err)) || !apply_plan(usher, &decision, &err)) {
-        log_warn("cannot update the start plan, will retry: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot update the start plan, will retry");
         return;
     }
     iteration_change_state(iteration, MEMBER_STATE_START_SETTLED);
@@ -150,7 +146,7 @@ static bool update_state_file(const struct iteration *iteration)
                        (notes->was_voter || notes->nonce[0] == '\0' || iteration->standing.is_recorded);
     if (apply_state(usher, &err))
         return true;
-    log_warn("cannot update usher.json, will retry: %s", err.text);
+    log_failure(LOG_LEVEL_WARN, &err, "cannot update usher.json, will retry");
     return false;
 }
 
@@ -164,12 +160,11 @@ static bool is_unconfirmed_bootstrap(const struct iteration *iteration)
 static void refuse_bootstrap(const struct iteration *iteration)
 {
     struct usher_error err = {0};
-    char message[1024];
+    struct message message;
 
-    snprintf(message, sizeof message, "%s" TEXT_NEXT "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED),
-             reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
-    if (!apply_hold(iteration->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
-        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
+    message_set_reason(&message, REASON_OTHER_CLUSTER_RECORDED);
+    if (!apply_hold(iteration->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message.text, &err))
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot update the start plan to keep etcd stopped");
     else
         iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
 }
@@ -188,24 +183,24 @@ static bool hold_if_replaced(struct memory *memory, const struct iteration *iter
         return false;
     if (iteration->plan == PLAN_START &&
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
-        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot update the start plan to keep etcd stopped");
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
     /* Once etcd is on hold, the join decision takes over. */
     if (iteration->plan == PLAN_START || iteration->own.port_accepts != TRI_NO)
-        iteration_report(iteration, "refuse", REASON_ARCHIVE_REPLACED, "");
+        iteration_report(iteration, "refuse", REASON_ARCHIVE_REPLACED, NULL);
     return true;
 }
 
 static void report_other_cluster(const struct iteration *iteration)
 {
-    char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[512];
+    char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES];
+    struct message message;
 
     id_to_hex(iteration->usher->record.cluster.value, recorded);
     id_to_hex(iteration->cluster.value, ours);
-    snprintf(
-        text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
-        reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
-    iteration_report(iteration, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
+    message_set_reason(&message, REASON_OTHER_CLUSTER_RECORDED);
+    message_seen(&message, "the set record has cluster %s, this member has cluster %s", recorded, ours);
+    iteration_report(iteration, "refuse", REASON_OTHER_CLUSTER_RECORDED, &message);
 }
 
 /* Call this right after the record was read. An older copy may lack a member of our own set that has joined since. */
@@ -243,7 +238,7 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
         return;
     }
     if (!apply_record_adopt(usher, iteration->cluster, iteration->id, &usher->view.list, deadline_never(), &err)) {
-        log_warn("cannot write the set record, will retry: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot write the set record, will retry");
         return;
     }
     iteration_change_state(iteration, MEMBER_STATE_RECORDED);
@@ -286,7 +281,7 @@ static void keep_archives(struct memory *memory, const struct iteration *iterati
     memory->archives_are_pruned = true;
     if (!data_dir_prune_archives(iteration->usher->settings->data_dir, iteration->usher->settings->wal_dir,
                                  iteration->usher->settings->keep_archives, &err))
-        log_warn("cannot delete old archives: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot delete old archives");
 }
 
 /* Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
@@ -304,7 +299,7 @@ static void discard_restore(struct memory *memory, const struct iteration *itera
     snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
     if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||
         !data_dir_discard_restore(settings->data_dir, settings->wal_dir, &err))
-        log_warn("cannot delete the temporary files of the restore: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot delete the temporary files of the restore");
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)

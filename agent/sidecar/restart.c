@@ -6,7 +6,6 @@
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 
 enum { TRANSFER_MS = 3000, POLL_AGAIN_MS = 200, EVENTS_MAX = 3 };
 
@@ -23,22 +22,22 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
                         const struct restart_decision *decision)
 {
     struct restart_hold *hold = &leaving->restart;
-    char text[sizeof hold->reported];
+    struct message message;
 
     if (hold->reported_reason == decision->reason && iteration_now_ms(iteration) < hold->report_again_at_ms)
         return;
-    restart_describe(iteration, hold, facts, decision, text);
+    restart_describe(iteration, hold, facts, decision, &message);
     hold->reported_reason = decision->reason;
     hold->report_again_at_ms = iteration_now_ms(iteration) + OTHER_PODS_AGAIN_MS;
-    if (strcmp(hold->reported, text) == 0)
+    if (strcmp(hold->reported.text, message.text) == 0)
         return;
-    memcpy(hold->reported, text, sizeof text);
-    iteration_send_progress(iteration, hold->reported);
-    iteration_note(iteration, "hold", decision->reason, hold->reported);
-    log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", hold->reported);
+    hold->reported = message;
+    iteration_send_progress(iteration, &message);
+    iteration_note(iteration, "hold", decision->reason, &message);
+    log_action(LOG_LEVEL_WARN, "hold", decision->reason, &message);
     if (decision->reason == REASON_RESTART_QUORUM && hold->events < EVENTS_MAX) {
         hold->events++;
-        usher_event(iteration->usher, true, "RestartHeld", hold->reported);
+        usher_event(iteration->usher, true, "RestartHeld", message.text);
     }
 }
 
@@ -176,13 +175,13 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
         world->clock.wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
-        iteration_report(iteration, "move-leader", decision.reason, "");
+        iteration_report(iteration, "move-leader", decision.reason, NULL);
         (void)leaving_transfer_leader(leaving, iteration, decision.target, deadline_in_ms(TRANSFER_MS));
         return true;
     case RESTART_GO:
         break;
     }
-    if (leaving->restart.reported[0] != '\0')
+    if (leaving->restart.reported.text[0] != '\0')
         report_released(iteration, &leaving->restart, leave->is_deadline_over);
     leaving->restart.is_holding = false;
     return false;

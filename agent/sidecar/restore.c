@@ -10,7 +10,6 @@
 #include "usher/join/apply.h"
 #include "usher/join/etcd_stop.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
 #include "usher/util/text_file.h"
 
 enum {
@@ -61,11 +60,11 @@ static void hold_etcd(const struct iteration *iteration)
 
     if (!apply_hold(iteration->usher, PLAN_HOLD, REASON_RESTORE_STOPPING, reason_sentence(REASON_RESTORE_STOPPING),
                     &err)) {
-        log_error("cannot stop etcd for the restore: %s", err.text);
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot stop etcd for the restore");
         return;
     }
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
-    iteration_report(iteration, "stop", REASON_RESTORE_STOPPING, "");
+    iteration_report(iteration, "stop", REASON_RESTORE_STOPPING, NULL);
 }
 
 /* Stops etcd only once the plan is on hold; otherwise it would restart. */

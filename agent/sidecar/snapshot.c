@@ -1,24 +1,16 @@
 /* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and whether this member takes it,
  * and tracks the result. A separate process reads and uploads the snapshot (world.h), so this task never waits for
  * it. */
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "usher/core/sidecar/schedule_decision.h"
 #include "usher/join/apply.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 /* A snapshot that takes longer than the interval is still a valid backup. Stalled transfers time out much earlier
  * (store.h, maintenance.h). */
-enum {
-    ASK_MS = 500,
-    WRITE_AGAIN_MS = 60 * 1000,
-    LIMIT_LEAST_MS = 60 * 60 * 1000,
-    FAILURE_BYTES = 512 /* the size of a warning */
-};
+enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
 
 struct memory {
     struct taken_snapshot last; /* the newest known successful snapshot, by any member */
@@ -32,7 +24,7 @@ struct memory {
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
     uint64_t taken_count, failed_count;
-    char failure[FAILURE_BYTES]; /* of our last attempt; "" = it succeeded, or there was none */
+    struct message failure; /* of our last attempt; empty = it succeeded, or there was none */
 };
 
 /* --- the last known snapshot --- */
@@ -92,28 +84,28 @@ static void write_record(struct memory *memory, const struct iteration *iteratio
                            !apply_record_snapshot(iteration->usher, &memory->last, &err);
     world->kube.set_interruptible(world->self, false);
     if (memory->is_unwritten)
-        log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot write the last snapshot to the set record, will retry");
 }
 
 /* --- our own snapshot --- */
-static void note_failure(struct memory *memory, const struct iteration *iteration, int64_t now_ms, const char *cause)
+static void note_failure(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
+                         const struct message *cause)
 {
-    char failure[FAILURE_BYTES], text[4 * FAILURE_BYTES];
+    struct message failure = *cause;
     bool is_new;
 
-    snprintf(text, sizeof text, "%s: %.900s%s%s", reason_sentence(REASON_SCHEDULE_FAILED), cause,
-             strstr(cause, TEXT_NEXT) == NULL ? TEXT_NEXT : "",
-             strstr(cause, TEXT_NEXT) == NULL ? reason_remedy(REASON_SCHEDULE_FAILED) : "");
-    text_parts_fit(text, failure, sizeof failure);
-    is_new = memory->failures == 0 || strcmp(failure, memory->failure) != 0;
-    memcpy(memory->failure, failure, sizeof failure);
+    message_prepend(&failure, "%s: ", reason_sentence(REASON_SCHEDULE_FAILED));
+    if (failure.next_bytes == 0)
+        message_next(&failure, "%s", reason_remedy(REASON_SCHEDULE_FAILED));
+    is_new = memory->failures == 0 || strcmp(failure.text, memory->failure.text) != 0;
+    memory->failure = failure;
     memory->failures++;
     memory->failed_count++;
     memory->failed_at_ms = now_ms;
     memory->again_at_ms = 0;
-    log_line(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), "%s", failure);
+    log_message(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), &failure);
     if (is_new)
-        usher_event(iteration->usher, true, "SnapshotFailed", failure);
+        usher_event(iteration->usher, true, "SnapshotFailed", failure.text);
 }
 
 static void note_success(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
@@ -122,17 +114,20 @@ static void note_success(struct memory *memory, const struct iteration *iteratio
     memory->last = *taken;
     memory->last.cluster = iteration->cluster;
     memory->taken_count++;
-    memory->failure[0] = '\0';
+    message_clear(&memory->failure);
     log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->place, (unsigned long long)taken->bytes,
              (unsigned long long)taken->revision);
     if (iteration->usher->record_store.read != NULL)
         write_record(memory, iteration, now_ms);
 }
 
-#define UNRESPONSIVE_TEXT                                                                                              \
-    "the local etcd stopped responding" TEXT_SEEN                                                                      \
-    "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                                            \
-    "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
+static void describe_unresponsive(struct message *out)
+{
+    message_set(out, "the local etcd stopped responding");
+    message_seen(out, "no linearizable read succeeded for 10 s during the snapshot");
+    message_next(
+        out, "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log");
+}
 
 /* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
 static void cancel_if_blocking(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -157,12 +152,14 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
         return;
     }
     memory->is_taking = false;
+    if (memory->etcd_is_unresponsive)
+        describe_unresponsive(&err.message);
     if (progress == SNAPSHOT_DONE)
         note_success(memory, iteration, now_ms, &taken);
     else if (memory->etcd_stops)
         log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
     else
-        note_failure(memory, iteration, now_ms, memory->etcd_is_unresponsive ? UNRESPONSIVE_TEXT : err.text);
+        note_failure(memory, iteration, now_ms, &err.message);
 }
 
 static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -177,7 +174,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
     memory->etcd_stops = memory->etcd_is_unresponsive = false;
     memory->is_taking = world->host.begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)
-        note_failure(memory, iteration, now_ms, err.text);
+        note_failure(memory, iteration, now_ms, &err.message);
 }
 
 /* --- which member takes the snapshot --- */
@@ -261,7 +258,7 @@ static void report(const void *own, struct report *out)
         .taken_count = memory->taken_count,
         .failed_count = memory->failed_count,
         .failed_at_ms = memory->failed_at_ms,
-        .failure = memory->failure,
+        .failure = &memory->failure,
     };
 }
 

@@ -8,14 +8,11 @@
  * restore.
  * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
  * (core/cluster/other_cluster.h). */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
 enum {
     FIRST_CHECK_MS = 5000, /* after the sidecar's start, when a join has more urgent work */
@@ -43,7 +40,7 @@ struct memory {
     struct cluster_id ours; /* the cluster that `found` was compared with */
     struct other_cluster found;
     int64_t seen_at_ms, event_at_ms;
-    char warning[512];
+    struct message warning;
 };
 
 /* In Kubernetes the set record defines the cluster, and --endpoints may name a source of a migration that is long gone.
@@ -221,20 +218,19 @@ static void set_found(struct memory *memory, const struct iteration *iteration, 
     const struct other_cluster *other = &memory->best;
     enum reason reason = other->has_quorum ? REASON_TWO_CLUSTERS : REASON_OTHER_CLUSTER_MEMBER;
     bool is_new = !cluster_id_equals(other->id, memory->found.id) || other->has_quorum != memory->found.has_quorum;
-    char theirs[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[1024];
+    char theirs[ID_TEXT_BYTES], ours[ID_TEXT_BYTES];
 
     memory->found = *other;
     memory->seen_at_ms = now_ms;
     id_to_hex(other->id.value, theirs);
     id_to_hex(iteration->cluster.value, ours);
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s belongs to cluster %s, this member to cluster %s" TEXT_NEXT "%s",
-             reason_sentence(reason), other->address, theirs, ours, reason_remedy(reason));
-    text_parts_fit(text, memory->warning, sizeof memory->warning);
+    message_set_reason(&memory->warning, reason);
+    message_seen(&memory->warning, "%s belongs to cluster %s, this member to cluster %s", other->address, theirs, ours);
     if (!is_new && now_ms < memory->event_at_ms)
         return;
     memory->event_at_ms = now_ms + EVENT_EVERY_MS;
-    log_line(other->has_quorum ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, reason_name(reason), "%s", text);
-    usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", text);
+    log_message(other->has_quorum ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, reason_name(reason), &memory->warning);
+    usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", memory->warning.text);
 }
 
 static void clear_found(struct memory *memory)
@@ -244,11 +240,10 @@ static void clear_found(struct memory *memory)
     id_to_hex(memory->found.id.value, id);
     if (cluster_id_is_known(memory->found.id))
         log_info("cleared the warning about a second etcd cluster: cluster %s is no longer seen at %s (it has stopped, "
-                 "was replaced, or is "
-                 "unreachable)",
+                 "was replaced, or is unreachable)",
                  id, memory->found.address);
     memory->found = (struct other_cluster){0};
-    memory->warning[0] = '\0';
+    message_clear(&memory->warning);
 }
 
 static void inspect_next(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -293,7 +288,7 @@ static void report(const void *own, struct report *out)
     const struct memory *memory = own;
 
     out->other_cluster = memory->found;
-    out->other_cluster_warning = memory->warning;
+    out->other_cluster_warning = &memory->warning;
 }
 
 const struct sidecar_task task_split_brain = {run_iteration, report, sizeof(struct memory)};

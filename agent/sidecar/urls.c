@@ -1,17 +1,13 @@
 /* Keeps our peer URLs in the member list up to date, and warns if the other members still use an address that we no
  * longer have. */
-#include <stdio.h>
 #include <string.h>
 
 #include "usher/core/sidecar/url_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
-#include "usher/util/bounded_text.h"
-#include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
-enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000, TEXT_BYTES = 2048 };
+enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000 };
 
 struct memory {
     int64_t again_at_ms;  /* when a stale entry is checked again */
@@ -22,26 +18,22 @@ struct memory {
     bool has_moved;             /* no quorum, and the others still use our former peer URLs (usher.json) */
 };
 
-static void add_urls(struct bounded_text *text, const char *before, const struct url_list *urls)
+static void add_urls(struct message *message, const char *before, const struct url_list *urls)
 {
     for (size_t i = 0; i < urls->count; i++)
-        bounded_text_printf(text, "%s%s", i == 0 ? before : ", ", urls->url[i]);
+        message_seen(message, "%s%s", i == 0 ? before : ", ", urls->url[i]);
 }
 
 static void report_urls(const struct iteration *iteration, bool is_warning, enum reason reason,
                         const struct url_list *former)
 {
-    struct bounded_text text;
+    struct message message;
 
-    bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_add_c(&text, reason_sentence(reason));
-    add_urls(&text, TEXT_SEEN "registered: ", former);
-    add_urls(&text, "; configured: ", &iteration->usher->settings->join.peer_urls);
-    if (strcmp(reason_remedy(reason), "nothing") != 0)
-        bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
-    log_line(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, reason_name(reason), "%s", bounded_text_c(&text));
-    usher_event(iteration->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", bounded_text_c(&text));
-    bounded_text_done(&text);
+    describe_reason(&message, reason);
+    add_urls(&message, "registered: ", former);
+    add_urls(&message, "; configured: ", &iteration->usher->settings->join.peer_urls);
+    log_message(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, reason_name(reason), &message);
+    usher_event(iteration->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", message.text);
 }
 
 static void read_reach(const struct iteration *iteration, const struct url_list *former, struct url_facts *facts)
@@ -158,7 +150,7 @@ static void remember_entry(const struct iteration *iteration)
         return;
     usher->state_file.registered = ours->peer_urls;
     if (!apply_state(usher, &err))
-        log_warn("cannot save the registered peer URLs: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot save the registered peer URLs");
 }
 
 /* The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,

@@ -3,10 +3,8 @@
 #include <string.h>
 
 #include "leave.h"
-#include "usher/util/bounded_text.h"
-#include "usher/util/text_parts.h"
 
-enum { PROBE_MS = 300, PODS_MS = 700, TEXT_BYTES = 8192, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
+enum { PROBE_MS = 300, PODS_MS = 700, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
 
 static const char *peer_url_of(const struct member *member)
 {
@@ -73,48 +71,48 @@ static const char *pod_cause(const struct awaited *awaited)
                                   : "is terminating too";
 }
 
-static void add_node(struct bounded_text *text, const char *name, const struct pod_facts *pod, bool is_gone)
+static void add_node(struct message *message, const char *name, const struct pod_facts *pod, bool is_gone)
 {
     if (pod == NULL || pod->node[0] == '\0')
         return;
-    bounded_text_printf(text, " (pod %.100s %son node %.100s", name, is_gone ? "was " : "", pod->node);
+    message_seen(message, " (pod %.100s %son node %.100s", name, is_gone ? "was " : "", pod->node);
     if (!is_gone && pod->waiting_reason[0] != '\0')
-        bounded_text_printf(text, ": %s", pod->waiting_reason);
-    bounded_text_add_c(text, ")");
+        message_seen(message, ": %s", pod->waiting_reason);
+    message_seen(message, ")");
 }
 
-static void add_awaited(struct bounded_text *text, const struct iteration *iteration, const struct awaited *awaited)
+static void add_awaited(struct message *message, const struct iteration *iteration, const struct awaited *awaited)
 {
     const char *name = usher_name_of(iteration->usher, awaited->member), *cause = pod_cause(awaited);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(awaited->member->id.value, hex);
-    bounded_text_printf(text, "waiting for %.100s (%s), which ", name, hex);
+    message_seen(message, "waiting for %.100s (%s), which ", name, hex);
     if (cause != NULL)
-        bounded_text_add_c(text, cause);
+        message_seen(message, "%s", cause);
     else
-        bounded_text_printf(text, "%s %.200s", network_cause(awaited->reach), peer_url_of(awaited->member));
-    add_node(text, name, awaited->pod, awaited->has_no_pod);
-    bounded_text_add_c(text, "; ");
+        message_seen(message, "%s %.200s", network_cause(awaited->reach), peer_url_of(awaited->member));
+    add_node(message, name, awaited->pod, awaited->has_no_pod);
+    message_seen(message, "; ");
 }
 
-static void add_tolerance(struct bounded_text *text, const struct member_list *list, const struct quorum_health *health)
+static void add_tolerance(struct message *message, const struct member_list *list, const struct quorum_health *health)
 {
     size_t voters = member_list_voter_count(list), quorum = quorum_size(voters);
     size_t healthy = quorum_healthy_voters(list, health, (struct member_id){0});
 
-    bounded_text_printf(text, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters,
-                        healthy > quorum ? healthy - quorum : 0);
+    message_seen(message, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters,
+                 healthy > quorum ? healthy - quorum : 0);
 }
 
-static void add_remedy(struct bounded_text *text, enum reason reason)
+static void add_remedy(struct message *message, enum reason reason)
 {
     if (strcmp(reason_remedy(reason), "nothing") != 0)
-        bounded_text_printf(text, TEXT_NEXT "%s", reason_remedy(reason));
+        message_next(message, "%s", reason_remedy(reason));
 }
 
 /* --- a restart --- */
-static void add_held_for(struct bounded_text *text, const struct iteration *iteration, const struct restart_hold *hold,
+static void add_held_for(struct message *message, const struct iteration *iteration, const struct restart_hold *hold,
                          const struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->cluster.view->list;
@@ -127,7 +125,7 @@ static void add_held_for(struct bounded_text *text, const struct iteration *iter
     for (size_t i = 0; i < list->count; i++) {
         const struct known_pod *known = other_pods_find(&hold->others, list->members[i].id);
         if (restart_waits_for(facts, i))
-            add_awaited(text, iteration,
+            add_awaited(message, iteration,
                         &(struct awaited){.member = &list->members[i],
                                           .is_healthy = facts->health.is_healthy[i],
                                           .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
@@ -136,28 +134,22 @@ static void add_held_for(struct bounded_text *text, const struct iteration *iter
                                           .pod = known != NULL ? &known->facts : NULL});
     }
     if (restart_awaits_replacement(facts))
-        bounded_text_printf(text, "the third voter was removed, and a new pod has %d s to join in its place; ",
-                            RESTART_REPLACEMENT_MS / 1000);
+        message_seen(message, "the third voter was removed, and a new pod has %d s to join in its place; ",
+                     RESTART_REPLACEMENT_MS / 1000);
 }
 
 void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
                       const struct restart_facts *facts, const struct restart_decision *decision,
-                      char out[WAIT_TEXT_BYTES])
+                      struct message *message)
 {
-    struct bounded_text text;
-
-    bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_add_c(&text, reason_sentence(decision->reason));
+    message_set(message, "%s", reason_sentence(decision->reason));
     if (decision->voters > 0) {
-        bounded_text_add_c(&text, TEXT_SEEN);
-        add_held_for(&text, iteration, hold, facts);
-        add_tolerance(&text, &facts->leave->cluster.view->list, &facts->health);
-        bounded_text_printf(&text, "; without this member %zu would remain, and %zu are needed", decision->left,
-                            quorum_size(decision->voters));
-        add_remedy(&text, decision->reason);
+        add_held_for(message, iteration, hold, facts);
+        add_tolerance(message, &facts->leave->cluster.view->list, &facts->health);
+        message_seen(message, "; without this member %zu would remain, and %zu are needed", decision->left,
+                     quorum_size(decision->voters));
+        add_remedy(message, decision->reason);
     }
-    text_parts_fit(bounded_text_c(&text), out, WAIT_TEXT_BYTES);
-    bounded_text_done(&text);
 }
 
 /* --- a leave --- */
@@ -171,7 +163,7 @@ static struct pod_facts read_pod(const struct iteration *iteration, const char *
     return pod;
 }
 
-static void add_members(struct bounded_text *text, const struct iteration *iteration, const struct member_list *list,
+static void add_members(struct message *message, const struct iteration *iteration, const struct member_list *list,
                         const bool wanted[MEMBERS_MAX])
 {
     enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
@@ -186,7 +178,7 @@ static void add_members(struct bounded_text *text, const struct iteration *itera
             continue;
         if (slot != NULL)
             pod = read_pod(iteration, slot->name, deadline);
-        add_awaited(text, iteration,
+        add_awaited(message, iteration,
                     &(struct awaited){.member = &list->members[i],
                                       .has_no_pod = pod.answer == API_NOT_FOUND,
                                       .reach = reach[i],
@@ -212,7 +204,7 @@ static const struct member *find_unproven(const struct leave_facts *facts)
     return NULL;
 }
 
-static void add_missing_voters(struct bounded_text *text, const struct iteration *iteration,
+static void add_missing_voters(struct message *message, const struct iteration *iteration,
                                const struct leave_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->cluster.view->list;
@@ -222,43 +214,40 @@ static void add_missing_voters(struct bounded_text *text, const struct iteration
 
     for (size_t i = 0; i < list->count; i++)
         is_down[i] = !list->members[i].is_learner && !facts->cluster.health.is_healthy[i];
-    bounded_text_add_c(text, TEXT_SEEN);
-    add_members(text, iteration, list, is_down);
-    add_tolerance(text, list, &facts->cluster.health);
+    add_members(message, iteration, list, is_down);
+    add_tolerance(message, list, &facts->cluster.health);
     if (unproven == NULL) {
-        add_remedy(text, reason);
+        add_remedy(message, reason);
         return;
     }
     id_to_hex(unproven->id.value, hex);
-    bounded_text_printf(
-        text,
-        TEXT_NEXT
+    message_next(
+        message,
         "member %s is not in the set record, so it is not removed automatically. If it belongs to another site, start "
         "it. If it was this StatefulSet's pod %.100s, run `etcd-usher remove-member %s`",
         hex, unproven->name, hex);
 }
 
 /* There is no member list, so the endpoints that were asked stand in for it. */
-static void add_endpoints(struct bounded_text *text, const struct iteration *iteration, const struct cluster_view *view)
+static void add_endpoints(struct message *message, const struct iteration *iteration, const struct cluster_view *view)
 {
     const struct state_file *notes = &iteration->usher->state_file;
-    const char *before = TEXT_SEEN;
+    const char *before = "";
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         if (view->endpoints[i].problem[0] == '\0')
             continue;
-        bounded_text_printf(text, "%s%.200s: %.100s", before, view->endpoints[i].address, view->endpoints[i].problem);
+        message_seen(message, "%s%.200s: %.100s", before, view->endpoints[i].address, view->endpoints[i].problem);
         before = "; ";
     }
     if (notes->voter_count > 0)
-        bounded_text_printf(text, "%s%zu of the %zu last known voters are needed", before,
-                            quorum_size(notes->voter_count), notes->voter_count);
-    add_remedy(text, view->access != REASON_UNKNOWN ? view->access : REASON_LEAVE_NO_QUORUM);
+        message_seen(message, "%s%zu of the %zu last known voters are needed", before, quorum_size(notes->voter_count),
+                     notes->voter_count);
+    add_remedy(message, view->access != REASON_UNKNOWN ? view->access : REASON_LEAVE_NO_QUORUM);
 }
 
 /* The first pods that our StatefulSet wants, other than ours. */
-static void add_wanted_pods(struct bounded_text *text, const struct iteration *iteration,
-                            const struct leave_facts *facts)
+static void add_wanted_pods(struct message *message, const struct iteration *iteration, const struct leave_facts *facts)
 {
     const struct stateful_set_facts *set = facts->cluster.set;
     struct deadline deadline = deadline_in_ms(PODS_MS);
@@ -270,54 +259,49 @@ static void add_wanted_pods(struct bounded_text *text, const struct iteration *i
             continue;
         snprintf(name, sizeof name, "%s-%lld", set->name, (long long)set->start + i);
         pod = read_pod(iteration, name, deadline);
-        bounded_text_printf(text, "waiting for %.100s, which %s", name,
-                            pod.answer == API_NOT_FOUND ? "has no pod"
-                            : pod.is_unscheduled        ? "has a Pending pod without a node"
-                                                        : "has not joined yet");
-        add_node(text, name, &pod, false);
-        bounded_text_add_c(text, "; ");
+        message_seen(message, "waiting for %.100s, which %s", name,
+                     pod.answer == API_NOT_FOUND ? "has no pod"
+                     : pod.is_unscheduled        ? "has a Pending pod without a node"
+                                                 : "has not joined yet");
+        add_node(message, name, &pod, false);
+        message_seen(message, "; ");
     }
 }
 
-static void add_joiners(struct bounded_text *text, const struct iteration *iteration, const struct leave_facts *facts)
+static void add_joiners(struct message *message, const struct iteration *iteration, const struct leave_facts *facts)
 {
     const struct member_list *list = &facts->cluster.view->list;
     bool is_learner[MEMBERS_MAX] = {false};
 
     for (size_t i = 0; i < list->count; i++)
         is_learner[i] = list->members[i].is_learner;
-    bounded_text_add_c(text, TEXT_SEEN);
     if (member_list_learner_count(list) > 0) {
-        add_members(text, iteration, list, is_learner);
+        add_members(message, iteration, list, is_learner);
     } else {
-        add_wanted_pods(text, iteration, facts);
+        add_wanted_pods(message, iteration, facts);
         if (facts->has_other_sites)
-            bounded_text_add_c(text, "no pod of another site has joined yet; ");
+            message_seen(message, "no pod of another site has joined yet; ");
     }
-    bounded_text_add_c(text, "this is the only voter, and 0 may fail");
-    add_remedy(text, REASON_LEAVE_LAST_VOTER);
+    message_seen(message, "this is the only voter, and 0 may fail");
+    add_remedy(message, REASON_LEAVE_LAST_VOTER);
 }
 
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
-                    char out[WAIT_TEXT_BYTES])
+                    struct message *message)
 {
     enum reason reason = leaving->last.reason;
-    struct bounded_text text;
 
-    bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_add_c(&text, reason_sentence(reason));
+    message_set(message, "%s", reason_sentence(reason));
     if (reason == REASON_LEAVE_QUORUM || reason == REASON_LEAVE_DEAD_FIRST)
-        add_missing_voters(&text, iteration, facts, reason);
+        add_missing_voters(message, iteration, facts, reason);
     else if (reason == REASON_LEAVE_NO_QUORUM)
-        add_endpoints(&text, iteration, facts->cluster.view);
+        add_endpoints(message, iteration, facts->cluster.view);
     else if (reason == REASON_LEAVE_LAST_VOTER)
-        add_joiners(&text, iteration, facts);
+        add_joiners(message, iteration, facts);
     else if (reason == REASON_LEAVE_UNPROVEN && leaving->api_problem.text[0] != '\0')
-        bounded_text_printf(&text, TEXT_SEEN "%.600s", leaving->api_problem.text);
+        message_seen(message, "%.600s", leaving->api_problem.text);
     else if (reason == REASON_LEAVE_UNPROVEN && facts->proof == PROOF_PAUSED)
-        bounded_text_add_c(&text, TEXT_SEEN "the set record does not list the members of all pods of this StatefulSet");
+        message_seen(message, "the set record does not list the members of all pods of this StatefulSet");
     else
-        add_remedy(&text, reason);
-    text_parts_fit(bounded_text_c(&text), out, WAIT_TEXT_BYTES);
-    bounded_text_done(&text);
+        add_remedy(message, reason);
 }

@@ -128,7 +128,7 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
     schedule->taken = report->taken_count;
     schedule->failures = report->failed_count;
     schedule->failed_at_ms = report->failed_at_ms;
-    snprintf(schedule->failure, sizeof schedule->failure, "%s", report->failure);
+    message_copy_line(report->failure, schedule->failure, sizeof schedule->failure);
     if (schedule->failure[0] != '\0')
         published_status_add_warning(out, "%s", schedule->failure);
     else if (schedule->is_late)
@@ -136,12 +136,12 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
                                      reason_remedy(REASON_SCHEDULE_LATE));
 }
 
-/* False if `text` is NULL or empty. */
-static bool add_warning(struct published_status *out, const char *text)
+/* False if `warning` is NULL or empty. */
+static bool add_warning(struct published_status *out, const struct message *warning)
 {
-    if (text == NULL || text[0] == '\0')
+    if (warning == NULL || warning->text[0] == '\0')
         return false;
-    published_status_add_warning(out, "%s", text);
+    published_status_add_warning(out, "%s", warning->text);
     return true;
 }
 
@@ -214,7 +214,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->plan = sidecar->iteration.plan;
     out->last_reason = sidecar->last.reason;
     snprintf(out->last_action, sizeof out->last_action, "%s", sidecar->last.action);
-    snprintf(out->last_text, sizeof out->last_text, "%s", sidecar->last.text);
+    message_copy_line(&sidecar->last.message, out->last_text, sizeof out->last_text);
     out->waiting_for = usher->progress.waiting_for;
     out->waiting_since_ms = usher->progress.waiting_since_ms;
     if (usher->progress.waiting_for != REASON_UNKNOWN)
@@ -238,8 +238,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
         published_status_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->iteration.access),
                                      reason_remedy(sidecar->iteration.access));
     out->certificate_until_s = sidecar->report.certificate_until_s;
-    if (sidecar->report.certificate_warning != NULL && sidecar->report.certificate_warning[0] != '\0')
-        published_status_add_warning(out, "%s", sidecar->report.certificate_warning);
+    (void)add_warning(out, sidecar->report.certificate_warning);
     fill_schedule(sidecar, out);
     out->archives = sidecar->report.archives;
     fill_restore(sidecar, out);

@@ -117,6 +117,8 @@ void message_set(struct message *message, const char *format, ...)
     va_end(values);
 }
 
+void message_clear(struct message *message) { message_set(message, "%s", ""); }
+
 void message_set_reason(struct message *message, enum reason reason)
 {
     message_set(message, "%s", reason_sentence(reason));

@@ -212,7 +212,7 @@ static void it_is_cured_at_any_hour(void **state)
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "DatabaseFull");
     assert_int_equal(fake.events, 2);
-    assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_VAIN)));
+    assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_VAIN)));
     for (int i = 0; i < 10; i++)
         take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_int_equal(begun, 2);
@@ -251,7 +251,7 @@ static void what_keeps_it_is_said_once(void **state)
     all_are(1000, 990);
     take_turn_after(&task_defrag_schedule, 0);
     assert_int_equal(fake.events, 0); /* a compaction may be at it */
-    assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_USE)));
+    assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_USE)));
     for (int i = 0; i < 10; i++)
         take_turn_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0);
@@ -260,7 +260,7 @@ static void what_keeps_it_is_said_once(void **state)
                            "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));
     set_alarm(false);
     take_turn_after(&task_defrag_schedule, MINUTE_MS);
-    assert_string_equal(sidecar.report.database_is_full, "");
+    assert_string_equal(sidecar.report.database_is_full->text, "");
 }
 
 static void it_is_said_before(void **state)
@@ -269,12 +269,12 @@ static void it_is_said_before(void **state)
     set_alarm(false);
     size(0, 890, 500);
     take_turn_after(&task_quota, 0);
-    assert_true(fake.events == 0 && sidecar.report.quota_is_near[0] == '\0');
+    assert_true(fake.events == 0 && sidecar.report.quota_is_near->text[0] == '\0');
     size(0, 900, 500);
     take_turn_after(&task_quota, MINUTE_MS);
     assert_string_equal(fake.last_event, "DatabaseNearQuota");
-    assert_non_null(
-        strstr(sidecar.report.quota_is_near, "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
+    assert_non_null(strstr(sidecar.report.quota_is_near->text,
+                           "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
     size(0, 850, 500);
     take_turn_after(&task_quota, MINUTE_MS);
     size(0, 950, 500);
@@ -282,7 +282,7 @@ static void it_is_said_before(void **state)
     assert_int_equal(fake.events, 1);
     size(0, 500, 500);
     take_turn_after(&task_quota, MINUTE_MS);
-    assert_string_equal(sidecar.report.quota_is_near, "");
+    assert_string_equal(sidecar.report.quota_is_near->text, "");
     quota_mb = 2000; /* etcd was started anew */
     size(0, 950, 500);
     take_turn_after(&task_quota, MINUTE_MS);

@@ -100,13 +100,13 @@ static void alarms_are_given_to_whom_they_are_about(void **state)
 {
     (void)state;
     sidecar.report.alarms = (struct alarm_list){true, 2, {{ALARM_NO_SPACE, {2}}, {ALARM_CORRUPT, {3}}}};
-    sidecar.report.no_space_alarm = "alarm NOSPACE";
+    sidecar.report.no_space_alarm = &(struct message){.text = "alarm NOSPACE"};
     publish_fill(&sidecar, &last);
     assert_true(!last.members[1].is_corrupt && last.members[2].is_corrupt);
     assert_true(!last.members[0].has_no_space && last.members[1].has_no_space && !last.members[2].has_no_space);
     assert_int_equal(last.warning_count, 1);
     sidecar.report.alarms.count = 0;
-    sidecar.report.no_space_alarm = "";
+    sidecar.report.no_space_alarm = &(struct message){.text = ""};
     publish_fill(&sidecar, &last);
     assert_true(!last.members[1].has_no_space && last.warning_count == 0);
 }
@@ -114,13 +114,13 @@ static void alarms_are_given_to_whom_they_are_about(void **state)
 static void one_sentence_about_room_is_enough(void **state)
 {
     (void)state;
-    sidecar.report.quota_is_near = "nearly full";
+    sidecar.report.quota_is_near = &(struct message){.text = "nearly full"};
     publish_fill(&sidecar, &last);
     assert_string_equal(last.warnings[0], "nearly full");
-    sidecar.report.no_space_alarm = "alarm NOSPACE";
+    sidecar.report.no_space_alarm = &(struct message){.text = "alarm NOSPACE"};
     publish_fill(&sidecar, &last);
     assert_non_null(strstr(last.warnings[0], "alarm NOSPACE"));
-    sidecar.report.database_is_full = "most of it is in use";
+    sidecar.report.database_is_full = &(struct message){.text = "most of it is in use"};
     publish_fill(&sidecar, &last);
     assert_string_equal(last.warnings[0], "most of it is in use");
     assert_int_equal(last.warning_count, 1);

@@ -145,8 +145,8 @@ static void the_remedy_depends_on_the_quota(void **state)
         db_size_bytes = rows[i].db_size_bytes;
         fake.jumped_ms += 60 * 1000;
         fake_world_take(&sidecar, &task_alarms);
-        assert_non_null(strstr(sidecar.report.no_space_alarm, reason_remedy(rows[i].reason)));
-        assert_non_null(strstr(sidecar.report.no_space_alarm, "member 1, dead (no longer in the cluster)"));
+        assert_non_null(strstr(sidecar.report.no_space_alarm->text, reason_remedy(rows[i].reason)));
+        assert_non_null(strstr(sidecar.report.no_space_alarm->text, "member 1, dead (no longer in the cluster)"));
     }
 }
 
@@ -156,15 +156,15 @@ static void alarms_are_reported_until_a_status_no_longer_lists_them(void **state
     start_sidecar(false);
     own()->corrupt.members[0].value = GONE;
     fake_world_take(&sidecar, &task_alarms);
-    assert_non_null(strstr(sidecar.report.corrupt_alarm, "If the remaining members agree"));
+    assert_non_null(strstr(sidecar.report.corrupt_alarm->text, "If the remaining members agree"));
     *own() = (struct endpoint_view){0};
     fake_world_take(&sidecar, &task_alarms);
     assert_int_equal(sidecar.report.alarms.count, 3);
     snprintf(own()->version, VERSION_BYTES, "3.6.0");
     fake_world_take(&sidecar, &task_alarms);
     assert_int_equal(sidecar.report.alarms.count, 0);
-    assert_string_equal(sidecar.report.corrupt_alarm, "");
-    assert_string_equal(sidecar.report.no_space_alarm, "");
+    assert_string_equal(sidecar.report.corrupt_alarm->text, "");
+    assert_string_equal(sidecar.report.no_space_alarm->text, "");
 }
 
 int main(void)

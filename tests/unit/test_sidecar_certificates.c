@@ -57,7 +57,7 @@ static void one_that_ends_soon_is_told_once(void **state)
     peer_left_s = 100 * DAY_S;
     turns(20);
     assert_int_equal(fake.events, 0);
-    assert_string_equal(sidecar.report.certificate_warning, "");
+    assert_string_equal(sidecar.report.certificate_warning->text, "");
     assert_in_range(sidecar.report.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
     peer_left_s = 3 * DAY_S;
     turns(30);
@@ -66,7 +66,7 @@ static void one_that_ends_soon_is_told_once(void **state)
     assert_non_null(strstr(fake.last_event_text, "peer certificate (https://etcd-0.peers:2380) expires on 2"));
     peer_left_s = 365 * DAY_S; /* renewed */
     turns(20);
-    assert_string_equal(sidecar.report.certificate_warning, "");
+    assert_string_equal(sidecar.report.certificate_warning->text, "");
 }
 
 static void one_that_has_ended_is_told_as_well(void **state)

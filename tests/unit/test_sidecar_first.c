@@ -258,9 +258,9 @@ static void a_removal_that_was_taken_is_no_stay(void **state)
 static const char *advice(void)
 {
     fake.jumped_ms += 5000;
-    sidecar.last.text[0] = '\0';
+    sidecar.last.message.text[0] = '\0';
     fake_world_take(&sidecar, &task_peers);
-    return sidecar.last.text;
+    return sidecar.last.message.text;
 }
 
 /* 3 -> 0 -> 1 */

@@ -76,13 +76,13 @@ static void one_that_nobody_reaches_is_not(void **state)
     a_learner();
     fake.shows_connected = false;
     poll_own(390);
-    assert_null(strstr(sidecar.last.text, "unreachable from"));
+    assert_null(strstr(sidecar.last.message.text, "unreachable from"));
     poll_own(20); /* for 20 s by now: a person wants to know more */
     assert_int_equal(fake.promotions, 0);
     assert_int_equal(sidecar.report.promote.reason, REASON_LEARNER_UNREACHED);
-    assert_non_null(strstr(sidecar.last.text, " connect to http://"));
-    assert_non_null(strstr(sidecar.last.text, "unreachable from"));
-    assert_non_null(strstr(sidecar.last.text, "kubectl usher hosts"));
+    assert_non_null(strstr(sidecar.last.message.text, " connect to http://"));
+    assert_non_null(strstr(sidecar.last.message.text, "unreachable from"));
+    assert_non_null(strstr(sidecar.last.message.text, "kubectl usher hosts"));
     fake.shows_connected = true;
     poll_own(POLLS_TO_VOTER);
     assert_int_not_equal(fake.promotions, 0);

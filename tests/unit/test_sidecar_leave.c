@@ -44,7 +44,7 @@ static void an_order_ends_at_its_deadline(void **state)
     for (int i = 0; i < 100 && fake.verdicts == 0; i++) {
         sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
-        is_told |= strstr(leaving->last_progress, "connected for 5 s") != NULL;
+        is_told |= strstr(leaving->last_progress.text, "connected for 5 s") != NULL;
         fake.jumped_ms += 1000;
     }
     assert_true(is_told);

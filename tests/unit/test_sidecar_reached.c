@@ -78,19 +78,19 @@ static enum tri after(int64_t ms)
 
 static void who_is_not_reached_says_by_how_many_it_is(void **state)
 {
-    char text[4096];
+    struct message message;
 
     (void)state;
     assert_int_not_equal(after(1000), TRI_YES);
-    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
-    assert_non_null(strstr(text,
+    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, &message);
+    assert_non_null(strstr(message.text,
                            "0 of the 2 required voters can connect to http://etcd-0.peers:2380; from this pod, the "
                            "connection succeeds; it is unreachable from etcd-1 (http://1), "));
     fake.reach = REACH_REFUSED;
     snprintf(sidecar.usher.view.list.members[0].peer_urls.url[0], URL_BYTES, "http://moved:2380");
     assert_int_not_equal(after(1000), TRI_YES);
-    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, text, sizeof text);
-    assert_non_null(strstr(text, "http://moved:2380; from this pod, the connection is refused"));
+    reached_describe(&reached, &sidecar.iteration, REASON_UNREADY_UNREACHED, &message);
+    assert_non_null(strstr(message.text, "http://moved:2380; from this pod, the connection is refused"));
 }
 
 static void who_was_reached_once_is_not_asked_about_again(void **state)

@@ -207,7 +207,7 @@ static void a_failure_is_told_once_and_tried_again(void **state)
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "SnapshotFailed");
     assert_non_null(strstr(fake.last_event_text, "the bucket refuses"));
-    assert_non_null(strstr(sidecar.report.snapshots.failure, "Next: give it the right to write"));
+    assert_non_null(strstr(sidecar.report.snapshots.failure->text, "Next: give it the right to write"));
     assert_int_equal(sidecar.report.snapshots.failed_count, begun);
     assert_false(sidecar.report.snapshots.is_late);
     take_turn_after(EVERY_MS);
@@ -215,7 +215,7 @@ static void a_failure_is_told_once_and_tried_again(void **state)
     progress = SNAPSHOT_DONE;
     take_turn_after(EVERY_MS);
     take_turn_after(EVERY_MS);
-    assert_string_equal(sidecar.report.snapshots.failure, "");
+    assert_string_equal(sidecar.report.snapshots.failure->text, "");
     assert_false(sidecar.report.snapshots.is_late);
 }
 

@@ -116,7 +116,7 @@ static void the_rescued_side_reports_until_the_old_cluster_stops(void **state)
     rescue_here();
     assert_true(check());
     assert_string_equal(fake.last_event, "TwoClusters");
-    assert_non_null(strstr(sidecar.report.other_cluster_warning,
+    assert_non_null(strstr(sidecar.report.other_cluster_warning->text,
                            ". Seen: http://10.0.0.9:2379 belongs to cluster c2, this member to cluster c1. Next: "));
     assert_true(check());
     assert_int_equal(fake.events, 1);
@@ -124,7 +124,7 @@ static void the_rescued_side_reports_until_the_old_cluster_stops(void **state)
     assert_int_equal(fake.events, 2);
     remote.cluster.value = FAKE_CLUSTER;
     assert_false(check());
-    assert_string_equal(sidecar.report.other_cluster_warning, "");
+    assert_string_equal(sidecar.report.other_cluster_warning->text, "");
 }
 
 static void names_are_scanned_and_unrelated_clusters_ignored(void **state)

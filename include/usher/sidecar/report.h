@@ -10,14 +10,15 @@
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/sidecar/promote_decision.h"
+#include "usher/util/message.h"
 
 struct snapshots_report {
     const struct taken_snapshot *last; /* the newest known successful snapshot; NULL or zeroed = none */
     bool is_taking;                    /* this sidecar is taking a snapshot */
     bool is_late;                      /* the last snapshot is older than twice the interval */
     uint64_t taken_count, failed_count;
-    int64_t failed_at_ms; /* time of our last failure */
-    const char *failure;  /* its message, until a snapshot succeeds; "" or NULL = none */
+    int64_t failed_at_ms;          /* time of our last failure */
+    const struct message *failure; /* its message, until a snapshot succeeds; empty or NULL = none */
 };
 
 struct report {
@@ -39,29 +40,29 @@ struct report {
 
     /* -- split_brain.c -- */
     struct other_cluster other_cluster;
-    const char *other_cluster_warning; /* "" or NULL = none */
+    const struct message *other_cluster_warning; /* empty or NULL = none */
 
     struct archive_usage archives; /* archives.c */
 
     /* -- alarms.c and inherited_alarms.c -- */
     struct alarm_list alarms;
-    const char *no_space_alarm, *corrupt_alarm; /* a warning while one is active, else "" or NULL */
-    bool may_have_inherited_alarms;             /* our member bootstrapped the cluster, and must not report ready yet */
+    const struct message *no_space_alarm, *corrupt_alarm; /* a warning while one is active, else empty or NULL */
+    bool may_have_inherited_alarms; /* our member bootstrapped the cluster, and must not report ready yet */
 
     /* -- auth.c -- */
-    enum tri auth_is_enabled; /* checked only with --user */
-    const char *auth_warning; /* "" or NULL = none */
+    enum tri auth_is_enabled;           /* checked only with --user */
+    const struct message *auth_warning; /* empty or NULL = none */
 
     /* -- certificates.c -- */
-    int64_t certificate_until_s;     /* earliest known expiry, in Unix seconds; 0 = unknown */
-    const char *certificate_warning; /* a warning once a certificate is due for renewal, else "" or NULL */
+    int64_t certificate_until_s;               /* earliest known expiry, in Unix seconds; 0 = unknown */
+    const struct message *certificate_warning; /* a warning once a certificate is due for renewal, else empty or NULL */
 
     struct snapshots_report snapshots; /* snapshot.c */
     const struct last_data *last_data; /* last_data.c; NULL or zeroed unless the quorum has been lost for a while */
 
-    /* -- defrag_schedule.c and quota.c: a warning while the condition lasts, else "" or NULL -- */
-    const char *database_is_full; /* why NOSPACE stays active; only on the leader, with --shrink-at */
-    const char *quota_is_near;    /* for the local member */
+    /* -- defrag_schedule.c and quota.c: a warning while the condition lasts, else empty or NULL -- */
+    const struct message *database_is_full; /* why NOSPACE stays active; only on the leader, with --shrink-at */
+    const struct message *quota_is_near;    /* for the local member */
 
     const char *restore_advice; /* restore.c: during an outage, the best source and its command; else "" or NULL */
 

@@ -20,7 +20,7 @@ struct leave_channel {
 struct reported_decision {
     enum reason reason;
     char action[64];
-    char text[2048];
+    struct message message;
 };
 
 /* State that is kept between polls (agent/sidecar/poll.c). */

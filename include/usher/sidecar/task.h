@@ -11,6 +11,7 @@
 
 #include "usher/sidecar/iteration.h"
 #include "usher/sidecar/report.h"
+#include "usher/util/log.h"
 
 struct sidecar_task {
     void (*run_iteration)(void *memory, const struct iteration *iteration);
@@ -25,10 +26,16 @@ extern const struct sidecar_task task_archives, task_inherited_alarms, task_alar
     task_missed_publish;
 
 /* -- available to all tasks (agent/sidecar/iteration.c) -- */
-/* Records a decision for /status, and logs it at INFO level if it is new. An empty `text` selects the reason's default
- * message. iteration_note() only records a decision that was already logged. */
-void iteration_report(const struct iteration *iteration, const char *action, enum reason reason, const char *text);
-void iteration_note(const struct iteration *iteration, const char *action, enum reason reason, const char *text);
+/* Sets the last decision, for /status. If `message` is NULL or empty, the reason's sentence is used. */
+void iteration_note(const struct iteration *iteration, const char *action, enum reason reason,
+                    const struct message *message);
+/* Like iteration_note(), and logs the decision if its action or reason has changed. */
+void iteration_report(const struct iteration *iteration, const char *action, enum reason reason,
+                      const struct message *message);
+/* Logs "ACTION: MESSAGE". */
+void log_action(enum log_level level, const char *action, enum reason reason, const struct message *message);
+/* Like message_set_reason(), but omits the next step if the remedy is "nothing". */
+void describe_reason(struct message *message, enum reason reason);
 /* Requests the next iteration in `again_in_ms`. The earliest request wins; the default is one second. */
 void iteration_again_in(const struct iteration *iteration, int64_t again_in_ms);
 /* Runs the calling task again at `at_ms` without a new poll. One second after the poll, a full iteration runs instead.
@@ -55,10 +62,10 @@ void iteration_update_record_at(const struct iteration *iteration, int64_t at_ms
 void iteration_defer_record_read(const struct iteration *iteration, int64_t at_ms);
 
 /* -- for the leave task only: responses to the pending request (iteration->asked) -- */
-void iteration_send_progress(const struct iteration *iteration, const char *text);
+void iteration_send_progress(const struct iteration *iteration, const struct message *message);
 /* Answers all waiting callers. With `is_final` (the member has left), later callers get the same result. */
 void iteration_answer_leave(const struct iteration *iteration, enum usher_exit exit, enum reason reason,
-                            const char *text, bool is_final);
+                            const struct message *message, bool is_final);
 /* Sets the time limit for a leave, and for the sidecar's exit after a stop signal. */
 void iteration_limit_leave(const struct iteration *iteration, int64_t limit_ms);
 

@@ -39,6 +39,8 @@ enum message_place {
 void message_set(struct message *message, const char *format, ...) USHER_PRINTF(2, 3);
 /* Replaces the message by a reason's sentence, with its remedy as the next step. */
 void message_set_reason(struct message *message, enum reason reason);
+/* Empties the message. */
+void message_clear(struct message *message);
 
 /* Each of these extends one part. They can be called repeatedly and in any order, and empty text adds no part. */
 void message_prepend(struct message *message, const char *format, ...) USHER_PRINTF(2, 3); /* to the headline */
