@@ -8,7 +8,7 @@
 
 enum { MEASURE_EVERY_MS = 10 * 1000, CALL_MS = 500, ASKED_MAX = ALARMS_MAX + 1, NAMES_BYTES = 200 };
 
-struct memory {
+struct alarms_memory {
     struct alarm_list list; /* as our etcd last reported them */
     int64_t measure_at_ms;
     enum reason no_space; /* the reason last logged for NOSPACE; UNKNOWN = no such alarm */
@@ -86,7 +86,7 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
     return is_below;
 }
 
-static void describe_no_space(struct memory *memory, const struct iteration *iteration)
+static void describe_no_space(struct alarms_memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     char names[NAMES_BYTES];
@@ -110,7 +110,7 @@ static void describe_no_space(struct memory *memory, const struct iteration *ite
 }
 
 /* poll.c logs this alarm, because readiness depends on it. */
-static void describe_corrupt(struct memory *memory, const struct iteration *iteration)
+static void describe_corrupt(struct alarms_memory *memory, const struct iteration *iteration)
 {
     char names[NAMES_BYTES];
     bool all_have_left = name_members(iteration, &memory->list, ALARM_CORRUPT, names);
@@ -124,9 +124,9 @@ static void describe_corrupt(struct memory *memory, const struct iteration *iter
                                : reason_remedy(REASON_UNREADY_CORRUPT));
 }
 
-static void run_iteration(void *own, const struct iteration *iteration)
+static void run_alarms(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct alarms_memory *memory = own;
     struct alarm_list list = alarm_list_of(&iteration->usher->view.endpoints[0]);
 
     if (!iteration->own.answered || !list.is_known)
@@ -136,13 +136,74 @@ static void run_iteration(void *own, const struct iteration *iteration)
     describe_no_space(memory, iteration);
 }
 
-static void report(const void *own, struct report *out)
+static void report_alarms(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct alarms_memory *memory = own;
 
     out->alarms = memory->list;
     out->no_space_alarm = &memory->no_space_warning;
     out->corrupt_alarm = &memory->corrupt_warning;
 }
 
-const struct sidecar_task task_alarms = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_alarms = {run_alarms, report_alarms, sizeof(struct alarms_memory)};
+
+/* --- the warning before NOSPACE --- */
+/* Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
+ * applies to the file size, including free pages. */
+
+enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
+
+#define MB(bytes) ((double)(bytes) / 1e6)
+
+struct quota_memory {
+    int64_t quota_bytes; /* 0 = unknown */
+    int64_t ask_at_ms;
+    struct message warning;
+};
+
+static void read_quota(struct quota_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    const char *address = iteration->usher->settings->local_endpoint;
+    struct member_settings how = {0};
+
+    world->etcd.read_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    memory->quota_bytes = how.quota_bytes;
+    memory->ask_at_ms = now_ms + ASK_EVERY_MS;
+}
+
+static void run_quota(void *own, const struct iteration *iteration)
+{
+    struct quota_memory *memory = own;
+    const struct usher *usher = iteration->usher;
+    const struct endpoint_view *endpoint = &usher->view.endpoints[0];
+    int64_t now_ms = iteration_now_ms(iteration);
+    bool was_near = memory->warning.text[0] != '\0';
+
+    if (!iteration->own.answered)
+        memory->ask_at_ms = 0; /* etcd may restart with another quota */
+    if (!iteration->own.answered)
+        return;
+    /* Also read the quota right before warning: etcd may have restarted with a larger one. */
+    if (now_ms >= memory->ask_at_ms ||
+        (!was_near && quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
+        read_quota(memory, iteration, now_ms);
+    if (!quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes,
+                             was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
+        message_clear(&memory->warning);
+        return;
+    }
+    message_set_reason(&memory->warning, REASON_ROOM_NEAR_QUOTA);
+    message_seen(&memory->warning, "%.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB",
+                 MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(memory->quota_bytes));
+    if (!was_near)
+        usher_warn(usher, REASON_ROOM_NEAR_QUOTA, "DatabaseNearQuota", memory->warning.text);
+}
+
+static void report_quota(const void *own, struct report *out)
+{
+    const struct quota_memory *memory = own;
+    out->quota_is_near = &memory->warning;
+}
+
+const struct sidecar_task task_quota = {run_quota, report_quota, sizeof(struct quota_memory)};

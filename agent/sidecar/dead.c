@@ -1,12 +1,45 @@
-#include "dead.h"
-
+/* Removal of dead members, shared by two tasks that each supply a `struct dead_kind`. It checks the members
+ * periodically, reads the peer metrics once a removal is due, and checks everything again right before the removal. */
+#include <stdio.h>
 #include <string.h>
 
+#include "usher/core/sidecar/dead_member.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/apply.h"
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
+#include "usher/sidecar/iteration.h"
 #include "usher/sidecar/task.h"
+
+struct dead_removal { /* part of the task's state */
+    struct dead_watch watch;
+    struct connectivity_watch gauge;
+    bool is_due; /* the peer metrics are being read, and polls query all members */
+    int64_t again_at_ms;
+    enum reason reported;
+    char name[NAME_BYTES];  /* of the target, for messages; set by the check */
+    struct member_id asked; /* a removal with an unknown outcome; it succeeded if the member leaves the list */
+    char asked_name[NAME_BYTES];
+};
+
+struct dead_kind {
+    void *memory; /* the task's state, passed to the callbacks */
+    /* Returns whether the task applies now. Uses only known facts, and makes no request. */
+    bool (*is_applicable)(const struct iteration *iteration);
+    bool needs_record; /* the set record is read again right before a removal, which a failure postpones */
+    /* Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
+     * checks the health of all members. */
+    struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity gauge,
+                                  struct member_id *out_target);
+    const char *why, *event; /* `why` follows "member X was removed: " */
+    enum reason remove;
+    int64_t after_ms;
+    bool is_urgent; /* a join is waiting, so check at the shortest interval */
+    /* etcd can leak the gauge that shows a member as connected (connectivity_watch.h). If set, a second read overrides
+     * the gauge when the leader has received no traffic from the member. Leave it unset if only the link between the
+     * two may be broken. */
+    bool trusts_traffic_counter;
+};
 
 enum {
     STATUS_MS = 1000,
@@ -16,7 +49,10 @@ enum {
     PEER_METRICS_MS = 10 * 1000
 };
 
-bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX])
+/* Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
+ * that may belong to our set (member_owner.h). A member that never started has no client URL, and counts as down.
+ * Returns true if any member is down. */
+static bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX])
 {
     const struct stateful_set_facts set = stateful_set_named(iteration->usher->settings->pod_name);
     const struct member_owners book = {
@@ -122,7 +158,8 @@ static int64_t round_ms(int64_t after_ms)
     return part_ms < ROUND_LEAST_MS ? ROUND_LEAST_MS : part_ms > ROUND_MOST_MS ? ROUND_MOST_MS : part_ms;
 }
 
-void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
+/* Runs one iteration of the task. */
+static void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     struct dead_decision decision;
@@ -147,3 +184,209 @@ void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const 
     log_decision(removal, decision.reason);
     set_due(removal, iteration, decision.action == DEAD_READ_PEER_METRICS);
 }
+
+/* --- after a scale-down --- */
+/* Runs on voters, and removes ghosts: members of our set that were scaled down without leaving. The members are asked
+ * for their status a few times per --ghost-after. While all of them respond, the Kubernetes API is not called. */
+
+enum { API_MS = 1000 };
+
+struct ghost_memory {
+    struct dead_removal removal;
+    bool is_suspect;           /* there is no proof that it belongs to our set */
+    struct member_id reported; /* the suspect that was already reported */
+};
+
+static bool ghost_applies(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+
+    return usher->world->has_kubernetes && iteration->own.answered && iteration_is_serving_voter(iteration) &&
+           !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
+           usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
+           cluster_id_equals(usher->view.cluster, iteration->cluster);
+}
+
+/* Reads our pod, its StatefulSet, and the scaled-down pod. A failed read proves nothing. */
+static struct member_id ask_api(struct ghost_memory *memory, const struct iteration *iteration,
+                                struct ghost_facts *facts)
+{
+    const struct world *world = iteration->usher->world;
+    struct usher_error err = {0};
+    struct pod_facts pod = {0};
+    int64_t ordinal;
+    struct member_id target;
+
+    world->kube.read_pod(world->self, NULL, deadline_in_ms(API_MS), &facts->own_pod, &err);
+    if (facts->own_pod.answer == API_FOUND && facts->own_pod.set_name[0] != '\0')
+        world->kube.read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
+    if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot check for scaled-down members in the Kubernetes API");
+        return memory->removal.watch.target; /* unknown: the timer keeps running for a while, without action */
+    }
+    target = ghost_choose(facts, &ordinal);
+    memory->is_suspect = !member_id_is_known(target);
+    if (memory->is_suspect)
+        target = ghost_suspect(facts, &ordinal);
+    if (!member_id_is_known(target))
+        return target;
+    snprintf(memory->removal.name, sizeof memory->removal.name, "%.*s-%lld", NAME_BYTES - 24, facts->set.name,
+             (long long)ordinal);
+    world->kube.read_pod(world->self, memory->removal.name, deadline_in_ms(API_MS), &pod, &err);
+    facts->pod = pod.answer;
+    return target;
+}
+
+/* Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's
+ * pod. */
+static struct dead_decision warn_suspect(struct ghost_memory *memory, const struct iteration *iteration,
+                                         struct member_id target)
+{
+    char hex[ID_TEXT_BYTES];
+    struct message message;
+
+    id_to_hex(target.value, hex);
+    message_set(&message,
+                "member %s is down, and is not removed automatically because it may belong to another StatefulSet",
+                hex);
+    message_seen(&message, "it is named like the scaled-down pod %.200s, but the set record does not have its ID",
+                 memory->removal.name);
+    message_next(&message,
+                 "keep it if another site has a pod of that name, as in a migration. Otherwise run "
+                 "`etcd-usher remove-member %s`",
+                 hex);
+    log_message(LOG_LEVEL_WARN, NULL, &message);
+    usher_event(iteration->usher, true, "GhostUnproven", message.text);
+    memory->reported = target;
+    return dead_forget(&memory->removal.watch);
+}
+
+static struct dead_decision check_ghost(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
+                                        struct member_id *out_target)
+{
+    struct ghost_memory *memory = own;
+    struct usher *usher = iteration->usher;
+    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
+                                .record = &usher->record,
+                                .peer_urls = &usher->settings->join.peer_urls,
+                                .ours = iteration->id,
+                                .our_uid = usher->settings->pod_uid};
+    struct dead_decision decision;
+
+    *out_target =
+        dead_find_down(iteration, true, facts.is_down) ? ask_api(memory, iteration, &facts) : (struct member_id){0};
+    if (!member_id_is_known(*out_target))
+        memory->reported = (struct member_id){0};
+    if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
+        return dead_forget(&memory->removal.watch);
+    if (gauge == CONNECTIVITY_DISCONNECTED)
+        observe_health(usher, &facts.dead.health);
+    decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
+    if (!memory->is_suspect)
+        return decision;
+    if (decision.action == DEAD_REMOVE)
+        return warn_suspect(memory, iteration, *out_target);
+    decision.reason = REASON_UNKNOWN; /* the reason would announce a removal */
+    return decision;
+}
+
+static void run_ghost(void *own, const struct iteration *iteration)
+{
+    struct ghost_memory *memory = own;
+    const struct dead_kind kind = {
+        .memory = memory,
+        .is_applicable = ghost_applies,
+        .needs_record = true,
+        .check = check_ghost,
+        .why = "it was scaled down, and its pod no longer exists",
+        .event = "GhostRemoved",
+        .remove = REASON_GHOST_REMOVE,
+        .after_ms = iteration->usher->settings->ghost_after_ms,
+        .is_urgent =
+            member_id_is_known(iteration->usher->other_learner.id) && !iteration->usher->other_learner.is_started,
+        .trusts_traffic_counter = true, /* its pod is gone */
+    };
+
+    dead_run(&memory->removal, &kind, iteration);
+}
+
+const struct sidecar_task task_ghost = {run_ghost, NULL, sizeof(struct ghost_memory)};
+
+/* --- automatic removal --- */
+/* The janitor (--janitor-after): the leader's sidecar removes any dead member. It requests every member's status a few
+ * times in that period, and never calls the Kubernetes API. */
+
+struct janitor_memory {
+    struct dead_removal removal;
+    struct traffic_counters ear; /* peer traffic counters from the last check */
+};
+
+static bool janitor_applies(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+
+    return usher->settings->janitor_after_ms > 0 && iteration->own.answered && iteration_is_serving_voter(iteration) &&
+           iteration_is_leader(iteration) && !iteration->is_stopping &&
+           !iteration->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, iteration->cluster);
+}
+
+/* An unresponsive member counts as down only if our etcd has also received no traffic from it since the last check. */
+static void check_peer_traffic(struct janitor_memory *memory, const struct iteration *iteration,
+                               bool is_down[MEMBERS_MAX])
+{
+    const struct world *world = iteration->usher->world;
+    const char *own = iteration->usher->settings->local_endpoint;
+    const struct member_list *list = &iteration->usher->view.list;
+    struct traffic_counters before = memory->ear;
+
+    memory->ear = (struct traffic_counters){.raft_term = iteration->own.raft_term};
+    for (size_t i = 0; i < list->count; i++) {
+        struct member_id id = list->members[i].id;
+        struct peer_metrics reading = {0};
+        if (!is_down[i])
+            continue;
+        world->etcd.read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+        is_down[i] = peer_metrics_had_no_traffic(&before, iteration->own.raft_term, id, &reading);
+        peer_metrics_store(&memory->ear, id, &reading);
+    }
+}
+
+static struct dead_decision check_janitor(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
+                                          struct member_id *out_target)
+{
+    struct janitor_memory *memory = own;
+    struct usher *usher = iteration->usher;
+    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
+                                  .ours = iteration->id,
+                                  .leader = iteration->own.leader,
+                                  .min_voters = usher->settings->min_voters};
+    const struct member *member;
+
+    dead_find_down(iteration, false, facts.is_down);
+    check_peer_traffic(memory, iteration, facts.is_down);
+    *out_target = janitor_choose(&memory->removal.watch, &facts);
+    member = member_list_find(&usher->view.list, *out_target);
+    snprintf(memory->removal.name, NAME_BYTES, "%s",
+             member == NULL || member->name[0] == '\0' ? "no name" : member->name);
+    if (gauge == CONNECTIVITY_DISCONNECTED)
+        observe_health(usher, &facts.dead.health);
+    return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
+}
+
+static void run_janitor(void *own, const struct iteration *iteration)
+{
+    struct janitor_memory *memory = own;
+    const struct dead_kind kind = {
+        .memory = memory,
+        .is_applicable = janitor_applies,
+        .check = check_janitor,
+        .why = "it was unreachable for longer than --janitor-after",
+        .event = "DeadMemberRemoved",
+        .remove = REASON_JANITOR_REMOVE,
+        .after_ms = iteration->usher->settings->janitor_after_ms,
+    };
+
+    dead_run(&memory->removal, &kind, iteration);
+}
+
+const struct sidecar_task task_janitor = {run_janitor, NULL, sizeof(struct janitor_memory)};

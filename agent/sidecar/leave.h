@@ -1,4 +1,4 @@
-/* The state of the leave task, shared by leave.c, proof.c, dead_first.c, restart.c, other_pods.c and wait_text.c. */
+/* The state of the leave task, shared by leave.c, proof.c, restart.c and wait_text.c. */
 #ifndef AGENT_SIDECAR_LEAVE_H
 #define AGENT_SIDECAR_LEAVE_H
 
@@ -73,7 +73,7 @@ struct leaving {
 
     /* -- other members -- */
     bool termination_is_published;   /* /status reports that our pod is terminating */
-    struct connectivity_watch gauge; /* of the dead member that is removed first (dead_first.c) */
+    struct connectivity_watch gauge; /* of the dead member that is removed first */
     struct dead_pod dead;            /* its pod */
     struct restart_hold restart;     /* restart.c */
     int64_t record_again_at_ms;      /* when the set record may be read again */
@@ -96,11 +96,6 @@ enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iter
 bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
                              struct deadline deadline);
 
-/* dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
- * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again. */
-void leaving_remove_dead_first(struct leaving *leaving, const struct iteration *iteration,
-                               const struct leave_facts *facts);
-
 /* proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
  * means that our pod lacks the permissions. */
 bool leaving_is_forbidden(const struct leaving *leaving);
@@ -109,18 +104,11 @@ bool leaving_is_forbidden(const struct leaving *leaving);
  * lose the quorum. */
 bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
 
-/* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
+/* restart.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
  */
 bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
-/* other_pods.c: continues the round, if one is due. True: it was completed just now, or there is nothing to read. */
-bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct iteration *iteration,
-                     const struct leave_facts *facts);
-
-/* other_pods.c: fills `facts->others` and `facts->others_end_for_ms`. Needs `facts->health`. */
-void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts);
-
-/* other_pods.c: NULL if nothing is known about this member's pod. */
+/* restart.c: NULL if nothing is known about this member's pod. */
 const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member);
 
 /* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its

@@ -3,8 +3,7 @@
  * start of etcd, and none afterwards. */
 #include <string.h>
 
-#include "progress.h"
-#include "reached.h"
+#include "member_poll.h"
 #include "usher/disk/data_dir.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"

@@ -26,8 +26,8 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build" / os.environ.get("FLAVOUR", "release")
 # The decisions, and what gathers their facts.
 WHERE = ["agent/core/*/*.c", "agent/join/observe*.c", "agent/join/connectivity_watch.c", "agent/join/wait_details.c", "agent/join/apply_record.c",
-         "agent/sidecar/poll.c", "agent/sidecar/dead*.c", "agent/sidecar/ghost.c", "agent/sidecar/peers.c", "agent/sidecar/proof.c",
-         "agent/sidecar/reached.c", "agent/sidecar/member_state.c", "agent/sidecar/voters.c"]
+         "agent/sidecar/poll.c", "agent/sidecar/dead.c", "agent/sidecar/peers.c", "agent/sidecar/proof.c",
+         "agent/sidecar/member_poll.c", "agent/sidecar/iteration.c", "agent/sidecar/voters.c"]
 SAFE_SHARE = 0.65  # of 20; where 85 of 100 are caught, chance alone leads below it once in 170 draws, and where 95 are, as in the last large one, once in 350,000
 CPU_SECONDS = {"unit": 20, "wire": 20, "model": 120, "sim": 240}  # many times what they need: who takes longer does not end
 WALL_SECONDS = 600

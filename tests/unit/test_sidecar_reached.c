@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/sidecar/reached.h"
+#include "../../agent/sidecar/member_poll.h"
 #include "fake_world.h"
 #include "scratch.h"
 

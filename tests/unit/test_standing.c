@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "usher/sidecar/member_state.h"
+#include "usher/sidecar/iteration.h"
 
 /* One letter for each field that is set, in the struct's order. */
 static const char *letters(const struct member_state *standing)

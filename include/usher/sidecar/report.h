@@ -60,7 +60,7 @@ struct report {
     struct snapshots_report snapshots; /* snapshot.c */
     const struct last_data *last_data; /* last_data.c; NULL or zeroed unless the quorum has been lost for a while */
 
-    /* -- defrag_schedule.c and quota.c: a warning while the condition lasts, else empty or NULL -- */
+    /* -- defrag_schedule.c and alarms.c: a warning while the condition lasts, else empty or NULL -- */
     const struct message *database_is_full; /* why NOSPACE stays active; only on the leader, with --shrink-at */
     const struct message *quota_is_near;    /* for the local member */
 

@@ -1,21 +1,23 @@
-/* Runs on voters, and promotes an orphan: a learner of our set that its own agent does not promote. Sends no requests
- * to etcd while there is no such learner. */
-#include "progress.h"
-#include "reached.h"
+/* The tasks that watch another pod's learner. */
+#include "member_poll.h"
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
+/* --- an unpromoted learner --- */
+/* Runs on voters, and promotes an orphan: a learner of our set that its own agent does not promote. Sends no requests
+ * to etcd while there is no such learner. */
+
 enum { UNRECORDED_MS = 5000 };
 
-struct memory {
+struct orphan_memory {
     struct orphan_watch watch;
     struct leader_watch leader;
     struct reached reached;
 };
 
-static void promote(const struct memory *memory, const struct iteration *iteration, struct member_id orphan)
+static void promote(const struct orphan_memory *memory, const struct iteration *iteration, struct member_id orphan)
 {
     struct usher *usher = iteration->usher;
     struct etcd_answer answer;
@@ -49,9 +51,9 @@ static void reread_record(const struct iteration *iteration)
     iteration_update_record_at(iteration, now_ms); /* that is, in the next iteration */
 }
 
-static void run_iteration(void *own, const struct iteration *iteration)
+static void run_orphan(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct orphan_memory *memory = own;
     struct usher *usher = iteration->usher;
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
     struct promote_decision decision;
@@ -82,4 +84,40 @@ static void run_iteration(void *own, const struct iteration *iteration)
         promote(memory, iteration, orphan);
 }
 
-const struct sidecar_task task_orphan = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_orphan = {run_orphan, NULL, sizeof(struct orphan_memory)};
+
+/* --- a learner that never started --- */
+/* Warns about a learner that was added but never started, because it blocks the next join. Every voter's sidecar logs
+ * the warning, since any of the others may be down. Only the leader's sidecar emits the event. */
+
+struct blocker_memory {
+    struct member_id reported; /* the learner that was reported */
+};
+
+static void run_blocker(void *own, const struct iteration *iteration)
+{
+    struct blocker_memory *memory = own;
+    struct usher *usher = iteration->usher;
+    const struct learner_watch *watch = &usher->other_learner;
+    char text[LEARNER_TEXT_BYTES], hex[ID_TEXT_BYTES];
+    struct message message;
+
+    if (!member_id_is_known(watch->id) || watch->is_started) {
+        memory->reported = (struct member_id){0};
+        return;
+    }
+    if (member_id_equals(memory->reported, watch->id) || iteration->membership != MEMBERSHIP_VOTER ||
+        iteration_now_ms(iteration) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
+        return;
+    memory->reported = watch->id;
+    usher_describe_learner(usher, text, sizeof text);
+    id_to_hex(watch->id.value, hex);
+    message_set(&message, "a learner that never started blocks new members from joining");
+    message_seen(&message, "%s", text);
+    message_next(&message, "start its pod, or remove it with `etcd-usher remove-member %s`", hex);
+    log_message(LOG_LEVEL_WARN, NULL, &message);
+    if (iteration_is_leader(iteration))
+        usher_event(usher, true, "LearnerBlocks", message.text);
+}
+
+const struct sidecar_task task_blocker = {run_blocker, NULL, sizeof(struct blocker_memory)};
