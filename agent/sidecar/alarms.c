@@ -72,17 +72,17 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
     const char *addresses[ASKED_MAX];
     size_t count = choose_addresses(iteration, list, addresses);
     struct etcd_status statuses[ASKED_MAX];
-    struct member_settings *how = calloc(ASKED_MAX, sizeof *how);
-    bool known[ASKED_MAX] = {false}, is_below = how != NULL && count > 0 && iteration_is_listed(iteration);
+    struct member_settings *flags = calloc(ASKED_MAX, sizeof *flags);
+    bool known[ASKED_MAX] = {false}, is_below = flags != NULL && count > 0 && iteration_is_listed(iteration);
 
     if (is_below) {
         world->etcd.read_statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
-        world->etcd.read_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
+        world->etcd.read_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), flags);
     }
     for (size_t i = 0; i < count && is_below; i++)
-        is_below = known[i] && statuses[i].db_size_bytes > 0 && how[i].quota_bytes > 0 &&
-                   !quota_usage_reaches(statuses[i].db_size_bytes, how[i].quota_bytes, NEARLY_FULL_PERCENT);
-    free(how);
+        is_below = known[i] && statuses[i].db_size_bytes > 0 && flags[i].quota_bytes > 0 &&
+                   !quota_usage_reaches(statuses[i].db_size_bytes, flags[i].quota_bytes, NEARLY_FULL_PERCENT);
+    free(flags);
     return is_below;
 }
 
@@ -165,10 +165,10 @@ static void read_quota(struct quota_memory *memory, const struct iteration *iter
 {
     const struct world *world = iteration->usher->world;
     const char *address = iteration->usher->settings->local_endpoint;
-    struct member_settings how = {0};
+    struct member_settings flags = {0};
 
-    world->etcd.read_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
-    memory->quota_bytes = how.quota_bytes;
+    world->etcd.read_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &flags);
+    memory->quota_bytes = flags.quota_bytes;
     memory->ask_at_ms = now_ms + ASK_EVERY_MS;
 }
 

@@ -28,7 +28,7 @@ static bool is_down(struct memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
-                      !iteration->is_stopping && !iteration->standing.was_removed && !iteration->standing.has_left;
+                      !iteration->is_stopping && !iteration->state.was_removed && !iteration->state.has_left;
 
     if (iteration->own.answered) {
         exit_log_clear(iteration->usher->settings);

@@ -13,7 +13,7 @@
 
 struct dead_removal { /* part of the task's state */
     struct dead_watch watch;
-    struct connectivity_watch gauge;
+    struct connectivity_watch connectivity;
     bool is_due; /* the peer metrics are being read, and polls query all members */
     int64_t again_at_ms;
     enum reason reported;
@@ -29,7 +29,7 @@ struct dead_kind {
     bool needs_record; /* the set record is read again right before a removal, which a failure postpones */
     /* Runs one check, and sets *out_target to the member concerned (0 = none). With CONNECTIVITY_DISCONNECTED it also
      * checks the health of all members. */
-    struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity gauge,
+    struct dead_decision (*check)(void *memory, const struct iteration *iteration, enum peer_connectivity connectivity,
                                   struct member_id *out_target);
     const char *why, *event; /* `why` follows "member X was removed: " */
     enum reason remove;
@@ -55,7 +55,7 @@ enum {
 static bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX])
 {
     const struct stateful_set_facts set = stateful_set_named(iteration->usher->settings->pod_name);
-    const struct member_owners book = {
+    const struct member_owners owners = {
         .record = &iteration->usher->record, .set = &set, .peer_urls = &iteration->usher->settings->join.peer_urls};
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
@@ -64,8 +64,8 @@ static bool dead_find_down(const struct iteration *iteration, bool only_ours, bo
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        out_is_down[i] =
-            !member_id_equals(member->id, iteration->id) && (!only_ours || member_owner_may_be_our_set(&book, member));
+        out_is_down[i] = !member_id_equals(member->id, iteration->id) &&
+                         (!only_ours || member_owner_may_be_our_set(&owners, member));
     }
     ask_members(usher->world, &usher->view, out_is_down, deadline_in_ms(STATUS_MS), &answers);
     for (size_t i = 0; i < list->count; i++) {
@@ -130,22 +130,23 @@ static void read_peer_metrics(struct dead_removal *removal, const struct dead_ki
 {
     struct usher *usher = iteration->usher;
     struct member_id asked = removal->watch.target, target = asked; /* the metrics are only about `asked` */
-    bool is_second = peer_connectivity_is_second(&removal->gauge, asked, now_ms);
-    enum peer_connectivity gauge = connectivity_watch_read(&removal->gauge, usher->world, &usher->view, asked,
-                                                           deadline_in_ms(PEER_METRICS_READ_MS));
+    bool is_second = peer_connectivity_is_second(&removal->connectivity, asked, now_ms);
+    enum peer_connectivity connectivity = connectivity_watch_read(&removal->connectivity, usher->world, &usher->view,
+                                                                  asked, deadline_in_ms(PEER_METRICS_READ_MS));
     struct dead_decision decision;
 
-    if (gauge == CONNECTIVITY_CONNECTED && !is_second && kind->trusts_traffic_counter)
-        gauge = CONNECTIVITY_UNKNOWN;
-    set_due(removal, iteration, gauge == CONNECTIVITY_UNKNOWN && now_ms - removal->watch.seen_ms < PEER_METRICS_MS);
-    if (gauge == CONNECTIVITY_CONNECTED)
+    if (connectivity == CONNECTIVITY_CONNECTED && !is_second && kind->trusts_traffic_counter)
+        connectivity = CONNECTIVITY_UNKNOWN;
+    set_due(removal, iteration,
+            connectivity == CONNECTIVITY_UNKNOWN && now_ms - removal->watch.seen_ms < PEER_METRICS_MS);
+    if (connectivity == CONNECTIVITY_CONNECTED)
         removal->watch = (struct dead_watch){0};
-    if (gauge != CONNECTIVITY_DISCONNECTED)
+    if (connectivity != CONNECTIVITY_DISCONNECTED)
         return;
     iteration_poll_again(iteration); /* the quorum rule needs a fresh member list */
     if ((kind->needs_record && !iteration_read_record(iteration)) || !kind->is_applicable(iteration))
         return;
-    decision = kind->check(kind->memory, iteration, gauge, &target);
+    decision = kind->check(kind->memory, iteration, connectivity, &target);
     log_decision(removal, decision.reason);
     if (decision.action == DEAD_REMOVE && member_id_equals(target, asked))
         remove_dead(removal, kind, iteration, target);
@@ -202,7 +203,7 @@ static bool ghost_applies(const struct iteration *iteration)
     const struct usher *usher = iteration->usher;
 
     return usher->world->has_kubernetes && iteration->own.answered && iteration_is_serving_voter(iteration) &&
-           !iteration->is_stopping && !iteration->standing.other_cluster_is_recorded &&
+           !iteration->is_stopping && !iteration->state.other_cluster_is_recorded &&
            usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
            cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
@@ -261,16 +262,17 @@ static struct dead_decision warn_suspect(struct ghost_memory *memory, const stru
     return dead_forget(&memory->removal.watch);
 }
 
-static struct dead_decision check_ghost(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
-                                        struct member_id *out_target)
+static struct dead_decision check_ghost(void *own, const struct iteration *iteration,
+                                        enum peer_connectivity connectivity, struct member_id *out_target)
 {
     struct ghost_memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
-                                .record = &usher->record,
-                                .peer_urls = &usher->settings->join.peer_urls,
-                                .ours = iteration->id,
-                                .our_uid = usher->settings->pod_uid};
+    struct ghost_facts facts = {
+        .dead = {.view = &usher->view, .connectivity = connectivity, .now_ms = iteration_now_ms(iteration)},
+        .record = &usher->record,
+        .peer_urls = &usher->settings->join.peer_urls,
+        .ours = iteration->id,
+        .our_uid = usher->settings->pod_uid};
     struct dead_decision decision;
 
     *out_target =
@@ -279,7 +281,7 @@ static struct dead_decision check_ghost(void *own, const struct iteration *itera
         memory->reported = (struct member_id){0};
     if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
         return dead_forget(&memory->removal.watch);
-    if (gauge == CONNECTIVITY_DISCONNECTED)
+    if (connectivity == CONNECTIVITY_DISCONNECTED)
         observe_health(usher, &facts.dead.health);
     decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
     if (!memory->is_suspect)
@@ -318,7 +320,7 @@ const struct sidecar_task task_ghost = {run_ghost, NULL, sizeof(struct ghost_mem
 
 struct janitor_memory {
     struct dead_removal removal;
-    struct traffic_counters ear; /* peer traffic counters from the last check */
+    struct traffic_counters traffic; /* peer traffic counters from the last check */
 };
 
 static bool janitor_applies(const struct iteration *iteration)
@@ -326,8 +328,8 @@ static bool janitor_applies(const struct iteration *iteration)
     const struct usher *usher = iteration->usher;
 
     return usher->settings->janitor_after_ms > 0 && iteration->own.answered && iteration_is_serving_voter(iteration) &&
-           iteration_is_leader(iteration) && !iteration->is_stopping &&
-           !iteration->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, iteration->cluster);
+           iteration_is_leader(iteration) && !iteration->is_stopping && !iteration->state.other_cluster_is_recorded &&
+           cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
 /* An unresponsive member counts as down only if our etcd has also received no traffic from it since the last check. */
@@ -337,9 +339,9 @@ static void check_peer_traffic(struct janitor_memory *memory, const struct itera
     const struct world *world = iteration->usher->world;
     const char *own = iteration->usher->settings->local_endpoint;
     const struct member_list *list = &iteration->usher->view.list;
-    struct traffic_counters before = memory->ear;
+    struct traffic_counters before = memory->traffic;
 
-    memory->ear = (struct traffic_counters){.raft_term = iteration->own.raft_term};
+    memory->traffic = (struct traffic_counters){.raft_term = iteration->own.raft_term};
     for (size_t i = 0; i < list->count; i++) {
         struct member_id id = list->members[i].id;
         struct peer_metrics reading = {0};
@@ -347,19 +349,20 @@ static void check_peer_traffic(struct janitor_memory *memory, const struct itera
             continue;
         world->etcd.read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
         is_down[i] = peer_metrics_had_no_traffic(&before, iteration->own.raft_term, id, &reading);
-        peer_metrics_store(&memory->ear, id, &reading);
+        peer_metrics_store(&memory->traffic, id, &reading);
     }
 }
 
-static struct dead_decision check_janitor(void *own, const struct iteration *iteration, enum peer_connectivity gauge,
-                                          struct member_id *out_target)
+static struct dead_decision check_janitor(void *own, const struct iteration *iteration,
+                                          enum peer_connectivity connectivity, struct member_id *out_target)
 {
     struct janitor_memory *memory = own;
     struct usher *usher = iteration->usher;
-    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = iteration_now_ms(iteration)},
-                                  .ours = iteration->id,
-                                  .leader = iteration->own.leader,
-                                  .min_voters = usher->settings->min_voters};
+    struct janitor_facts facts = {
+        .dead = {.view = &usher->view, .connectivity = connectivity, .now_ms = iteration_now_ms(iteration)},
+        .ours = iteration->id,
+        .leader = iteration->own.leader,
+        .min_voters = usher->settings->min_voters};
     const struct member *member;
 
     dead_find_down(iteration, false, facts.is_down);
@@ -368,7 +371,7 @@ static struct dead_decision check_janitor(void *own, const struct iteration *ite
     member = member_list_find(&usher->view.list, *out_target);
     snprintf(memory->removal.name, NAME_BYTES, "%s",
              member == NULL || member->name[0] == '\0' ? "no name" : member->name);
-    if (gauge == CONNECTIVITY_DISCONNECTED)
+    if (connectivity == CONNECTIVITY_DISCONNECTED)
         observe_health(usher, &facts.dead.health);
     return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
 }

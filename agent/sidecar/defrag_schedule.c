@@ -46,7 +46,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
 {
     const struct member_list *list = &usher->view.list;
     const char *addresses[MEMBERS_MAX];
-    struct member_settings *how = calloc(list->count + 1, sizeof *how);
+    struct member_settings *flags = calloc(list->count + 1, sizeof *flags);
     bool never_compacts = false;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -54,17 +54,17 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
         if (addresses[i] == NULL)
             addresses[i] = usher->settings->local_endpoint; /* it is unavailable, so its quota is ignored */
     }
-    if (how == NULL) {
-        free(how);
+    if (flags == NULL) {
+        free(flags);
         return false;
     }
-    usher->world->etcd.read_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), how);
+    usher->world->etcd.read_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), flags);
     for (size_t i = 0; i < list->count; i++) {
-        const char *retention = etcd_flags_value(&how[i].flags, FLAG_COMPACTION_RETENTION);
-        facts->quota_bytes[i] = how[i].quota_bytes > 0 ? how[i].quota_bytes : etcd_flags_quota(&how[i].flags);
+        const char *retention = etcd_flags_value(&flags[i].flags, FLAG_COMPACTION_RETENTION);
+        facts->quota_bytes[i] = flags[i].quota_bytes > 0 ? flags[i].quota_bytes : etcd_flags_quota(&flags[i].flags);
         never_compacts |= retention[0] == '0' && retention[1] == '\0';
     }
-    free(how);
+    free(flags);
     return never_compacts;
 }
 
@@ -138,14 +138,14 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
 static bool snapshot_is_in_progress(const struct usher *usher)
 {
     const struct world *world = usher->world;
-    struct reported_snapshot told[MEMBERS_MAX];
+    struct reported_snapshot reports[MEMBERS_MAX];
     bool is_read = false;
 
     if (usher->settings->snapshot_every_ms == 0)
         return false;
-    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reports);
     for (size_t i = 0; i < usher->view.list.count; i++)
-        is_read |= told[i].is_taking;
+        is_read |= reports[i].is_taking;
     return is_read;
 }
 
@@ -234,10 +234,10 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
 static int64_t read_quota(const struct usher *usher)
 {
     const char *address = usher->settings->local_endpoint;
-    struct member_settings how = {0};
+    struct member_settings flags = {0};
 
-    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
-    return how.quota_bytes;
+    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &flags);
+    return flags.quota_bytes;
 }
 
 static bool is_due_by_schedule(struct memory *memory, const struct iteration *iteration,

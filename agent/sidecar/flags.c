@@ -52,7 +52,7 @@ static void warn_differences(const struct iteration *iteration, const char *diff
 }
 
 /* Returns false if our etcd does not report its flags, so that nothing could be compared. */
-static bool ask_and_compare(const struct iteration *iteration, struct member_settings *how)
+static bool ask_and_compare(const struct iteration *iteration, struct member_settings *flags)
 {
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
@@ -66,11 +66,11 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
         names[count] = list->members[i].name;
         addresses[count++] = list->members[i].client_urls.url[0];
     }
-    usher->world->etcd.read_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), how);
-    if (how[0].quota_bytes == 0 && !how[0].flags.is_whole)
+    usher->world->etcd.read_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), flags);
+    if (flags[0].quota_bytes == 0 && !flags[0].flags.is_whole)
         return false;
     for (size_t i = 1; i < count && differences[0] == '\0'; i++)
-        compare(&how[0], &how[i], names[i], differences);
+        compare(&flags[0], &flags[i], names[i], differences);
     if (differences[0] != '\0')
         warn_differences(iteration, differences);
     return true;
@@ -79,17 +79,17 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    struct member_settings *how;
+    struct member_settings *flags;
 
     memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
     if (!memory->has_joined || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
         !iteration_is_listed(iteration) || !iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
     memory->tries++;
-    how = calloc(MEMBERS_MAX + 1, sizeof *how);
-    if (how != NULL && ask_and_compare(iteration, how))
+    flags = calloc(MEMBERS_MAX + 1, sizeof *flags);
+    if (flags != NULL && ask_and_compare(iteration, flags))
         memory->tries = TRIES;
-    free(how);
+    free(flags);
 }
 
 const struct sidecar_task task_flags = {run_iteration, NULL, sizeof(struct memory)};

@@ -44,7 +44,7 @@ void grace_begin_request(struct iteration *iteration, enum leave_asked how, int6
 int64_t grace_limit_ms(const struct iteration *iteration)
 {
     int64_t admin_ms = iteration->usher->settings->leave_timeout_ms;
-    bool is_admin = iteration->asked == LEAVE_ASKED_ADMIN && !iteration->standing.pod_is_terminating;
+    bool is_admin = iteration->asked == LEAVE_ASKED_ADMIN && !iteration->state.pod_is_terminating;
 
     return is_admin && admin_ms < iteration->leave_limit_ms ? admin_ms : iteration->leave_limit_ms;
 }
@@ -92,7 +92,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (pod.answer != API_FOUND || pod.grace_ms <= 0 || strcmp(pod.uid, usher->settings->pod_uid) != 0)
         return;
     memory->is_known = true;
-    if (!iteration->standing.pod_is_terminating)
+    if (!iteration->state.pod_is_terminating)
         iteration_limit_leave(iteration, grace_for_leaving_ms(pod.grace_ms));
 }
 

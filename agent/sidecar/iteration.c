@@ -96,7 +96,7 @@ void iteration_again_in(const struct iteration *iteration, int64_t again_in_ms)
 
 void iteration_rerun_task_at(const struct iteration *iteration, int64_t at_ms)
 {
-    iteration->sidecar->alone = iteration->sidecar->task_index;
+    iteration->sidecar->rerun_task = iteration->sidecar->task_index;
     iteration->sidecar->rerun_at_ms = at_ms;
 }
 
@@ -105,7 +105,7 @@ void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all)
     iteration->sidecar->polls_all[iteration->sidecar->task_index] = polls_all;
 }
 
-void iteration_poll_local_next(const struct iteration *iteration) { iteration->sidecar->look.local_is_enough = true; }
+void iteration_poll_local_next(const struct iteration *iteration) { iteration->sidecar->poll.local_is_enough = true; }
 
 void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }
 
@@ -115,9 +115,9 @@ struct cluster_facts iteration_poll_all(const struct iteration *iteration)
     struct cluster_facts cluster = {
         .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
 
-    iteration->sidecar->look.is_patient = true;
+    iteration->sidecar->poll.waits_for_all = true;
     sidecar_poll(iteration->sidecar);
-    iteration->sidecar->look.is_patient = false;
+    iteration->sidecar->poll.waits_for_all = false;
     cluster.leader = iteration->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
     return cluster;
@@ -125,7 +125,7 @@ struct cluster_facts iteration_poll_all(const struct iteration *iteration)
 
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change)
 {
-    member_state_change(&iteration->sidecar->iteration.standing, change);
+    member_state_change(&iteration->sidecar->iteration.state, change);
 }
 
 bool iteration_read_record(const struct iteration *iteration)
@@ -147,26 +147,26 @@ void iteration_update_record_at(const struct iteration *iteration, int64_t at_ms
 
 void iteration_defer_record_read(const struct iteration *iteration, int64_t at_ms)
 {
-    iteration->sidecar->look.seeds_again_at_ms = at_ms;
+    iteration->sidecar->poll.seeds_again_at_ms = at_ms;
 }
 
 void iteration_send_progress(const struct iteration *iteration, const struct message *message)
 {
-    const struct leave_channel *door = &iteration->sidecar->door;
+    const struct leave_channel *channel = &iteration->sidecar->channel;
     char line[CHANNEL_LINE_BYTES];
 
     message_copy_line(message, line, sizeof line);
-    door->say(door->self, line);
+    channel->say(channel->self, line);
 }
 
 void iteration_answer_leave(const struct iteration *iteration, enum usher_exit exit, enum reason reason,
                             const struct message *message, bool is_final)
 {
-    const struct leave_channel *door = &iteration->sidecar->door;
+    const struct leave_channel *channel = &iteration->sidecar->channel;
     char line[CHANNEL_LINE_BYTES];
 
     message_copy_line(message, line, sizeof line);
-    door->done(door->self, exit, reason, line, is_final);
+    channel->done(channel->self, exit, reason, line, is_final);
     iteration->sidecar->iteration.leaving_since_ms = -1;
 }
 
@@ -175,45 +175,45 @@ void iteration_limit_leave(const struct iteration *iteration, int64_t limit_ms)
     iteration->sidecar->iteration.leave_limit_ms = limit_ms;
 }
 
-void member_state_change(struct member_state *standing, enum member_state_change change)
+void member_state_change(struct member_state *state, enum member_state_change change)
 {
     switch (change) {
     case MEMBER_STATE_UNCHANGED:
         break;
     case MEMBER_STATE_REMOVAL_ASKED:
     case MEMBER_STATE_REMOVAL_OVER:
-        standing->removal_was_asked = change == MEMBER_STATE_REMOVAL_ASKED;
+        state->removal_was_asked = change == MEMBER_STATE_REMOVAL_ASKED;
         break;
     case MEMBER_STATE_LEFT:
     case MEMBER_STATE_REMOVED:
     case MEMBER_STATE_REMOVED_BEFORE:
-        standing->has_left = change == MEMBER_STATE_LEFT;
-        standing->was_removed = change != MEMBER_STATE_LEFT;
-        standing->rejoins = change == MEMBER_STATE_REMOVED_BEFORE;
+        state->has_left = change == MEMBER_STATE_LEFT;
+        state->was_removed = change != MEMBER_STATE_LEFT;
+        state->rejoins = change == MEMBER_STATE_REMOVED_BEFORE;
         break;
     case MEMBER_STATE_JOINS:
-        standing->was_removed = standing->rejoins = false;
+        state->was_removed = state->rejoins = false;
         break;
     case MEMBER_STATE_BOOTSTRAPS:
-        standing->was_removed = standing->rejoins = standing->is_recorded = false;
+        state->was_removed = state->rejoins = state->is_recorded = false;
         break;
     case MEMBER_STATE_START_SETTLED:
     case MEMBER_STATE_START_OPEN:
-        standing->start_is_settled = change == MEMBER_STATE_START_SETTLED;
+        state->start_is_settled = change == MEMBER_STATE_START_SETTLED;
         break;
     case MEMBER_STATE_RECORDED:
-        standing->is_recorded = true;
+        state->is_recorded = true;
         break;
     case MEMBER_STATE_OTHER_RECORDED:
-        standing->is_recorded = false;
-        standing->other_cluster_is_recorded = true;
+        state->is_recorded = false;
+        state->other_cluster_is_recorded = true;
         break;
     case MEMBER_STATE_OTHER_GONE:
-        standing->other_cluster_is_recorded = false;
+        state->other_cluster_is_recorded = false;
         break;
     case MEMBER_STATE_POD_TERMINATES:
     case MEMBER_STATE_POD_STAYS:
-        standing->pod_is_terminating = change == MEMBER_STATE_POD_TERMINATES;
+        state->pod_is_terminating = change == MEMBER_STATE_POD_TERMINATES;
         break;
     }
 }

@@ -10,15 +10,15 @@ enum { AGAIN_MS = 500 };
 static bool comes_back_by_itself(const struct iteration *iteration)
 {
     return iteration->usher->facts.wal.state == WAL_IDS && iteration->plan == PLAN_START &&
-           !iteration->plan_bootstraps && !iteration->standing.was_removed;
+           !iteration->plan_bootstraps && !iteration->state.was_removed;
 }
 
 static bool may_join(const struct iteration *iteration)
 {
-    const struct member_state *standing = &iteration->standing;
+    const struct member_state *state = &iteration->state;
 
-    return !standing->has_left &&
-           (!standing->was_removed || iteration->usher->settings->join.rejoin == REJOIN_ALWAYS || standing->rejoins);
+    return !state->has_left &&
+           (!state->was_removed || iteration->usher->settings->join.rejoin == REJOIN_ALWAYS || state->rejoins);
 }
 
 static int64_t join(const struct iteration *iteration)

@@ -18,7 +18,7 @@ struct memory {
 static bool can_lead(const struct iteration *iteration)
 {
     return iteration->usher->settings->wants_to_lead && iteration_is_serving_voter(iteration) &&
-           iteration_is_listed(iteration) && !iteration->is_stopping && !iteration->standing.pod_is_terminating;
+           iteration_is_listed(iteration) && !iteration->is_stopping && !iteration->state.pod_is_terminating;
 }
 
 static void watch(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -35,11 +35,11 @@ static enum leader_site_verdict judge(const struct memory *memory, const struct 
 {
     struct usher *usher = iteration->usher;
     struct cluster_facts seen = iteration_poll_all(iteration);
-    struct termination_report told[MEMBERS_MAX] = {{.was_heard = false}};
-    struct leader_site_facts facts = {.seen = &seen, .told = told, .leader_stable_ms = now_ms - memory->since_ms};
+    struct termination_report reports[MEMBERS_MAX] = {{.was_heard = false}};
+    struct leader_site_facts facts = {.seen = &seen, .reports = reports, .leader_stable_ms = now_ms - memory->since_ms};
 
     observe_health(usher, &seen.health);
-    usher->world->agents.read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    usher->world->agents.read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), reports);
     return leader_site_decide(&facts);
 }
 

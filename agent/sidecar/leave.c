@@ -24,7 +24,7 @@ static enum peer_connectivity read_connectivity(struct leaving *leaving, const s
                                                 struct member_id dead)
 {
     const struct usher *usher = iteration->usher;
-    struct connectivity_watch *watch = &leaving->gauge;
+    struct connectivity_watch *watch = &leaving->connectivity;
     bool is_second = peer_connectivity_is_second(watch, dead, iteration_now_ms(iteration));
     enum peer_connectivity verdict =
         connectivity_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(PEER_METRICS_READ_MS));
@@ -171,7 +171,7 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     facts->leader_moves_tried = leaving->leader_moves_tried;
     facts->removals_tried = leaving->removals_tried;
     facts->list_age_ms = iteration_now_ms(iteration) - iteration->list_read_at_ms;
-    facts->removal_may_have_applied = iteration->standing.removal_was_asked && leaving->removals_tried > 0;
+    facts->removal_may_have_applied = iteration->state.removal_was_asked && leaving->removals_tried > 0;
     facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id);
     facts->has_lost_quorum = iteration_without_quorum_ms(iteration) >= ELECTION_OVER_MS;
     facts->has_other_sites = usher->has_seen_other_site;
@@ -326,7 +326,7 @@ static bool record_migration(struct leaving *leaving, const struct iteration *it
                                   .cluster = iteration->cluster};
     struct usher_error err = {0};
 
-    if (!iteration->standing.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
+    if (!iteration->state.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
         return true;
     leaving->migration_was_recorded =
         iteration_read_record(iteration) && apply_record_migrated(iteration->usher, call_deadline(iteration), &err);
@@ -342,7 +342,7 @@ static void finish_gone(struct leaving *leaving, const struct iteration *iterati
     if (!record_migration(leaving, iteration))
         return;
     /* A member that others removed may rejoin. */
-    finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT, iteration->standing.has_left);
+    finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT, iteration->state.has_left);
     if (!leaving->left_event_was_sent)
         usher_event(iteration->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->left_event_was_sent = true;
@@ -435,7 +435,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct leaving *leaving = own;
     struct usher *usher = iteration->usher;
 
-    if (iteration->standing.has_left || iteration->standing.was_removed) {
+    if (iteration->state.has_left || iteration->state.was_removed) {
         finish_gone(leaving, iteration);
         return;
     }

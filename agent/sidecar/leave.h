@@ -72,12 +72,12 @@ struct leaving {
     bool api_may_respond;           /* the last response was inconclusive, but a retry may succeed */
 
     /* -- other members -- */
-    bool termination_is_published;   /* /status reports that our pod is terminating */
-    struct connectivity_watch gauge; /* of the dead member that is removed first */
-    struct dead_pod dead;            /* its pod */
-    struct restart_hold restart;     /* restart.c */
-    int64_t record_again_at_ms;      /* when the set record may be read again */
-    int64_t record_read_for_ms;      /* the leaving_since_ms of the request for which it was last read */
+    bool termination_is_published;          /* /status reports that our pod is terminating */
+    struct connectivity_watch connectivity; /* of the dead member that is removed first */
+    struct dead_pod dead;                   /* its pod */
+    struct restart_hold restart;            /* restart.c */
+    int64_t record_again_at_ms;             /* when the set record may be read again */
+    int64_t record_read_for_ms;             /* the leaving_since_ms of the request for which it was last read */
 
     /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */

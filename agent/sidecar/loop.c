@@ -61,12 +61,13 @@ enum { TASKS = sizeof tasks / sizeof tasks[0] };
 _Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "SIDECAR_TASKS_MAX is too small");
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
-                  const struct record_store *store_or_null, const struct leave_channel *door, struct usher_error *err)
+                  const struct record_store *store_or_null, const struct leave_channel *channel,
+                  struct usher_error *err)
 {
     struct iteration *iteration = &sidecar->iteration;
 
     usher_init(&sidecar->usher, settings, world, store_or_null);
-    sidecar->door = *door;
+    sidecar->channel = *channel;
     iteration->usher = &sidecar->usher;
     iteration->sidecar = sidecar;
     iteration->started_at_ms = world_now_ms(world);
@@ -76,7 +77,7 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
         iteration->end_since_ms = -1;
     iteration->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)
-        member_state_change(&iteration->standing, MEMBER_STATE_RECORDED);
+        member_state_change(&iteration->state, MEMBER_STATE_RECORDED);
     for (size_t i = 0; i < TASKS; i++) {
         sidecar->memory[i] = calloc(1, tasks[i].task->memory_bytes);
         if (sidecar->memory[i] == NULL && tasks[i].task->memory_bytes > 0)
@@ -171,7 +172,7 @@ static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
         if (world->clock.wait(world->self, deadline_in_ms(left_ms > 0 ? left_ms : 0)))
             break;
         sidecar->rerun_at_ms = 0;
-        run_task(sidecar, sidecar->alone);
+        run_task(sidecar, sidecar->rerun_task);
     }
     if (sidecar->rerun_at_ms > 0)
         iteration_again_in(&sidecar->iteration, 1);
@@ -207,7 +208,7 @@ static void run_iteration(struct sidecar *sidecar)
         run_tasks(sidecar, UNLESS_ASKED);
         rerun_task(sidecar, polled_at_ms);
         publish_when_serving(sidecar);
-        if (!sidecar->look.local_is_enough) /* otherwise the next iteration is urgent */
+        if (!sidecar->poll.local_is_enough) /* otherwise the next iteration is urgent */
             run_time_boxed_tasks(sidecar);
     }
     read_plan(sidecar);
@@ -257,20 +258,20 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
     if (!sidecar->iteration.is_stopping && usher->world->clock.is_stopping(usher->world->self)) {
         sidecar->iteration.is_stopping = true;
         grace_begin_stop(&sidecar->iteration, world_now_ms(usher->world));
-        sidecar->look.seeds_again_at_ms = 0;
+        sidecar->poll.seeds_again_at_ms = 0;
         if (waits_for_etcd(usher->settings))
             log_info("received a stop signal; running until etcd's client port closes, for at most %lld s",
                      (long long)(sidecar->iteration.leave_limit_ms / 1000));
         else
             log_info("received a stop signal; only the agent stops: etcd keeps running and stays a member");
     }
-    if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->iteration.is_stopping &&
+    if (!sidecar->channel.is_asked(sidecar->channel.self, &how) && sidecar->iteration.is_stopping &&
         waits_for_etcd(usher->settings))
         how = LEAVE_ASKED_SIGNAL;
     if (how != LEAVE_NOT_ASKED && sidecar->iteration.leaving_since_ms < 0) {
         grace_begin_request(&sidecar->iteration, how, world_now_ms(usher->world));
         if (how != LEAVE_ASKED_SIGNAL) /* retry an unreadable set record for this request */
-            sidecar->look.seeds_again_at_ms = 0;
+            sidecar->poll.seeds_again_at_ms = 0;
     }
     return how;
 }

@@ -59,7 +59,7 @@ void member_poll_run(struct member_poll *member_poll, const struct iteration *it
     if (member_poll->reads_metrics)
         world->etcd.read_statuses_and_metrics(world->self, member_poll->addresses, member_poll->count,
                                               member_poll->about, deadline_in_ms(ASK_MS), member_poll->statuses,
-                                              member_poll->known, member_poll->gauges);
+                                              member_poll->known, member_poll->metrics);
     else
         world->etcd.read_statuses(world->self, member_poll->addresses, member_poll->count, deadline_in_ms(ASK_MS),
                                   member_poll->statuses, member_poll->known);
@@ -76,7 +76,7 @@ size_t member_poll_find(const struct member_poll *member_poll, const struct iter
 }
 
 /* --- progress --- */
-enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
+enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, SUBSTITUTE_KEPT_MS = 10 * 1000 };
 
 static void take_learner(const struct iteration *iteration, struct member_id learner, const struct etcd_status *status,
                          bool is_known, struct promote_facts *facts)
@@ -125,15 +125,16 @@ static struct member_id leader_of(const struct iteration *iteration, const struc
 
 static bool uses_substitute(const struct leader_watch *watch, struct member_id leader)
 {
-    return member_id_is_known(watch->away) && member_id_equals(watch->away, leader);
+    return member_id_is_known(watch->unreachable_leader) && member_id_equals(watch->unreachable_leader, leader);
 }
 
 /* Marks `leader` as unreachable, or with 0 queries the leader directly again. A change resets the traffic watch, whose
  * counter then has another source. */
-static void note_away(struct leader_watch *watch, struct member_id leader, int64_t now_ms)
+static void set_unreachable_leader(struct leader_watch *watch, struct member_id leader, int64_t now_ms)
 {
-    if (watch->away.value != leader.value)
-        *watch = (struct leader_watch){.away = leader, .away_since_ms = now_ms, .nudged_at_ms = watch->nudged_at_ms};
+    if (watch->unreachable_leader.value != leader.value)
+        *watch = (struct leader_watch){
+            .unreachable_leader = leader, .unreachable_since_ms = now_ms, .noop_at_ms = watch->noop_at_ms};
 }
 
 /* Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
@@ -143,8 +144,8 @@ static const char *commit_index_source(const struct iteration *iteration, struct
 {
     const struct usher *usher = iteration->usher;
 
-    if (now_ms - watch->away_since_ms >= AWAY_KEPT_MS)
-        note_away(watch, (struct member_id){0}, now_ms);
+    if (now_ms - watch->unreachable_since_ms >= SUBSTITUTE_KEPT_MS)
+        set_unreachable_leader(watch, (struct member_id){0}, now_ms);
     return uses_substitute(watch, iteration->own.leader) ? usher_some_voter(usher, learner)
                                                          : usher_address_of(usher, iteration->own.leader);
 }
@@ -159,13 +160,13 @@ static void take_leader(const struct iteration *iteration, struct leader_watch *
         is_known && member_id_is_known(leader) && member_id_equals(status->leader, leader) &&
         (member_id_equals(status->member, leader) || (uses_substitute(watch, leader) && !status->is_learner));
     if (!facts->leader_answers) {
-        note_away(watch, leader, facts->leader_read_at_ms);
+        set_unreachable_leader(watch, leader, facts->leader_read_at_ms);
         return;
     }
     facts->leader_committed = status->raft_index;
     facts->leader_db_bytes = status->db_size_bytes;
     if (member_id_equals(status->member, leader))
-        note_away(watch, (struct member_id){0}, facts->leader_read_at_ms);
+        set_unreachable_leader(watch, (struct member_id){0}, facts->leader_read_at_ms);
 }
 
 void progress_read(const struct iteration *iteration, struct leader_watch *watch, struct member_poll *member_poll,
@@ -197,9 +198,9 @@ static void append_noop_entry(const struct iteration *iteration, struct leader_w
     int64_t now_ms = iteration_now_ms(iteration);
     struct etcd_answer answer = {0};
 
-    if (address == NULL || now_ms - watch->nudged_at_ms < STATUS_MS)
+    if (address == NULL || now_ms - watch->noop_at_ms < STATUS_MS)
         return;
-    watch->nudged_at_ms = now_ms;
+    watch->noop_at_ms = now_ms;
     world->etcd.propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
 }
 
@@ -213,9 +214,9 @@ enum tri progress_leader_has_traffic(const struct iteration *iteration, struct l
     enum tri has_traffic;
 
     if (!uses_substitute(watch, leader))
-        reading = at > 0 ? member_poll->gauges[at] : (struct peer_metrics){0};
+        reading = at > 0 ? member_poll->metrics[at] : (struct peer_metrics){0};
     has_traffic =
-        peer_metrics_judge_traffic(&watch->hear, leader, member_poll->about, &reading, iteration_now_ms(iteration));
+        peer_metrics_judge_traffic(&watch->traffic, leader, member_poll->about, &reading, iteration_now_ms(iteration));
     if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
         append_noop_entry(iteration, watch, member_poll->about);
     return has_traffic;
@@ -245,7 +246,7 @@ enum { REACH_MS = 1000, FAR_MS = 100 };
 static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
     for (size_t i = 1; i < at; i++)
-        if (memcmp(member_poll->gauges[i].address, member_poll->gauges[at].address, TCP_ADDRESS_BYTES) == 0)
+        if (memcmp(member_poll->metrics[i].address, member_poll->metrics[at].address, TCP_ADDRESS_BYTES) == 0)
             return true;
     return false;
 }
@@ -266,14 +267,14 @@ static void note_callers(struct reached *reached, const struct iteration *iterat
 static void take_voter(const struct reached *reached, const struct iteration *iteration,
                        const struct member_poll *member_poll, size_t at, struct reached_voter *out)
 {
-    const struct peer_metrics *gauges = &member_poll->gauges[at];
+    const struct peer_metrics *metrics = &member_poll->metrics[at];
     bool is_ours = member_id_equals(member_poll->about, iteration->id);
 
-    out->is_up = !gauges->was_read ? TRI_UNKNOWN : gauges->shows_connected ? TRI_YES : TRI_NO;
-    out->response_ms = gauges->response_ms;
-    out->is_here = is_ours && gauges->is_here;
-    if (is_ours && !gauges->is_here && !has_address_of_another(member_poll, at))
-        out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, iteration_now_ms(iteration));
+    out->is_up = !metrics->was_read ? TRI_UNKNOWN : metrics->shows_connected ? TRI_YES : TRI_NO;
+    out->response_ms = metrics->response_ms;
+    out->is_here = is_ours && metrics->is_here;
+    if (is_ours && !metrics->is_here && !has_address_of_another(member_poll, at))
+        out->held_ms = tcp_callers_held_ms(&reached->callers, metrics->address, iteration_now_ms(iteration));
 }
 
 /* Members of another set may be in another network that drops packets which ours delivers, so their connection attempts

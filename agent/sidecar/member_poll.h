@@ -19,7 +19,7 @@ struct member_poll {
     const char *addresses[MEMBER_POLL_MAX];
     bool known[MEMBER_POLL_MAX];
     struct etcd_status statuses[MEMBER_POLL_MAX];
-    struct peer_metrics gauges[MEMBER_POLL_MAX]; /* about the member */
+    struct peer_metrics metrics[MEMBER_POLL_MAX]; /* about the member */
     size_t voter_count; /* all voters except the member, including those without a known address */
     struct member_id voters[MEMBERS_MAX];
 };
@@ -42,11 +42,11 @@ size_t member_poll_find(const struct member_poll *member_poll, const struct iter
 
 /* State for watching one learner, owned by the caller. Zero it before the first use. */
 struct leader_watch {
-    struct traffic_watch hear;
+    struct traffic_watch traffic;
     /* A leader that does not respond at its client URL, which may be unreachable from here or lead to another member.
      * For a few seconds a voter that follows it is queried instead. 0 = the leader itself is queried. */
-    struct member_id away;
-    int64_t away_since_ms, nudged_at_ms;
+    struct member_id unreachable_leader;
+    int64_t unreachable_since_ms, noop_at_ms;
 };
 
 /* Adds the leader, or its substitute, to the round that was begun for the learner, and sends the requests. Fills

@@ -12,7 +12,7 @@ struct memory {
 };
 
 /* An etcd that refuses the request, or the connection, answers before the deadline. */
-static bool is_still_silent(const struct iteration *iteration)
+static bool is_still_unresponsive(const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
     const char *own = iteration->usher->settings->local_endpoint;
@@ -38,9 +38,9 @@ static bool needs_restart(struct memory *memory, const struct iteration *iterati
         data_read_facts(data_dir, &database);
         facts.database_bytes = data_dir_snap_bytes(data_dir);
         facts.watch_is_over = iteration_now_ms(iteration) >= memory->watch_until_ms;
-        facts.is_silent = TRI_UNKNOWN;
+        facts.is_unresponsive = TRI_UNKNOWN;
         if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
-            facts.is_silent = is_still_silent(iteration) ? TRI_YES : TRI_NO;
+            facts.is_unresponsive = is_still_unresponsive(iteration) ? TRI_YES : TRI_NO;
         action = missed_publish_decide(&facts);
     } while (action == MISSED_PUBLISH_READ_AGAIN);
     return action == MISSED_PUBLISH_RESTART;

@@ -28,7 +28,7 @@ static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
     return usher->world->has_kubernetes && usher->state_file_status == STATE_FILE_READ &&
            (usher->state_file.was_voter || usher->view.live != LIVE_REACHABLE) &&
            iteration->own.port_accepts == TRI_YES && !iteration->own.has_quorum && !iteration->is_stopping &&
-           !iteration->standing.was_removed && !iteration->standing.has_left &&
+           !iteration->state.was_removed && !iteration->state.has_left &&
            (iteration->quorum_read_at_ms < 0 || now_ms - iteration->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 

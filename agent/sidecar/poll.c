@@ -6,7 +6,7 @@
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"
 
-enum { POLL_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
+enum { POLL_MS = 2000, REMOTE_MEMBER_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
 /* A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
  * URLs then lead to the others. */
@@ -16,20 +16,20 @@ static void read_record_once(struct sidecar *sidecar)
     int64_t now_ms = world_now_ms(usher->world);
 
     if ((usher->record.state != RECORD_UNKNOWN && usher->record.state != RECORD_UNREADABLE) ||
-        now_ms < sidecar->look.seeds_again_at_ms)
+        now_ms < sidecar->poll.seeds_again_at_ms)
         return;
-    sidecar->look.seeds_again_at_ms = now_ms + SEEDS_RETRY_MS;
+    sidecar->poll.seeds_again_at_ms = now_ms + SEEDS_RETRY_MS;
     observe_record(usher);
     if (usher->record.state == RECORD_UNREADABLE)
         /* A hanging API then costs 1 s in 5, not 2 s. */
-        sidecar->iteration.record_again_at_ms = sidecar->look.seeds_again_at_ms;
+        sidecar->iteration.record_again_at_ms = sidecar->poll.seeds_again_at_ms;
 }
 
 static void log_version(struct sidecar *sidecar, const char *version)
 {
-    if (sidecar->look.version_was_logged || version[0] == '\0')
+    if (sidecar->poll.version_was_logged || version[0] == '\0')
         return;
-    sidecar->look.version_was_logged = true;
+    sidecar->poll.version_was_logged = true;
     if (known_bad_etcd(version) != NULL)
         log_warn("the local etcd is version %s: %s", version, known_bad_etcd(version));
     if (known_caution_etcd(version) != NULL)
@@ -99,8 +99,8 @@ static void take_access(struct sidecar *sidecar)
     const char *problem = usher->view.endpoints[0].problem;
     struct message message;
 
-    sidecar->iteration.access = seen == sidecar->look.access_seen ? seen : before;
-    sidecar->look.access_seen = seen;
+    sidecar->iteration.access = seen == sidecar->poll.access_seen ? seen : before;
+    sidecar->poll.access_seen = seen;
     if (sidecar->iteration.access == before)
         return;
     if (sidecar->iteration.access == REASON_UNKNOWN) {
@@ -155,11 +155,11 @@ static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
     const struct wal_facts *wal = &usher->facts.wal;
-    bool was_other_member = sidecar->look.is_other_member;
+    bool was_other_member = sidecar->poll.is_other_member;
 
     usher->facts.etcd_runs_here = TRI_UNKNOWN;
-    sidecar->look.is_other_member = false;
-    if (sidecar->iteration.standing.start_is_settled && answers_as_us(sidecar))
+    sidecar->poll.is_other_member = false;
+    if (sidecar->iteration.state.start_is_settled && answers_as_us(sidecar))
         return;
     observe_wal(usher);
     usher->facts.etcd_runs_here = wal_etcd_holds_lock(usher->settings->data_dir);
@@ -172,7 +172,7 @@ static void read_identity(struct sidecar *sidecar)
         sidecar->iteration.cluster = usher->state_file.cluster;
     if (!sidecar->iteration.own.answered || answers_as_us(sidecar))
         return;
-    sidecar->look.is_other_member = true;
+    sidecar->poll.is_other_member = true;
     sidecar->iteration.own = (struct own_etcd){0};
     if (!was_other_member)
         warn_other_member(usher);
@@ -187,9 +187,9 @@ static void report_wrong_address(struct sidecar *sidecar)
     struct message message;
 
     if (usher->facts.etcd_runs_here != TRI_YES || sidecar->iteration.own.port_accepts != TRI_NO || since_ms < 0 ||
-        sidecar->look.address_was_logged || world_now_ms(usher->world) - since_ms < WRONG_ADDRESS_MS)
+        sidecar->poll.address_was_logged || world_now_ms(usher->world) - since_ms < WRONG_ADDRESS_MS)
         return;
-    sidecar->look.address_was_logged = true;
+    sidecar->poll.address_was_logged = true;
     message_set(&message, "etcd is running, but nothing listens at --local-endpoint");
     message_seen(&message, "an etcd process uses %s, and %s is unreachable", usher->settings->data_dir,
                  usher->settings->local_endpoint);
@@ -220,12 +220,12 @@ static bool cluster_is_older(struct sidecar *sidecar)
         ours = database.applied_index;
     }
     if (!cluster_view_is_older(view, ours)) {
-        sidecar->look.older_cluster_polls = 0;
+        sidecar->poll.older_cluster_polls = 0;
         return false;
     }
     /* Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
      * not have applied our removal yet. */
-    if (++sidecar->look.older_cluster_polls == 2) {
+    if (++sidecar->poll.older_cluster_polls == 2) {
         message_set_reason(&message, REASON_CLUSTER_IS_OLDER);
         log_message(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), &message);
     }
@@ -285,17 +285,17 @@ void sidecar_poll(struct sidecar *sidecar)
                                    .wanted = sidecar->iteration.cluster,
                                    .wanted_is_ours = true};
     bool is_leave_pending = sidecar->iteration.asked != LEAVE_NOT_ASKED;
-    bool local_is_enough = sidecar->look.local_is_enough || (iteration_is_serving_voter(&sidecar->iteration) &&
-                                                             sidecar->iteration.standing.start_is_settled);
+    bool local_is_enough = sidecar->poll.local_is_enough || (iteration_is_serving_voter(&sidecar->iteration) &&
+                                                             sidecar->iteration.state.start_is_settled);
     int64_t began_ms = world_now_ms(world);
 
-    sidecar->look.local_is_enough = false;
+    sidecar->poll.local_is_enough = false;
     read_state_file(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);
-    if (is_leave_pending || sidecar->look.is_patient)
+    if (is_leave_pending || sidecar->poll.waits_for_all)
         /* The removal and the leadership need another member, which may be in another region. */
-        request.others_grace_ms = FAR_AWAY_MS;
-    if (is_leave_pending || sidecar->look.is_patient || any_task_polls_all(sidecar) || !local_is_enough) {
+        request.others_grace_ms = REMOTE_MEMBER_MS;
+    if (is_leave_pending || sidecar->poll.waits_for_all || any_task_polls_all(sidecar) || !local_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);
     }

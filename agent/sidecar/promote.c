@@ -9,7 +9,7 @@
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
-enum { STATUS_MS = 1000, NUDGE_AFTER_MS = 500, NUDGE_EVERY_MS = 3000 };
+enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
 struct memory {
@@ -18,7 +18,7 @@ struct memory {
     struct leader_watch leader;
     struct reached reached;   /* reachability of our member, as learner and as voter */
     int64_t learner_since_ms; /* 0 = not a learner */
-    int64_t nudge_at_ms;      /* earliest time for the next no-op entry */
+    int64_t noop_at_ms;       /* earliest time for the next no-op entry */
     bool stall_was_reported;
 };
 
@@ -55,11 +55,11 @@ static void propose_noop(struct memory *memory, const struct iteration *iteratio
     int64_t idle_ms = memory->last.idle_ms;
     struct etcd_answer answer = {0};
 
-    if (iteration->membership != MEMBERSHIP_LEARNER || !etcd_runs(iteration) || idle_ms < NUDGE_AFTER_MS ||
-        now_ms < memory->nudge_at_ms || address == NULL)
+    if (iteration->membership != MEMBERSHIP_LEARNER || !etcd_runs(iteration) || idle_ms < NOOP_AFTER_MS ||
+        now_ms < memory->noop_at_ms || address == NULL)
         return;
     /* Back off: the cause may be different. */
-    memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS);
+    memory->noop_at_ms = now_ms + (idle_ms > NOOP_EVERY_MS ? idle_ms : NOOP_EVERY_MS);
     world->etcd.propose_noop(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
@@ -70,7 +70,7 @@ static bool needs_peer_metrics(const struct memory *memory, const struct iterati
 {
     return memory->progress.in_sync_in_a_row > 0 ||
            (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
-           !member_id_equals(memory->leader.hear.learner, iteration->id) || memory->leader.hear.never_ran;
+           !member_id_equals(memory->leader.traffic.learner, iteration->id) || memory->leader.traffic.never_ran;
 }
 
 /* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
@@ -130,7 +130,7 @@ static void note_that_it_never_ran(struct memory *memory, const struct iteration
 
     if (iteration->own.port_accepts == TRI_NO && iteration->usher->facts.wal.state == WAL_NONE && ours != NULL &&
         !member_is_started(ours))
-        peer_metrics_begin_watch(&memory->leader.hear, iteration->id, now_ms);
+        peer_metrics_begin_watch(&memory->leader.traffic, iteration->id, now_ms);
 }
 
 static void promote_now(const struct memory *memory, const struct iteration *iteration)
@@ -181,7 +181,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
     if (was_done && iteration->membership == MEMBERSHIP_VOTER &&
         !(iteration->own.answered && iteration->own.is_learner))
         return;
-    if (iteration->standing.pod_is_terminating) /* do not promote a member that is about to stop */
+    if (iteration->state.pod_is_terminating) /* do not promote a member that is about to stop */
         return;
     if (list_is_read)
         facts.list_shows_learner = iteration->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;

@@ -110,7 +110,7 @@ static void back_off(struct leaving *leaving, const struct iteration *iteration)
 
 /* The termination has used up its time without an answer from the API. The stop signal after the hook belongs to the
  * same termination, and gets the same result. */
-static bool is_given_up(struct leaving *leaving, const struct iteration *iteration)
+static bool has_timed_out(struct leaving *leaving, const struct iteration *iteration)
 {
     if (leaving->proof_read_at_ms >= iteration->end_since_ms || !grace_is_over(iteration, iteration_now_ms(iteration)))
         return false;
@@ -129,7 +129,7 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
     struct usher_error err = {0};
 
     if (!iteration->usher->world->has_kubernetes || is_cached(leaving, iteration) ||
-        iteration_now_ms(iteration) < leaving->api_again_at_ms || is_given_up(leaving, iteration))
+        iteration_now_ms(iteration) < leaving->api_again_at_ms || has_timed_out(leaving, iteration))
         return;
     if (read_pod(leaving, iteration, deadline, &err) && read_set(leaving, iteration, deadline, &err)) {
         leaving->api_again_at_ms = leaving->api_pause_ms = leaving->api_forbids_since_ms = 0;

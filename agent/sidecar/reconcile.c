@@ -53,7 +53,7 @@ static bool started_unseen(const struct usher *usher)
 static void handle_removal(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
-    bool by_us = iteration->standing.has_left || iteration->standing.removal_was_asked;
+    bool by_us = iteration->state.has_left || iteration->state.removal_was_asked;
     bool was_before = !by_us && started_unseen(usher); /* read it before the plan is changed */
     enum reason reason = by_us ? REASON_LEFT : was_before ? REASON_REMOVED_BEFORE : REASON_POD_WAS_REMOVED;
     struct usher_error err = {0};
@@ -83,7 +83,7 @@ static void settle_removal(struct memory *memory, const struct iteration *iterat
 {
     int64_t now_ms = iteration_now_ms(iteration);
 
-    if (!iteration->standing.removal_was_asked || iteration->asked != LEAVE_NOT_ASKED ||
+    if (!iteration->state.removal_was_asked || iteration->asked != LEAVE_NOT_ASKED ||
         iteration->membership == MEMBERSHIP_NONE)
         memory->listed_since_ms = 0;
     else if (list_is_fresh && memory->listed_since_ms == 0)
@@ -136,14 +136,14 @@ static uint64_t digest_of(const struct member_list *list)
 static bool update_state_file(const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
-    struct state_file *notes = &usher->state_file;
+    struct state_file *state_file = &usher->state_file;
     struct usher_error err = {0};
 
     apply_state_set_members(usher, iteration->id);
     /* For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
      * a restart. */
-    notes->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
-                       (notes->was_voter || notes->nonce[0] == '\0' || iteration->standing.is_recorded);
+    state_file->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
+                            (state_file->was_voter || state_file->nonce[0] == '\0' || iteration->state.is_recorded);
     if (apply_state(usher, &err))
         return true;
     log_failure(LOG_LEVEL_WARN, &err, "cannot update usher.json, will retry");
@@ -228,7 +228,7 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
     iteration_defer_record_read(iteration, now_ms + RECORD_AGAIN_MS);
     observe_record(usher);
     verdict = record_judge(&usher->record, iteration->cluster);
-    if (!record_still_names_another(iteration->standing.other_cluster_is_recorded, verdict))
+    if (!record_still_names_another(iteration->state.other_cluster_is_recorded, verdict))
         iteration_change_state(iteration, MEMBER_STATE_OTHER_GONE);
     if (verdict == RECORD_NAMES_ANOTHER) {
         iteration_change_state(iteration, MEMBER_STATE_OTHER_RECORDED);
@@ -260,9 +260,8 @@ static void update_record(struct memory *memory, const struct iteration *iterati
     int64_t now_ms = iteration_now_ms(iteration);
 
     if (iteration->usher->record_store.read == NULL || now_ms < iteration->record_again_at_ms ||
-        (iteration->leaving_since_ms >= 0 &&
-         !(is_unconfirmed_bootstrap(iteration) && !iteration->standing.is_recorded &&
-           set_record_is_restoring(&iteration->usher->record))))
+        (iteration->leaving_since_ms >= 0 && !(is_unconfirmed_bootstrap(iteration) && !iteration->state.is_recorded &&
+                                               set_record_is_restoring(&iteration->usher->record))))
         return;
     world->kube.set_interruptible(world->self, true);
     read_and_write_record(memory, iteration, now_ms);
@@ -307,19 +306,19 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     struct usher *usher = iteration->usher;
     bool is_fresh = iteration_has_member_list(iteration) && member_id_is_known(iteration->id);
-    const struct membership_facts seat = {
+    const struct membership_facts membership = {
         .list_is_fresh = is_fresh,
         .is_listed = iteration->membership != MEMBERSHIP_NONE,
         .etcd_answers = iteration->own.answered,
         .plan_says_start = iteration->plan == PLAN_START,
         .has_ids = usher->facts.wal.state == WAL_IDS,
-        .removal_was_asked = iteration->standing.removal_was_asked,
-        .is_settled = iteration->standing.was_removed || iteration->standing.has_left,
+        .removal_was_asked = iteration->state.removal_was_asked,
+        .is_settled = iteration->state.was_removed || iteration->state.has_left,
     };
     bool is_replaced;
     uint64_t digest;
 
-    if (membership_is_lost(&seat))
+    if (membership_is_lost(&membership))
         handle_removal(iteration);
     settle_removal(memory, iteration, is_fresh);
     is_replaced = hold_if_replaced(memory, iteration);
@@ -327,8 +326,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
         set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->state_file.nonce,
                                   iteration->cluster))
         return;
-    if (!iteration->standing.start_is_settled && !is_replaced &&
-        !(iteration->standing.other_cluster_is_recorded && is_unconfirmed_bootstrap(iteration)))
+    if (!iteration->state.start_is_settled && !is_replaced &&
+        !(iteration->state.other_cluster_is_recorded && is_unconfirmed_bootstrap(iteration)))
         settle_start(iteration);
     digest = digest_of(&usher->view.list);
     if (digest != memory->list_digest && update_state_file(iteration)) {

@@ -181,7 +181,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
 static bool may_take(const struct iteration *iteration)
 {
     return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
-           !iteration->standing.other_cluster_is_recorded;
+           !iteration->state.other_cluster_is_recorded;
 }
 
 static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)

@@ -190,13 +190,13 @@ static void add_members(struct message *message, const struct iteration *iterati
  * had its ID. */
 static const struct member *find_unproven(const struct leave_facts *facts)
 {
-    const struct member_owners book = cluster_member_owners(&facts->cluster);
+    const struct member_owners owners = cluster_member_owners(&facts->cluster);
 
     for (size_t i = 0; i < facts->cluster.view->list.count; i++) {
         const struct member *member = &facts->cluster.view->list.members[i];
         if (!member->is_learner && !facts->cluster.health.is_healthy[i] &&
             !set_record_has_id(facts->cluster.record, member->id) &&
-            !member_owner_is_scaled_down(&book, member, NULL) &&
+            !member_owner_is_scaled_down(&owners, member, NULL) &&
             stateful_set_excludes(facts->cluster.set, stateful_set_ordinal(facts->cluster.set->name, member->name)) ==
                 TRI_YES)
             return member;
@@ -231,7 +231,7 @@ static void add_missing_voters(struct message *message, const struct iteration *
 /* There is no member list, so the endpoints that were asked stand in for it. */
 static void add_endpoints(struct message *message, const struct iteration *iteration, const struct cluster_view *view)
 {
-    const struct state_file *notes = &iteration->usher->state_file;
+    const struct state_file *state_file = &iteration->usher->state_file;
     const char *before = "";
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
@@ -240,9 +240,9 @@ static void add_endpoints(struct message *message, const struct iteration *itera
         message_seen(message, "%s%.200s: %.100s", before, view->endpoints[i].address, view->endpoints[i].problem);
         before = "; ";
     }
-    if (notes->voter_count > 0)
-        message_seen(message, "%s%zu of the %zu last known voters are needed", before, quorum_size(notes->voter_count),
-                     notes->voter_count);
+    if (state_file->voter_count > 0)
+        message_seen(message, "%s%zu of the %zu last known voters are needed", before,
+                     quorum_size(state_file->voter_count), state_file->voter_count);
     add_remedy(message, view->access != REASON_UNKNOWN ? view->access : REASON_LEAVE_NO_QUORUM);
 }
 

@@ -74,9 +74,9 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
     out->is_voter = sidecar->iteration.membership == MEMBERSHIP_VOTER && !sidecar->iteration.own.is_learner;
     out->is_learner = sidecar->iteration.membership == MEMBERSHIP_LEARNER ||
                       (sidecar->iteration.own.answered && sidecar->iteration.own.is_learner);
-    out->was_removed = sidecar->iteration.standing.was_removed;
-    out->has_left = sidecar->iteration.standing.has_left;
-    out->bootstrap_is_recorded = sidecar->iteration.standing.is_recorded || !is_unconfirmed;
+    out->was_removed = sidecar->iteration.state.was_removed;
+    out->has_left = sidecar->iteration.state.has_left;
+    out->bootstrap_is_recorded = sidecar->iteration.state.is_recorded || !is_unconfirmed;
     out->plan_was_written = sidecar->iteration.plan != PLAN_UNKNOWN;
     out->was_voter = sidecar->usher.state_file_status == STATE_FILE_READ && sidecar->usher.state_file.was_voter;
     out->peers_are_not_created = sidecar->report.peers_are_not_created;
@@ -248,7 +248,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     if (sidecar->report.may_bootstrap_again)
         published_status_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN),
                                      reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
-    if (sidecar->iteration.standing.other_cluster_is_recorded)
+    if (sidecar->iteration.state.other_cluster_is_recorded)
         published_status_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
     fill_counters(&usher->counters, &out->counters);
 }

@@ -480,7 +480,7 @@ void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar)
     sidecar->iteration.list_read_at_ms = fake->world.clock.now_ms(fake->world.self);
     sidecar->iteration.cluster.value = FAKE_CLUSTER;
     sidecar->iteration.membership = MEMBERSHIP_VOTER;
-    sidecar->iteration.standing.start_is_settled = sidecar->iteration.standing.is_recorded = true;
+    sidecar->iteration.state.start_is_settled = sidecar->iteration.state.is_recorded = true;
     sidecar->iteration.own =
         (struct own_etcd){.answered = true, .has_quorum = true, .port_accepts = TRI_YES, .leader = {1}};
     sidecar->usher.view = fake->view;

@@ -35,7 +35,7 @@ static void begin(void)
     }
     view.list.count = record.slot_count = MEMBERS;
     facts = (struct ghost_facts){
-        .dead = {.view = &view, .gauge = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
+        .dead = {.view = &view, .connectivity = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
         .record = &record,
         .peer_urls = &urls,
         .ours = {1},
@@ -84,7 +84,10 @@ static void not_yet(void) { facts.dead.now_ms = AFTER_MS - 1; }
 static void ghost_learner(void) { view.list.members[2].is_learner = true; }
 static void never_started(void) { view.list.members[2].client_urls.count = 0; }
 static void learner_never_started(void) { ghost_learner(), never_started(), not_yet(); }
-static void learner_never_started_unread(void) { learner_never_started(), facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
+static void learner_never_started_unread(void)
+{
+    learner_never_started(), facts.dead.connectivity = CONNECTIVITY_UNKNOWN;
+}
 static void learner_never_started_with_a_pod(void) { learner_never_started(), facts.pod = API_FOUND; }
 static void came_and_went(const char *domain, uint64_t recorded) /* while the API was away: its ID stands nowhere */
 {
@@ -102,8 +105,8 @@ static void start_moved_up(void)
 }
 static void pod_exists(void) { facts.pod = API_FOUND; }
 static void pod_unknown(void) { facts.pod = API_UNKNOWN; }
-static void connected(void) { facts.dead.gauge = CONNECTIVITY_CONNECTED; }
-static void gauges_unread(void) { facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
+static void connected(void) { facts.dead.connectivity = CONNECTIVITY_CONNECTED; }
+static void gauges_unread(void) { facts.dead.connectivity = CONNECTIVITY_UNKNOWN; }
 static void too_few_left(void) { facts.dead.health.is_healthy[1] = facts.dead.health.is_healthy[3] = false; }
 static void nobody_healthy(void) { facts.dead.health = (struct quorum_health){0}; }
 

@@ -26,10 +26,11 @@ static void begin(void)
         view.list.members[i].client_urls.count = 1;
     }
     view.list.count = MEMBERS;
-    facts = (struct janitor_facts){.dead = {.view = &view, .gauge = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
-                                   .ours = {1},
-                                   .leader = {1},
-                                   .min_voters = 3};
+    facts =
+        (struct janitor_facts){.dead = {.view = &view, .connectivity = CONNECTIVITY_DISCONNECTED, .now_ms = AFTER_MS},
+                               .ours = {1},
+                               .leader = {1},
+                               .min_voters = 3};
     facts.is_down[DEAD - 1] = true;
     for (size_t i = 0; i < MEMBERS; i++)
         facts.dead.health.is_healthy[i] = i != DEAD - 1;
@@ -50,8 +51,8 @@ static void it_is_ourselves(void) { facts.ours.value = facts.leader.value = DEAD
 static void no_barrier_read(void) { view.live = LIVE_NO_QUORUM; }
 static void two_are_down(void) { facts.is_down[OTHER - 1] = true, facts.dead.health.is_healthy[OTHER - 1] = false; }
 static void an_earlier_one_is_down_too(void) { facts.is_down[1] = true, facts.dead.health.is_healthy[1] = false; }
-static void connected(void) { facts.dead.gauge = CONNECTIVITY_CONNECTED; }
-static void gauges_unread(void) { facts.dead.gauge = CONNECTIVITY_UNKNOWN; }
+static void connected(void) { facts.dead.connectivity = CONNECTIVITY_CONNECTED; }
+static void gauges_unread(void) { facts.dead.connectivity = CONNECTIVITY_UNKNOWN; }
 static void not_yet(void) { facts.dead.now_ms = AFTER_MS - 1; }
 static void too_few_are_healthy(void) { facts.dead.health.is_healthy[1] = facts.dead.health.is_healthy[3] = false; }
 static void nobody_is_healthy(void) { facts.dead.health = (struct quorum_health){0}; }

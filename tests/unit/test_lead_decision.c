@@ -43,7 +43,7 @@ static int set_up(void **state)
     s->seen.cluster.value = CLUSTER;
     s->seen.ours.value = 1;
     s->seen.leader.value = 2;
-    s->facts = (struct leader_site_facts){.seen = &s->seen, .told = s->told, .leader_stable_ms = MINUTE};
+    s->facts = (struct leader_site_facts){.seen = &s->seen, .reports = s->told, .leader_stable_ms = MINUTE};
     s->told[0].wants_to_lead = true;
     return 0;
 }

@@ -121,16 +121,16 @@ static void others_are_asked_only_when_they_are_needed(void **state)
     assert_int_equal(asked.address_count, 2);
     assert_int_equal(asked.others_grace_ms, 1000);
     sidecar.iteration.asked = LEAVE_NOT_ASKED;
-    sidecar.look.is_patient = true;
+    sidecar.poll.waits_for_all = true;
     sidecar_poll(&sidecar);
     assert_true(asked.address_count == 2 && asked.others_grace_ms == 1000);
-    sidecar.look.is_patient = false;
+    sidecar.poll.waits_for_all = false;
     sidecar.iteration.own.has_quorum = false;
     sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 2);
     sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 1);
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     sidecar_poll(&sidecar);
     assert_int_equal(asked.address_count, 2);
 }
@@ -175,7 +175,7 @@ static void who_we_are(void **state)
 
     (void)state;
     assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     sidecar_poll(&sidecar);
     assert_true(sidecar.iteration.id.value == 5 && sidecar.iteration.cluster.value == 6);
     scratch_lay_member(fake.settings.data_dir);
@@ -193,7 +193,7 @@ static void who_we_are(void **state)
 static void nobody_is_no_member(void **state)
 {
     (void)state;
-    sidecar.iteration.standing.start_is_settled = false; /* no WAL, no notes */
+    sidecar.iteration.state.start_is_settled = false; /* no WAL, no notes */
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
 }

@@ -14,7 +14,7 @@ enum { CLUSTER = 0xc1, OTHER_CLUSTER = 0xc2, LEADER = 1, OURS = 2, LIMIT = MISSE
 static const struct row {
     const char *name;
     int64_t database_bytes;
-    enum tri is_silent;
+    enum tri is_unresponsive;
     enum missed_publish_action expected;
     bool is_voter, lacks_quorum, is_other_cluster, is_held, has_answered, port_is_closed, lacks_data, watch_is_over;
 } rows[] = {
@@ -55,7 +55,7 @@ static void check_row(void **state)
         .database = &database,
         .database_bytes = row->database_bytes,
         .watch_is_over = row->watch_is_over,
-        .is_silent = row->is_silent,
+        .is_unresponsive = row->is_unresponsive,
     };
 
     view.live = row->lacks_quorum ? LIVE_NO_QUORUM : LIVE_REACHABLE;

@@ -161,7 +161,7 @@ static void a_write_that_hangs_gives_way(void **state)
     fake.api_hangs = fake.only_writes_hang = fake.is_poked = true;
     fake.record.slots[0].id.value = 0xdead; /* so there is something to write */
     fake.world.clock.is_stopping = stops_when_answered;
-    sidecar.door.is_asked = asked_from_the_second_turn_on;
+    sidecar.channel.is_asked = asked_from_the_second_turn_on;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
     sidecar.iteration.leave_limit_ms = 0; /* it ends with the turn that follows the verdict */
@@ -192,10 +192,10 @@ static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
 
     (void)state;
     sidecar.usher.record.state = RECORD_UNREADABLE;
-    sidecar.iteration.record_again_at_ms = sidecar.look.seeds_again_at_ms = INT64_MAX;
+    sidecar.iteration.record_again_at_ms = sidecar.poll.seeds_again_at_ms = INT64_MAX;
     fake.world.clock.is_stopping = stops_when_answered;
-    sidecar.door.is_asked = always_asked;
-    sidecar.door.done = done_after_a_read;
+    sidecar.channel.is_asked = always_asked;
+    sidecar.channel.done = done_after_a_read;
     reads_before_verdict = 0;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
@@ -233,7 +233,7 @@ static void events_come_after_the_verdict(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.events == 1 && fake.events_before_verdict == 0);
     assert_string_equal(fake.last_event, "Stayed");
-    sidecar.iteration.standing.has_left = true;
+    sidecar.iteration.state.has_left = true;
     fake.verdicts = 0;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.events == 2 && fake.events_before_verdict == 0);

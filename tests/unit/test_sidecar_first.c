@@ -198,7 +198,7 @@ static void the_last_one_writes_that_the_set_moved(void **state)
     (void)state;
     leaving->pod = fake.own_pod;
     leaving->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd"};
-    sidecar.iteration.standing.has_left = true;
+    sidecar.iteration.state.has_left = true;
     fake.record.slot_count = sidecar.usher.record.slot_count = 1;
     view->list.members[0] = view->list.members[2];
     view->list.count = 2;
@@ -217,7 +217,7 @@ static void who_leaves_others_of_its_set_behind_does_not(void **state)
 {
     (void)state;
     leaving->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd"};
-    sidecar.iteration.standing.has_left = true;
+    sidecar.iteration.state.has_left = true;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_false(fake.record.has_migrated_away);
     assert_int_equal(fake.record_swaps, 0);

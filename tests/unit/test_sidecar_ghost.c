@@ -254,7 +254,7 @@ static void who_may_not_care_asks_nobody(void **state)
             sidecar.iteration.membership = MEMBERSHIP_LEARNER;
         sidecar.iteration.own.has_quorum = ways[i] != NO_QUORUM;
         sidecar.iteration.is_stopping = ways[i] == STOPPING;
-        sidecar.iteration.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
+        sidecar.iteration.state.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
         if (ways[i] == NO_API)
             fake.world.has_kubernetes = false;
         sidecar.iteration.own.answered = ways[i] != NO_ANSWER;

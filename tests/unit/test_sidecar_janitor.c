@@ -140,7 +140,7 @@ static void who_may_not_care_asks_nobody(void **state)
             sidecar.iteration.own.leader.value = 0;
         sidecar.iteration.own.has_quorum = ways[i] != NO_QUORUM;
         sidecar.iteration.is_stopping = ways[i] == STOPPING;
-        sidecar.iteration.standing.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
+        sidecar.iteration.state.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
         turn(2000);
         assert_int_equal(fake.status_calls + fake.gauge_reads + fake.removals, 0);
     }

@@ -26,7 +26,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.iteration.standing.start_is_settled = sidecar.iteration.standing.is_recorded = false;
+    sidecar.iteration.state.start_is_settled = sidecar.iteration.state.is_recorded = false;
     sidecar.iteration.plan = PLAN_START;
     sidecar.usher.facts.wal.state = WAL_IDS;
     sidecar.usher.facts.wal.cluster.value = FAKE_CLUSTER;
@@ -75,7 +75,7 @@ static void a_voter_is_noted_with_the_others(void **state)
     assert_int_equal(file.endpoint_count, 2); /* of the others: our own leads nowhere after a lost cluster */
     assert_string_equal(file.endpoints[0], "http://1");
     assert_true(plan(&is_new) == PLAN_START && !is_new);
-    assert_true(sidecar.iteration.standing.start_is_settled && sidecar.iteration.standing.is_recorded);
+    assert_true(sidecar.iteration.state.start_is_settled && sidecar.iteration.state.is_recorded);
 }
 
 static void a_learner_is_no_voter(void **state)
@@ -109,7 +109,7 @@ static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
 
     (void)state;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(sidecar.iteration.standing.is_recorded);
+    assert_true(sidecar.iteration.state.is_recorded);
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     assert_int_equal(remove(scratch_path("%s/usher.json", fake.settings.data_dir)), 0);
     fake.record = (struct set_record){.state = RECORD_EMPTY, .version = "9"};
@@ -119,7 +119,7 @@ static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
     for (int i = 0; i < 20; i++, fake.jumped_ms += 1000)
         fake_world_take(&sidecar, &task_join);
     assert_true(plan(&is_new) == PLAN_START && is_new);
-    assert_false(sidecar.iteration.standing.is_recorded);
+    assert_false(sidecar.iteration.state.is_recorded);
 }
 
 /* A volume that is damaged again and again fills up in the life of one pod. */
@@ -148,7 +148,7 @@ static void without_a_wal_nothing_is_settled(void **state)
     found(false);
     sidecar.usher.facts.wal.state = WAL_NONE;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_false(sidecar.iteration.standing.start_is_settled);
+    assert_false(sidecar.iteration.state.start_is_settled);
     assert_false(notes().nonce_was_used);
 }
 
@@ -223,11 +223,11 @@ static void a_record_that_cannot_be_written_is_tried_again(void **state)
     fake.swap_fails = true;
     fake_world_take(&sidecar, &task_reconcile);
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(fake.record_swaps == 1 && !sidecar.iteration.standing.is_recorded);
+    assert_true(fake.record_swaps == 1 && !sidecar.iteration.state.is_recorded);
     fake.swap_fails = false;
     fake.jumped_ms += 5001;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(sidecar.iteration.standing.is_recorded && fake.record.cluster.value == FAKE_CLUSTER);
+    assert_true(sidecar.iteration.state.is_recorded && fake.record.cluster.value == FAKE_CLUSTER);
 }
 
 static void nobody_who_leaves_waits_for_it(void **state)
@@ -249,7 +249,7 @@ static void a_second_founding_holds_its_etcd_back(void **state)
     record_another_cluster();
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
-    assert_true(sidecar.iteration.standing.other_cluster_is_recorded && !sidecar.iteration.standing.is_recorded &&
+    assert_true(sidecar.iteration.state.other_cluster_is_recorded && !sidecar.iteration.state.is_recorded &&
                 sidecar.last.reason == REASON_OTHER_CLUSTER_RECORDED);
     fake_world_take(&sidecar, &task_reconcile); /* and stays held back */
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
@@ -269,7 +269,7 @@ static void and_stays_held_back_while_nobody_can_read_it(void **state)
     fake.jumped_ms += 5001;
     fake_world_take(&sidecar, &task_reconcile);
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(fake.record_reads == 2 && sidecar.iteration.standing.other_cluster_is_recorded);
+    assert_true(fake.record_reads == 2 && sidecar.iteration.state.other_cluster_is_recorded);
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
 }
 
@@ -283,7 +283,7 @@ static void a_member_of_old_serves_on(void **state)
     record_another_cluster();
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_START);
-    assert_true(sidecar.iteration.standing.other_cluster_is_recorded && fake.record.cluster.value == 0xbad);
+    assert_true(sidecar.iteration.state.other_cluster_is_recorded && fake.record.cluster.value == 0xbad);
 }
 
 /* -- removed -- */
@@ -305,7 +305,7 @@ static void who_is_not_listed_any_more_is_held_back(void **state)
     fake_world_take(&sidecar, &task_reconcile);
     assert_true(notes().left.cluster.value == FAKE_CLUSTER && notes().left.member.value == 1);
     assert_int_equal(plan(&is_new), PLAN_REMOVED);
-    assert_true(sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left);
+    assert_true(sidecar.iteration.state.was_removed && !sidecar.iteration.state.has_left);
     assert_true(plan_was_removed(&fake.settings)); /* also after a restart of this container */
 }
 
@@ -313,9 +313,9 @@ static void our_own_removal_is_a_leaving(void **state)
 {
     (void)state;
     leave_the_list();
-    sidecar.iteration.standing.removal_was_asked = true;
+    sidecar.iteration.state.removal_was_asked = true;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(sidecar.iteration.standing.has_left && !sidecar.iteration.standing.was_removed &&
+    assert_true(sidecar.iteration.state.has_left && !sidecar.iteration.state.was_removed &&
                 notes().left.member.value == 1);
 }
 
@@ -329,7 +329,7 @@ static void a_list_that_is_not_ours_removes_nobody(void **state)
     sidecar.usher.view.live = LIVE_REACHABLE;
     sidecar.usher.view.cluster.value = 0xbad;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(!sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left &&
+    assert_true(!sidecar.iteration.state.was_removed && !sidecar.iteration.state.has_left &&
                 !scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
@@ -340,7 +340,7 @@ static void without_the_mark_nothing_turns(void **state)
     scratch_mkdir(scratch_path("%s/usher.json", fake.settings.data_dir));
     leave_the_list();
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(!sidecar.iteration.standing.was_removed && !plan_was_removed(&fake.settings));
+    assert_true(!sidecar.iteration.state.was_removed && !plan_was_removed(&fake.settings));
 }
 
 /* Members of a cluster that was given up for a snapshot came back together, while nobody could read the record to them.

@@ -139,10 +139,10 @@ static void a_refused_request_claims_no_removal(void **state)
     ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     assert_int_equal(fake.removals, 1);
-    assert_false(sidecar.iteration.standing.removal_was_asked);
+    assert_false(sidecar.iteration.state.removal_was_asked);
     fake.answer.outcome = CALL_UNKNOWN; /* it may be applied later */
     fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
-    assert_true(sidecar.iteration.standing.removal_was_asked);
+    assert_true(sidecar.iteration.state.removal_was_asked);
 }
 
 static void turns_after(int seconds)
@@ -162,17 +162,17 @@ static void nor_does_one_that_was_lost(void **state)
     ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     turns_after(60); /* who asked still waits */
-    assert_true(sidecar.iteration.standing.removal_was_asked);
+    assert_true(sidecar.iteration.state.removal_was_asked);
     sidecar.iteration.asked = LEAVE_NOT_ASKED;
     sidecar.iteration.leaving_since_ms = -1;
     turns_after(10); /* it may be late */
-    assert_true(sidecar.iteration.standing.removal_was_asked);
+    assert_true(sidecar.iteration.state.removal_was_asked);
     turns_after(10);
-    assert_false(sidecar.iteration.standing.removal_was_asked);
+    assert_false(sidecar.iteration.state.removal_was_asked);
     list->members[0] = list->members[--list->count];
     sidecar.iteration.membership = MEMBERSHIP_NONE;
     turns_after(1);
-    assert_true(sidecar.iteration.standing.was_removed && !sidecar.iteration.standing.has_left);
+    assert_true(sidecar.iteration.state.was_removed && !sidecar.iteration.state.has_left);
 }
 
 static void we_are_scaled_away(void)

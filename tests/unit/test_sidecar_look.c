@@ -92,7 +92,7 @@ static void a_record_that_cannot_be_read_is_let_be_for_a_while(void **state)
     int64_t now_ms = fake.world.clock.now_ms(&fake);
 
     (void)state;
-    sidecar.look.is_patient = fake.record_is_unreadable = true;
+    sidecar.poll.waits_for_all = fake.record_is_unreadable = true;
     sidecar.usher.record.state = RECORD_UNKNOWN;
     (void)said_after(4, "record");
     assert_int_equal(fake.record_reads, 1);
@@ -155,7 +155,7 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     assert_int_equal(said_after(3, "is a different member"), 1);
     assert_false(sidecar.iteration.own.answered || sidecar.iteration.own.has_quorum);
     assert_true(sidecar.iteration.id.value != 1);
@@ -172,7 +172,7 @@ static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
     assert_int_equal(unlink(scratch_path("%s/member/snap/db", fake.settings.data_dir)), 0);
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     sidecar.iteration.id.value = 0;
     assert_int_equal(said_after(3, "the data directory cannot be read"), 1);
     assert_int_equal(log_bench_count("member/snap/db is missing"), 1);

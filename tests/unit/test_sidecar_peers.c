@@ -87,12 +87,12 @@ static void and_only_while_a_quorum_is_missing(void **state)
     sidecar.iteration.is_stopping = true;
     turns(10);
     sidecar.iteration.is_stopping = false;
-    sidecar.iteration.standing.was_removed = true;
+    sidecar.iteration.state.was_removed = true;
     turns(10);
-    sidecar.iteration.standing.was_removed = false;
-    sidecar.iteration.standing.has_left = true;
+    sidecar.iteration.state.was_removed = false;
+    sidecar.iteration.state.has_left = true;
     turns(10);
-    sidecar.iteration.standing.has_left = false;
+    sidecar.iteration.state.has_left = false;
     sidecar.iteration.own.port_accepts = TRI_NO; /* our etcd does not run */
     turns(10);
     sidecar.iteration.own.port_accepts = TRI_YES;

@@ -48,13 +48,13 @@ static void of_two_permits_in_the_file_the_other_stays(void **state)
 static void the_plan_waits_for_the_note_that_the_nonce_is_used(void **state)
 {
     (void)state;
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     sidecar.iteration.plan = PLAN_START;
     sidecar.usher.facts.wal = (struct wal_facts){.state = WAL_IDS, .cluster = {FAKE_CLUSTER}, .member = {1}};
     snprintf(sidecar.usher.state_file.nonce, NONCE_BYTES, "00112233445566778899aabbccddeeff");
     scratch_write(scratch_path("%s/usher.json/in-the-way", fake.settings.data_dir), "", 0);
     fake_world_take(&sidecar, &task_reconcile);
-    assert_false(sidecar.iteration.standing.start_is_settled);
+    assert_false(sidecar.iteration.state.start_is_settled);
     assert_false(scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
@@ -102,7 +102,7 @@ static void data_that_cannot_be_read_any_more_does_not_change_who_we_are(void **
     const char *wal = scratch_path("%s/member/wal", fake.settings.data_dir);
 
     (void)state;
-    sidecar.iteration.standing.start_is_settled = false;
+    sidecar.iteration.state.start_is_settled = false;
     sidecar.usher.state_file.join_record.member.value = 0xbad;
     scratch_lay_member(fake.settings.data_dir);
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};

@@ -25,7 +25,7 @@ void dead_watch_set_target(struct dead_watch *watch, struct member_id target)
 struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
                                  int64_t after_ms, const struct dead_reasons *reasons)
 {
-    if (!member_id_is_known(target) || facts->gauge == CONNECTIVITY_CONNECTED)
+    if (!member_id_is_known(target) || facts->connectivity == CONNECTIVITY_CONNECTED)
         return dead_forget(watch);
     dead_watch_set_target(watch, target);
     if (!watch->was_seen || facts->now_ms - watch->seen_ms > DEAD_GAP_MS)
@@ -34,7 +34,7 @@ struct dead_decision dead_decide(struct dead_watch *watch, struct member_id targ
     watch->seen_ms = facts->now_ms;
     if (facts->now_ms - watch->since_ms < after_ms)
         return decided(DEAD_WAIT, reasons->wait);
-    if (facts->gauge != CONNECTIVITY_DISCONNECTED)
+    if (facts->connectivity != CONNECTIVITY_DISCONNECTED)
         return decided(DEAD_READ_PEER_METRICS, reasons->wait);
     if (quorum_judge_removal(facts->view, &facts->health, target) != QUORUM_ALLOWED)
         return decided(DEAD_WAIT, reasons->quorum);
@@ -94,7 +94,7 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
 {
     static const struct dead_reasons reasons = {REASON_GHOST_WAIT, REASON_GHOST_QUORUM, REASON_GHOST_REMOVE};
 
-    if (!member_id_is_known(target) || facts->pod == API_FOUND || facts->dead.gauge == CONNECTIVITY_CONNECTED)
+    if (!member_id_is_known(target) || facts->pod == API_FOUND || facts->dead.connectivity == CONNECTIVITY_CONNECTED)
         return dead_forget(watch);
     if (facts->pod != API_NOT_FOUND) { /* unknown: do nothing, but keep the timer for up to DEAD_GAP_MS */
         dead_watch_set_target(watch, target);

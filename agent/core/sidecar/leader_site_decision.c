@@ -6,7 +6,7 @@ static bool is_stable(const struct leader_site_facts *facts)
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (list->members[i].is_learner || !facts->seen->health.is_healthy[i] || facts->told[i].end.is_ending)
+        if (list->members[i].is_learner || !facts->seen->health.is_healthy[i] || facts->reports[i].end.is_ending)
             return false;
     return true;
 }
@@ -20,7 +20,7 @@ static int64_t required_stable_ms(const struct leader_site_facts *facts)
 
     for (size_t i = 0; i < seen->view->list.count; i++) {
         struct member_id id = seen->view->list.members[i].id;
-        if (id.value < seen->ours.value && facts->told[i].wants_to_lead && cluster_is_caught_up(seen, id))
+        if (id.value < seen->ours.value && facts->reports[i].wants_to_lead && cluster_is_caught_up(seen, id))
             delay_ms += LEADER_SITE_STABLE_MS;
     }
     return delay_ms;
@@ -37,11 +37,11 @@ enum leader_site_verdict leader_site_decide(const struct leader_site_facts *fact
     leader = member_list_find(&view->list, seen->leader);
     if (leader == NULL || member_list_find(&view->list, seen->ours) == NULL)
         return LEADER_SITE_RETRY;
-    if (member_id_equals(seen->leader, seen->ours) || facts->told[leader - view->list.members].wants_to_lead)
+    if (member_id_equals(seen->leader, seen->ours) || facts->reports[leader - view->list.members].wants_to_lead)
         return LEADER_SITE_KEEP; /* if two sites want the leadership, the current leader keeps it */
     if (!is_stable(facts) || !cluster_is_caught_up(seen, seen->ours))
         return LEADER_SITE_RETRY;
-    if (!facts->told[leader - view->list.members].was_heard)
+    if (!facts->reports[leader - view->list.members].was_heard)
         return LEADER_SITE_UNREPORTED;
     return facts->leader_stable_ms >= required_stable_ms(facts) ? LEADER_SITE_TRANSFER : LEADER_SITE_RETRY;
 }

@@ -359,16 +359,16 @@ struct member_id leave_choose_dead(const struct leave_facts *facts, const struct
 }
 
 struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct member_id dead,
-                                        const struct pod_facts *pod, enum peer_connectivity gauge)
+                                        const struct pod_facts *pod, enum peer_connectivity connectivity)
 {
     const struct leave_decision nothing = {0};
     bool is_gone = pod->answer == API_NOT_FOUND || (pod->answer == API_FOUND && pod->is_deleted);
 
-    if (!member_id_is_known(dead) || !is_gone || gauge == CONNECTIVITY_CONNECTED || facts->is_deadline_over)
+    if (!member_id_is_known(dead) || !is_gone || connectivity == CONNECTIVITY_CONNECTED || facts->is_deadline_over)
         return nothing;
     if (quorum_judge_removal(facts->cluster.view, &facts->cluster.health, dead) != QUORUM_ALLOWED)
         return nothing;
-    if (gauge != CONNECTIVITY_DISCONNECTED || facts->list_age_ms > LEAVE_LIST_FRESH_MS)
+    if (connectivity != CONNECTIVITY_DISCONNECTED || facts->list_age_ms > LEAVE_LIST_FRESH_MS)
         return decided(LEAVE_WAIT, REASON_LEAVE_DEAD_FIRST);
     return (struct leave_decision){.action = LEAVE_REMOVE_DEAD, .reason = REASON_LEAVE_DEAD_FIRST, .target = dead};
 }

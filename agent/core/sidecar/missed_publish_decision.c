@@ -27,12 +27,12 @@ enum missed_publish_action missed_publish_decide(const struct missed_publish_fac
 {
     bool has_data;
 
-    if (!missed_publish_is_suspected(facts) || facts->is_silent == TRI_NO)
+    if (!missed_publish_is_suspected(facts) || facts->is_unresponsive == TRI_NO)
         return MISSED_PUBLISH_NOTHING;
     has_data = has_received_its_data(facts);
     if (!has_data && facts->watch_is_over)
         return MISSED_PUBLISH_NOTHING;
-    if (facts->is_silent == TRI_UNKNOWN)
+    if (facts->is_unresponsive == TRI_UNKNOWN)
         return MISSED_PUBLISH_PROBE;
     return has_data ? MISSED_PUBLISH_RESTART : MISSED_PUBLISH_READ_AGAIN;
 }

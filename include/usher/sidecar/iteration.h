@@ -39,7 +39,7 @@ enum member_state_change {
     MEMBER_STATE_POD_STAYS,
 };
 
-void member_state_change(struct member_state *standing, enum member_state_change change);
+void member_state_change(struct member_state *state, enum member_state_change change);
 
 enum membership {
     MEMBERSHIP_UNKNOWN = 0,
@@ -75,7 +75,7 @@ struct iteration {
     bool is_corrupt;                 /* our etcd last reported a CORRUPT alarm */
     struct member_id corrupt_member; /* the member that the alarm names; 0 = none in particular */
     enum reason access; /* Why a running cluster has denied us access for two iterations; UNKNOWN = it has not. */
-    struct member_state standing;
+    struct member_state state;
 
     /* -- the start plan in --plan-dir -- */
     enum plan_state plan;

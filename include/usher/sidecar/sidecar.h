@@ -27,7 +27,7 @@ struct reported_decision {
 struct poll_state {
     bool version_was_logged, address_was_logged;
     unsigned older_cluster_polls; /* consecutive iterations in which the responding members were behind our data */
-    bool is_patient;              /* this poll waits for all members */
+    bool waits_for_all;           /* this poll waits for all members */
     bool local_is_enough;         /* the next poll queries only the local etcd */
     bool is_other_member;         /* the etcd at --local-endpoint is another member */
     enum reason access_seen;      /* why access was denied in the last iteration; UNKNOWN = it was not */
@@ -42,11 +42,11 @@ struct sidecar {
     struct report report; /* filled by the tasks after each iteration */
     struct reported_decision last;
     int64_t again_in_ms; /* delay until the next iteration; 0 = no task has requested one */
-    size_t alone;        /* the task that runs again without a new poll */
+    size_t rerun_task;   /* the task that runs again without a new poll */
     int64_t rerun_at_ms; /* when it does; 0 = no such task */
     bool was_serving;    /* our member was a voter with a quorum in the last iteration */
 
-    struct leave_channel door;
+    struct leave_channel channel;
     void (*publish)(void *self, const struct sidecar *sidecar);
     void *publish_self;
     bool (*take_poke)(void *self); /* clears the wake-up flag; called at the start of each iteration */
@@ -54,7 +54,7 @@ struct sidecar {
     bool (*take_prompt)(void *self);
     void *take_poke_self; /* argument of both callbacks */
 
-    struct poll_state look;
+    struct poll_state poll;
     void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like the table in loop.c */
     bool polls_all[SIDECAR_TASKS_MAX];
     size_t task_index; /* index of the running task */
@@ -64,7 +64,7 @@ struct sidecar {
 /* Initializes `sidecar`, which must be zeroed (by calloc), as for usher_init(). Returns false if out of memory. Call
  * sidecar_done() in either case. */
 USHER_MUST_CHECK bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
-                                   const struct record_store *store_or_null, const struct leave_channel *door,
+                                   const struct record_store *store_or_null, const struct leave_channel *channel,
                                    struct usher_error *err);
 void sidecar_done(struct sidecar *sidecar);
 

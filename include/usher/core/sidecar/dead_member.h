@@ -21,8 +21,8 @@ struct dead_watch {
 };
 
 struct dead_facts {
-    const struct cluster_view *view; /* from a linearizable read */
-    enum peer_connectivity gauge;    /* the target's connectivity, by the peer metrics */
+    const struct cluster_view *view;     /* from a linearizable read */
+    enum peer_connectivity connectivity; /* the target's connectivity, by the peer metrics */
     struct quorum_health health;
     int64_t now_ms;
 };
@@ -78,7 +78,7 @@ struct ghost_facts {
 
 /* Returns the first other member of our set (member_owner.h) that is down and was scaled down, and stores its pod's
  * ordinal in *out_ordinal. Returns 0 if there is none, or if anything is unknown. Needs all facts except `pod`,
- * `dead.gauge` and `dead.health`. */
+ * `dead.connectivity` and `dead.health`. */
 struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal);
 
 /* Like ghost_choose(), for a started member that is not proven to be of our set (member_owner_may_be_scaled_down). Such

@@ -89,7 +89,7 @@ struct member_id leave_choose_dead(const struct leave_facts *facts, const struct
  * quorum of voters must show it as disconnected. LEAVE_WAIT: read the metrics again. LEAVE_ACTION_UNKNOWN: do not
  * remove it. */
 struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct member_id dead,
-                                        const struct pod_facts *pod, enum peer_connectivity gauge);
+                                        const struct pod_facts *pod, enum peer_connectivity connectivity);
 
 /* True if, after our leave, the set has migrated away: it has no member in the list and wants no pods, and other voters
  * keep the cluster running. */

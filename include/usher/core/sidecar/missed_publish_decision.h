@@ -25,13 +25,13 @@ struct missed_publish_facts {
     /* Read only if missed_publish_is_suspected(). */
     const struct database_facts *database;
     int64_t database_bytes;
-    bool watch_is_over; /* the time to wait for the database has passed */
-    enum tri is_silent; /* a status request sent after the database was read timed out; UNKNOWN = not sent yet */
+    bool watch_is_over;       /* the time to wait for the database has passed */
+    enum tri is_unresponsive; /* a status request sent after the database was read timed out; UNKNOWN = not sent yet */
 };
 
 enum missed_publish_action {
     MISSED_PUBLISH_NOTHING = 0,
-    MISSED_PUBLISH_PROBE,      /* send a status request, set `is_silent`, and decide again */
+    MISSED_PUBLISH_PROBE,      /* send a status request, set `is_unresponsive`, and decide again */
     MISSED_PUBLISH_READ_AGAIN, /* the database has not arrived yet */
     MISSED_PUBLISH_RESTART,
 };
