@@ -1,6 +1,6 @@
 /* `etcd-usher transfer-leader [MEMBER]`: transfers the leadership to MEMBER, or by default to any member but the local
  * one. */
-#include "usher/core/operate/transfer_leader_decision.h"
+#include "usher/core/operate/admin_decision.h"
 #include "usher/operate/admin.h"
 
 static struct admin_decision decide(const struct admin_command *admin)

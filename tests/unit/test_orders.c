@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/operate/transfer_leader_decision.h"
+#include "usher/core/operate/admin_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 

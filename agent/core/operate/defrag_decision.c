@@ -4,22 +4,14 @@
 enum { MOSTLY_IN_USE_PERCENT = 90, MIN_RECLAIM_BYTES = 1000 * 1000 };
 enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
 
-static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
 static bool is_unconfirmed(const struct defrag_facts *facts, struct member_id id)
 {
-    return member_id_is_known(id) && member_id_equals(facts->progress->open, id);
+    return member_id_equals(facts->progress->open, id);
 }
 
 static bool is_done(const struct defrag_progress *progress, struct member_id id)
 {
-    for (size_t i = 0; i < progress->done_count; i++)
-        if (member_id_equals(progress->done[i], id))
-            return true;
-    return false;
+    return member_id_is_among(id, progress->done, progress->done_count);
 }
 
 /* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
@@ -45,19 +37,10 @@ static struct admin_decision wait_for_all(const struct defrag_facts *facts)
         if (is_in_sync(facts->seen, i))
             continue;
         if (is_unconfirmed(facts, id))
-            return decided(ADMIN_WAIT, REASON_SHRINK_OPEN, id);
-        waits = decided(ADMIN_WAIT, REASON_SHRINK_NOT_FIT, id);
+            return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_OPEN, id);
+        waits = admin_decided_for(ADMIN_WAIT, REASON_SHRINK_NOT_FIT, id);
     }
     return waits;
-}
-
-static bool has_alarm(const struct cluster_view *view, bool is_corrupt)
-{
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        if (cluster_id_equals(view->endpoints[i].cluster, view->cluster) &&
-            (is_corrupt ? view->endpoints[i].is_corrupt : view->endpoints[i].no_space.count > 0))
-            return true;
-    return false;
 }
 
 uint64_t defrag_compacts_to(const struct defrag_facts *facts)
@@ -71,10 +54,10 @@ uint64_t defrag_compacts_to(const struct defrag_facts *facts)
 static struct admin_decision settle_history(const struct defrag_facts *facts)
 {
     if (!facts->drops_history)
-        return decided(ADMIN_SKIP, REASON_SHRINK_HISTORY_STAYS, (struct member_id){0});
+        return admin_decided(ADMIN_SKIP, REASON_SHRINK_HISTORY_STAYS);
     if (defrag_compacts_to(facts) == 0)
-        return decided(ADMIN_SKIP, REASON_SHRINK_HISTORY_SHORT, (struct member_id){0});
-    return decided(ADMIN_COMPACT, REASON_SHRINK_COMPACT, (struct member_id){0});
+        return admin_decided(ADMIN_SKIP, REASON_SHRINK_HISTORY_SHORT);
+    return admin_decided(ADMIN_COMPACT, REASON_SHRINK_COMPACT);
 }
 
 /* An unconfirmed member comes first, and the leader last. */
@@ -98,7 +81,7 @@ static bool has_little_to_reclaim(const struct cluster_view *view, const struct 
 {
     int64_t size = endpoint->db_size_bytes, in_use = endpoint->db_in_use_bytes;
 
-    return size > 0 && in_use > 0 && !has_alarm(view, false) &&
+    return size > 0 && in_use > 0 && !admin_has_alarm(view, ALARM_NO_SPACE) &&
            (size - in_use < MIN_RECLAIM_BYTES || in_use >= size / 100 * MOSTLY_IN_USE_PERCENT);
 }
 
@@ -136,25 +119,12 @@ static struct admin_decision check_space(const struct defrag_facts *facts)
         if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) ||
             defrag_has_space(facts, i) != TRI_NO)
             continue;
-        if (!facts->progress->is_counted && !has_alarm(view, false))
-            return decided(ADMIN_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
+        if (!facts->progress->is_counted && !admin_has_alarm(view, ALARM_NO_SPACE))
+            return admin_decided(ADMIN_RECOUNT, REASON_SHRINK_RECOUNT);
         if (!has_little_to_reclaim(view, endpoint))
-            return decided(ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, member->id);
+            return admin_decided_for(ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, member->id);
     }
     return (struct admin_decision){0};
-}
-
-/* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
-static struct admin_decision transfer_leader(const struct cluster_facts *seen)
-{
-    struct cluster_facts leaving = *seen;
-    struct member_id next;
-
-    leaving.ours = seen->leader;
-    next = cluster_choose_leader(&leaving);
-    if (!member_id_is_known(next))
-        return decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
-    return admin_transfer_leader(seen->view, REASON_SHRINK_LEADER_LAST, next);
 }
 
 static struct admin_decision judge(const struct defrag_facts *facts, const struct member *member)
@@ -163,28 +133,30 @@ static struct admin_decision judge(const struct defrag_facts *facts, const struc
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(seen->view, seen->cluster, member->id);
 
     if (member->is_learner)
-        return decided(ADMIN_SKIP, REASON_SHRINK_LEARNER, member->id);
+        return admin_decided_for(ADMIN_SKIP, REASON_SHRINK_LEARNER, member->id);
     if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint) && !facts->progress->is_counted)
-        return decided(ADMIN_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
+        return admin_decided(ADMIN_RECOUNT, REASON_SHRINK_RECOUNT);
     if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint))
-        return decided(ADMIN_SKIP, is_unconfirmed(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN,
-                       member->id);
+        return admin_decided_for(
+            ADMIN_SKIP, is_unconfirmed(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN, member->id);
     if (is_unconfirmed(facts, member->id) && facts->progress->tries >= DEFRAG_TRIES_MAX)
-        return decided(ADMIN_REFUSE, REASON_SHRINK_FAILED, member->id);
+        return admin_decided_for(ADMIN_REFUSE, REASON_SHRINK_FAILED, member->id);
     switch (quorum_judge_removal(seen->view, &seen->health, member->id)) {
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
-            return decided(ADMIN_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});
-        return member_id_equals(seen->leader, member->id) ? transfer_leader(seen)
-                                                          : decided(ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
+            return admin_decided(ADMIN_LOCK, REASON_SHRINK_LOCK);
+        /* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
+        if (member_id_equals(seen->leader, member->id))
+            return admin_replace_leader(seen, REASON_SHRINK_LEADER_LAST);
+        return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
     case QUORUM_LAST_VOTER:
-        return decided(ADMIN_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
+        return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
     case QUORUM_TOO_FEW_LEFT:
     case QUORUM_NO_SUCH_MEMBER:
     case QUORUM_UNKNOWN:
         break;
     }
-    return decided(ADMIN_WAIT, REASON_SHRINK_NOT_FIT, member->id);
+    return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_NOT_FIT, member->id);
 }
 
 struct admin_decision defrag_decide(const struct defrag_facts *facts)
@@ -193,13 +165,13 @@ struct admin_decision defrag_decide(const struct defrag_facts *facts)
     struct admin_decision decision = admin_objection(view);
     const struct member *next;
 
-    if (decision.action == ADMIN_WAIT &&
-        member_id_is_known(facts->progress->open)) /* if it is the only voter, there is no quorum until it is done */
-        return decided(ADMIN_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
+    /* If it is the only voter, there is no quorum until it is done. */
+    if (decision.action == ADMIN_WAIT && member_id_is_known(facts->progress->open))
+        return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
     if (decision.action != ADMIN_UNKNOWN)
         return decision;
-    if (has_alarm(view, true))
-        return decided(ADMIN_REFUSE, REASON_SHRINK_CORRUPT, (struct member_id){0});
+    if (admin_has_alarm(view, ALARM_CORRUPT))
+        return admin_decided(ADMIN_REFUSE, REASON_SHRINK_CORRUPT);
     decision = wait_for_all(facts);
     if (decision.action != ADMIN_UNKNOWN)
         return decision;
@@ -207,8 +179,8 @@ struct admin_decision defrag_decide(const struct defrag_facts *facts)
         return settle_history(facts);
     next = choose_next(facts);
     if (next == NULL)
-        return decided(ADMIN_DONE, has_alarm(view, false) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE,
-                       (struct member_id){0});
+        return admin_decided(ADMIN_DONE,
+                             admin_has_alarm(view, ALARM_NO_SPACE) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE);
     decision = check_space(facts);
     return decision.action != ADMIN_UNKNOWN ? decision : judge(facts, next);
 }

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "usher/core/operate/transfer_leader_decision.h"
 #include "usher/core/sidecar/quorum.h"
 
 static struct migrate_decision decided(enum migrate_step step, enum reason reason)
@@ -16,9 +15,9 @@ static struct migrate_decision scale(enum migrate_step step, enum reason reason,
 }
 
 /* Uses only the record's IDs, because both sites often have the same member names. */
-static bool is_of_source(const struct migrate_facts *facts, const struct member *member)
+bool migrate_is_source(const struct migrate_facts *facts, struct member_id id)
 {
-    return set_record_has_id(facts->record, member->id) == facts->we_are_source;
+    return set_record_has_id(facts->record, id) == facts->we_are_source;
 }
 
 struct migrate_counts migrate_count(const struct migrate_facts *facts)
@@ -27,7 +26,7 @@ struct migrate_counts migrate_count(const struct migrate_facts *facts)
     struct migrate_counts counts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
-        if (is_of_source(facts, &list->members[i]))
+        if (migrate_is_source(facts, list->members[i].id))
             counts.source++;
         else if (list->members[i].is_learner)
             counts.target_learners++;
@@ -65,7 +64,7 @@ static bool target_is_healthy(const struct migrate_facts *facts)
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (!is_of_source(facts, &list->members[i]) && !facts->seen->health.is_healthy[i])
+        if (!migrate_is_source(facts, list->members[i].id) && !facts->seen->health.is_healthy[i])
             return false;
     return true;
 }
@@ -78,7 +77,7 @@ static struct migrate_decision transfer_leader(const struct migrate_facts *facts
 
     for (size_t i = 0; i < list->count && decision.step == MIGRATE_WAIT; i++) {
         struct admin_decision transfer = {0};
-        if (!is_of_source(facts, &list->members[i]))
+        if (!migrate_is_source(facts, list->members[i].id))
             transfer = transfer_leader_decide(facts->seen, list->members[i].id);
         if (transfer.action == ADMIN_MOVE_LEADER)
             decision = decided(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER);
@@ -121,18 +120,12 @@ static bool has_kept_pod(const struct migrate_facts *facts, const struct member 
 
 static bool is_dead(const struct migrate_facts *facts, const struct member *member)
 {
-    for (size_t i = 0; i < facts->dead_count; i++)
-        if (member_id_equals(facts->dead[i], member->id))
-            return !has_kept_pod(facts, member);
-    return false;
+    return member_id_is_among(member->id, facts->dead, facts->dead_count) && !has_kept_pod(facts, member);
 }
 
 static struct migrate_decision remove_member(const struct member *member)
 {
-    struct migrate_decision decision = decided(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE);
-
-    decision.member = member->id;
-    return decision;
+    return (struct migrate_decision){.step = MIGRATE_REMOVE_MEMBER, .reason = REASON_MOVE_LEAVE, .member = member->id};
 }
 
 /* Removes a member of the source whose pod was deleted without removing it. */
@@ -141,7 +134,7 @@ static struct migrate_decision remove_dead_or_wait(const struct migrate_facts *f
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = list->count; i-- > 0;)
-        if (is_of_source(facts, &list->members[i]) && is_dead(facts, &list->members[i]))
+        if (migrate_is_source(facts, list->members[i].id) && is_dead(facts, &list->members[i]))
             return remove_member(&list->members[i]);
     return decided(MIGRATE_WAIT, reason);
 }
@@ -155,7 +148,7 @@ static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
     for (size_t i = 0; i < list->count; i++)
         if (!list->members[i].is_learner && facts->seen->health.is_healthy[i]) {
             healthy++;
-            of_source += is_of_source(facts, &list->members[i]) ? 1 : 0;
+            of_source += migrate_is_source(facts, list->members[i].id) ? 1 : 0;
         }
     stopping = stopping < of_source ? stopping : of_source;
     return healthy - stopping >= quorum_size(member_list_voter_count(list));
@@ -168,7 +161,7 @@ static const struct member *one_of_two(const struct migrate_facts *facts)
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = 0; i < list->count && member_list_voter_count(list) == 2; i++)
-        if (is_of_source(facts, &list->members[i]) && facts->seen->health.is_healthy[i])
+        if (migrate_is_source(facts, list->members[i].id) && facts->seen->health.is_healthy[i])
             return &list->members[i];
     return NULL;
 }
@@ -192,18 +185,18 @@ static struct migrate_decision scale_down_source(const struct migrate_facts *fac
 /* Returns what prevents any step; MIGRATE_UNKNOWN if nothing does. */
 static struct migrate_decision objection(const struct migrate_facts *facts)
 {
-    struct admin_decision seen = admin_objection(facts->seen->view);
+    struct admin_decision common = admin_objection(facts->seen->view);
 
     if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 ||
         facts->target.whole <= 0)
         return decided(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER);
-    if (seen.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
+    if (common.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
         return scale(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
-    if (seen.reason ==
-        REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
-        return decided(MIGRATE_WAIT, seen.reason);
-    if (seen.action != ADMIN_UNKNOWN)
-        return decided(seen.action == ADMIN_REFUSE ? MIGRATE_REFUSE : MIGRATE_WAIT, seen.reason);
+    /* Logins also fail while members restart. Before the first step, preflight reports the failure. */
+    if (common.reason == REASON_ACCESS_LOGIN)
+        return decided(MIGRATE_WAIT, common.reason);
+    if (common.action != ADMIN_UNKNOWN)
+        return decided(common.action == ADMIN_REFUSE ? MIGRATE_REFUSE : MIGRATE_WAIT, common.reason);
     /* With an emptied record, our members would be taken for the target's. */
     if (facts->record->state == RECORD_UNKNOWN || facts->record->state == RECORD_UNREADABLE ||
         facts->record->state == RECORD_NOT_CONFIGURED ||
@@ -224,8 +217,8 @@ struct migrate_decision migrate_decide(const struct migrate_facts *facts)
     struct migrate_counts counts;
     const struct member *leader;
 
-    if (decision.step == MIGRATE_WAIT &&
-        !has_begun(facts)) /* preflight reports the cause, such as a mistyped name, which waiting would not fix */
+    /* Preflight reports the cause, such as a mistyped name, which waiting would not fix. */
+    if (decision.step == MIGRATE_WAIT && !has_begun(facts))
         return decided(MIGRATE_PREPARE, REASON_MOVE_PREPARE);
     if (decision.step != MIGRATE_UNKNOWN)
         return decision;
@@ -240,7 +233,7 @@ struct migrate_decision migrate_decide(const struct migrate_facts *facts)
     if (!target_is_healthy(facts))
         return decided(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY);
     leader = member_list_find(&facts->seen->view->list, facts->seen->leader);
-    if (leader != NULL && is_of_source(facts, leader))
+    if (leader != NULL && migrate_is_source(facts, leader->id))
         return transfer_leader(facts);
     if (counts.source > 0 && !facts->clients_have_moved)
         return decided(MIGRATE_CLIENTS, REASON_MOVE_CLIENTS);
@@ -253,27 +246,18 @@ struct migrate_decision migrate_decide(const struct migrate_facts *facts)
 
 const char *migrate_step_name(enum migrate_step step)
 {
-    switch (step) {
-    case MIGRATE_UNKNOWN:
-        break;
-    case MIGRATE_DONE:
-        return "done";
-    case MIGRATE_WAIT:
-        return "wait";
-    case MIGRATE_REFUSE:
-        return "refuse";
-    case MIGRATE_PREPARE:
-        return "prepare";
-    case MIGRATE_SCALE_TARGET:
-        return "scale-target";
-    case MIGRATE_TRANSFER_LEADER:
-        return "handover";
-    case MIGRATE_CLIENTS:
-        return "clients";
-    case MIGRATE_REMOVE_MEMBER:
-        return "retire";
-    case MIGRATE_SCALE_SOURCE:
-        return "scale-source";
-    }
-    return "unknown";
+    static const char *const names[] = {
+        [MIGRATE_UNKNOWN] = "unknown",
+        [MIGRATE_DONE] = "done",
+        [MIGRATE_WAIT] = "wait",
+        [MIGRATE_REFUSE] = "refuse",
+        [MIGRATE_PREPARE] = "prepare",
+        [MIGRATE_SCALE_TARGET] = "scale-target",
+        [MIGRATE_TRANSFER_LEADER] = "handover",
+        [MIGRATE_CLIENTS] = "clients",
+        [MIGRATE_REMOVE_MEMBER] = "retire",
+        [MIGRATE_SCALE_SOURCE] = "scale-source",
+    };
+
+    return (size_t)step < sizeof names / sizeof names[0] ? names[step] : "unknown";
 }

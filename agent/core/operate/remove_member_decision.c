@@ -54,8 +54,7 @@ static struct parts partition(const struct cluster_facts *facts, const struct me
     struct parts parts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
-        for (size_t k = 0; k < target_count; k++)
-            parts.goes[i] |= member_id_equals(list->members[i].id, targets[k]);
+        parts.goes[i] = member_id_is_among(list->members[i].id, targets, target_count);
         if (parts.goes[i]) {
             parts.going++;
             parts.going_voters += list->members[i].is_learner ? 0 : 1;
@@ -83,13 +82,6 @@ static enum reason check_remaining(const struct parts *parts)
     return parts->voters == 0 ? REASON_RETIRE_NOBODY_STAYS : REASON_RETIRE_TOO_FEW_STAY;
 }
 
-static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
-static struct admin_decision wait_for(enum reason reason) { return decided(ADMIN_WAIT, reason, (struct member_id){0}); }
-
 /* After --leader-preference, favours our own set, because the other members may be removed next. */
 static bool leads_better(const struct cluster_facts *facts, const struct member *a, const struct member *b)
 {
@@ -112,7 +104,7 @@ static struct admin_decision move_leader(const struct cluster_facts *facts, cons
         if (next == NULL || leads_better(facts, member, next))
             next = member;
     }
-    return next == NULL ? wait_for(REASON_HANDOVER_NOBODY_FIT)
+    return next == NULL ? admin_decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT)
                         : admin_transfer_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
 }
 
@@ -147,25 +139,25 @@ struct admin_decision remove_member_decide(const struct cluster_facts *facts, co
         return objection;
     parts = partition(facts, targets, target_count);
     if (parts.going == 0)
-        return decided(ADMIN_DONE, REASON_RETIRE_DONE, (struct member_id){0});
+        return admin_decided(ADMIN_DONE, REASON_RETIRE_DONE);
     reason = check_remaining(&parts);
     if (reason != REASON_UNKNOWN && reason != REASON_RETIRE_LEARNER_FIRST)
-        return decided(ADMIN_REFUSE, reason, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, reason);
     next = choose(facts, &parts);
     if (!next->is_learner) {
         if (reason != REASON_UNKNOWN)
-            return wait_for(reason);
+            return admin_decided(ADMIN_WAIT, reason);
         if (parts.healthy < quorum_size(parts.voters)) /* do not start what could not be finished */
-            return wait_for(REASON_RETIRE_QUORUM);
+            return admin_decided(ADMIN_WAIT, REASON_RETIRE_QUORUM);
         leader = member_list_find(&facts->view->list, facts->leader);
         if (leader == NULL)
-            return wait_for(REASON_ORDER_NO_LEADER);
+            return admin_decided(ADMIN_WAIT, REASON_ORDER_NO_LEADER);
         if (parts.goes[leader - facts->view->list.members])
             return move_leader(facts, &parts);
     }
     if (quorum_judge_removal(facts->view, &facts->health, next->id) != QUORUM_ALLOWED)
-        return wait_for(REASON_RETIRE_QUORUM);
-    return decided(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
+        return admin_decided(ADMIN_WAIT, REASON_RETIRE_QUORUM);
+    return admin_decided_for(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }
 
 struct remaining_voters remove_member_remaining_voters(const struct cluster_facts *facts, struct member_id target)

@@ -2,13 +2,6 @@
 
 #include "usher/core/cluster/record_restore.h"
 
-static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
-static struct admin_decision refuse(enum reason reason) { return decided(ADMIN_REFUSE, reason, (struct member_id){0}); }
-
 static bool has_record(const struct cluster_facts *cluster)
 {
     return cluster->record->state == RECORD_CLUSTER &&
@@ -93,11 +86,11 @@ static struct admin_decision object_to_healthy_voter(const struct cluster_facts 
         bool is_fit = !other->is_learner && cluster->health.is_healthy[i] &&
                       (!answers || cluster_is_caught_up(cluster, other->id));
         if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_down(cluster, other->id)))
-            return decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
+            return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))
-        return refuse(REASON_REPLACEMENT_DEGRADED);
-    return remote != NULL ? decided(ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id)
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED);
+    return remote != NULL ? admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id)
                           : (struct admin_decision){0};
 }
 
@@ -121,26 +114,20 @@ static struct admin_decision remove_voter(const struct cluster_facts *cluster, c
 {
     enum quorum_verdict verdict = quorum_judge_removal(cluster->view, &cluster->health, member->id);
     struct admin_decision objection = {0};
-    struct cluster_facts leaving;
-    struct member_id next;
 
     if (verdict == QUORUM_LAST_VOTER)
-        return decided(ADMIN_REFUSE, REASON_REPLACEMENT_LAST_VOTER, member->id);
+        return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_LAST_VOTER, member->id);
     if (is_another_corrupt(cluster->view, member->id))
-        return refuse(REASON_REPLACEMENT_OTHER_CORRUPT);
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_CORRUPT);
     if (cluster->health.is_healthy[member - cluster->view->list.members])
         objection = object_to_healthy_voter(cluster, member->id);
     if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (verdict != QUORUM_ALLOWED)
-        return refuse(REASON_REPLACEMENT_DEGRADED);
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED);
     if (!member_id_equals(cluster->leader, member->id))
-        return decided(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
-    leaving = *cluster;
-    leaving.ours = member->id;
-    next = cluster_choose_leader(&leaving);
-    return member_id_is_known(next) ? admin_transfer_leader(cluster->view, REASON_HANDOVER_MOVE, next)
-                                    : decided(ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
+        return admin_decided_for(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
+    return admin_replace_leader(cluster, REASON_HANDOVER_MOVE);
 }
 
 static struct admin_decision next_step(const struct replace_facts *facts)
@@ -150,24 +137,24 @@ static struct admin_decision next_step(const struct replace_facts *facts)
     const struct member *member = replace_member_of(cluster, facts->pod);
 
     if (set_record_is_restoring(cluster->record))
-        return refuse(REASON_RESTORE_IN_PROGRESS);
+        return admin_decided(ADMIN_REFUSE, REASON_RESTORE_IN_PROGRESS);
     if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (!is_wanted(cluster->set, facts->pod))
-        return refuse(REASON_REPLACEMENT_NOT_WANTED);
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED);
     if (!facts->may_rejoin)
-        return refuse(REASON_REPLACEMENT_NO_REJOIN);
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NO_REJOIN);
     if (!has_record(cluster) || !member_id_is_known(set_record_slot(cluster->record, facts->pod)))
-        return refuse(REASON_REPLACEMENT_UNIDENTIFIED);
+        return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED);
     if (member == NULL) {
         const struct member *unrecorded = unrecorded_member(cluster, facts->pod);
-        return unrecorded != NULL ? decided(ADMIN_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, unrecorded->id)
-                                  : decided(ADMIN_DONE, REASON_REPLACEMENT_REMOVED, (struct member_id){0});
+        return unrecorded != NULL ? admin_decided_for(ADMIN_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, unrecorded->id)
+                                  : admin_decided(ADMIN_DONE, REASON_REPLACEMENT_REMOVED);
     }
     if (!member_id_equals(member->id, facts->confirmed))
-        return decided(ADMIN_REFUSE, REASON_REPLACEMENT_CHANGED, member->id);
+        return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_CHANGED, member->id);
     if (member->is_learner && !cluster_view_may_vote(cluster->view, cluster->view->cluster, member))
-        return decided(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
+        return admin_decided_for(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     return remove_voter(cluster, member);
 }
 
@@ -176,6 +163,5 @@ struct admin_decision replace_decide(const struct replace_facts *facts)
     struct admin_decision step = next_step(facts);
     bool changes_cluster = step.action == ADMIN_REMOVE || step.action == ADMIN_MOVE_LEADER;
 
-    return changes_cluster && !facts->holds_lock ? decided(ADMIN_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0})
-                                                 : step;
+    return changes_cluster && !facts->holds_lock ? admin_decided(ADMIN_LOCK, REASON_REPLACEMENT_LOCK) : step;
 }

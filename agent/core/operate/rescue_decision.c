@@ -79,8 +79,8 @@ static void take_volume(const struct volume_report *volume, struct rescue_facts 
         out->quorum_at_s[index] = volume->quorum_at_s;
     }
     memcpy(member->name, volume->slot, sizeof volume->slot);
-    if (member->peer_urls.count == 0 &&
-        volume->url[0] != '\0') { /* a learner is listed by its ID alone, which does not tell its site */
+    /* A learner is listed by its ID alone, which does not identify its site. */
+    if (member->peer_urls.count == 0 && volume->url[0] != '\0') {
         member->client_urls.count = 1;
         memcpy(member->client_urls.url[0], volume->url, URL_BYTES);
     }
@@ -129,11 +129,6 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
         judge_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
 }
 
-static struct admin_decision refuse(enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = ADMIN_REFUSE, .reason = reason, .target = target};
-}
-
 static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status fate)
 {
     for (size_t i = 0; i < facts->list.count; i++)
@@ -178,18 +173,18 @@ struct admin_decision rescue_decide(const struct rescue_facts *facts)
                      newest = find_highest(facts);
 
     if (facts->live == LIVE_REACHABLE || facts->has_quorum)
-        return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED);
     if (facts->awaits_restore)
-        return refuse(REASON_RESTORE_AWAITED, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_RESTORE_AWAITED);
     if (facts->has_two_clusters)
-        return refuse(REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS);
     if (has_quorum_of_volumes(facts))
-        return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED);
     if (member_id_is_known(unread))
-        return refuse(REASON_RESCUE_UNREAD, unread);
+        return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_UNREAD, unread);
     if (member_id_is_known(silent))
-        return refuse(REASON_RESCUE_MAY_RETURN, silent);
+        return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, silent);
     if (!member_id_is_known(newest))
-        return refuse(REASON_RESCUE_NOTHING_LEFT, (struct member_id){0});
-    return (struct admin_decision){.action = ADMIN_READ, .reason = REASON_RESCUE_NEWEST, .target = newest};
+        return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT);
+    return admin_decided_for(ADMIN_READ, REASON_RESCUE_NEWEST, newest);
 }

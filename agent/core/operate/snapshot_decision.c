@@ -1,22 +1,9 @@
 #include "usher/core/operate/snapshot_decision.h"
 
-static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
 static bool has_corrupt_alarm(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].is_corrupt && !cluster_id_differs(view->endpoints[i].cluster, view->cluster))
-            return true;
-    return false;
-}
-
-static bool is_damaged(const struct snapshot_request *request, struct member_id id)
-{
-    for (size_t i = 0; i < request->damaged_count; i++)
-        if (member_id_equals(request->damaged[i], id))
             return true;
     return false;
 }
@@ -58,16 +45,16 @@ static struct admin_decision choose(const struct cluster_facts *facts, const str
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        if (member->is_learner || is_damaged(request, member->id))
+        if (member->is_learner || member_id_is_among(member->id, request->damaged, request->damaged_count))
             continue;
         has_candidate = true;
         if (is_in_sync_voter(facts, member) && (best == NULL || is_better(facts, member, best)))
             best = member;
     }
     if (!has_candidate && request->damaged_count > 0)
-        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
-    return best == NULL ? decided(ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, (struct member_id){0})
-                        : decided(ADMIN_READ, REASON_SNAPSHOT_READ, best->id);
+        return admin_decided_for(ADMIN_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
+    return best == NULL ? admin_decided(ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT)
+                        : admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_READ, best->id);
 }
 
 struct admin_decision snapshot_decide(const struct cluster_facts *facts, const struct snapshot_request *request)
@@ -77,20 +64,20 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
     const struct member *member;
 
     if (has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) && facts->view->live == LIVE_REACHABLE)
-        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT);
     if (facts->view->live == LIVE_NO_QUORUM && objection.reason == REASON_ORDER_NO_QUORUM)
-        return cluster_view_find_endpoint(facts->view, facts->cluster, from) != NULL && member_id_is_known(from)
-                   ? decided(ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, from)
-                   : decided(ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, (struct member_id){0});
+        return cluster_view_find_endpoint(facts->view, facts->cluster, from) != NULL
+                   ? admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, from)
+                   : admin_decided(ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM);
     if (objection.action != ADMIN_UNKNOWN)
         return objection;
     if (!member_id_is_known(from))
         return choose(facts, request);
     member = member_list_find(&facts->view->list, from);
     if (member == NULL)
-        return decided(ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
+        return admin_decided_for(ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
     if (member->is_learner)
-        return decided(ADMIN_REFUSE, REASON_SNAPSHOT_LEARNER, from);
-    return is_in_sync_voter(facts, member) ? decided(ADMIN_READ, REASON_SNAPSHOT_READ, from)
-                                           : decided(ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+        return admin_decided_for(ADMIN_REFUSE, REASON_SNAPSHOT_LEARNER, from);
+    return is_in_sync_voter(facts, member) ? admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_READ, from)
+                                           : admin_decided_for(ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
 }

@@ -1,10 +1,5 @@
 #include "usher/core/operate/verify_decision.h"
 
-static struct admin_decision decided(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
 /* --- transient conditions ----------------------------------------------------------------------------------------- */
 static enum reason awaited_of(const struct verify_facts *facts, size_t index)
 {
@@ -29,7 +24,7 @@ struct admin_decision verify_awaits(const struct verify_facts *facts)
     for (size_t i = 0; i < list->count; i++) {
         enum reason reason = list->members[i].is_learner ? REASON_UNKNOWN : awaited_of(facts, i);
         if (reason != REASON_UNKNOWN)
-            return decided(ADMIN_WAIT, reason, list->members[i].id);
+            return admin_decided_for(ADMIN_WAIT, reason, list->members[i].id);
     }
     return (struct admin_decision){0};
 }
@@ -83,9 +78,8 @@ static struct admin_decision judge_keys(const struct verify_facts *facts)
     }
     if (!is_different)
         return (struct admin_decision){0};
-    return has_majority && member_id_is_known(odd)
-               ? decided(ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
-               : decided(ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
+    return has_majority && member_id_is_known(odd) ? admin_decided_for(ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
+                                                   : admin_decided(ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER);
 }
 
 /* Reports a voter that returned no comparable hash, which must not pass as equal. */
@@ -100,24 +94,15 @@ static struct admin_decision judge_gaps(const struct verify_facts *facts)
         if (list->members[i].is_learner)
             continue;
         if (keys->answer == KEYS_NOT_OFFERED)
-            return decided(ADMIN_UNKNOWN, REASON_VERIFY_NOT_OFFERED, list->members[i].id);
+            return admin_decided_for(ADMIN_UNKNOWN, REASON_VERIFY_NOT_OFFERED, list->members[i].id);
         if (keys->answer != KEYS_HASHED || (first != NULL && first->compacted != keys->compacted))
-            gap = decided(ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, list->members[i].id);
+            gap = admin_decided_for(ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, list->members[i].id);
         first = first == NULL ? keys : first;
     }
     return gap;
 }
 
 /* --- the verdict -------------------------------------------------------------------------------------------------- */
-static bool has_alarm(const struct cluster_view *view)
-{
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        if (cluster_id_equals(view->endpoints[i].cluster, view->cluster) &&
-            (view->endpoints[i].is_corrupt || view->endpoints[i].no_space.count > 0))
-            return true;
-    return false;
-}
-
 struct admin_decision verify_decide(const struct verify_facts *facts)
 {
     const struct cluster_view *view = facts->view;
@@ -126,19 +111,19 @@ struct admin_decision verify_decide(const struct verify_facts *facts)
     if (view->live != LIVE_REACHABLE)
         return awaited;
     if (view->access != REASON_UNKNOWN)
-        return decided(ADMIN_UNKNOWN, view->access, (struct member_id){0});
+        return admin_decided(ADMIN_UNKNOWN, view->access);
     if (facts->has_other_cluster)
-        return decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
+        return admin_decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS);
     keys = judge_keys(facts);
     if (keys.reason != REASON_UNKNOWN)
         return keys;
     for (size_t i = 0; i < view->list.count; i++)
         if (facts->has_same_list[i] == TRI_NO)
-            return decided(ADMIN_REFUSE, REASON_VERIFY_LISTS_DIFFER, view->list.members[i].id);
-    if (has_alarm(view))
-        return decided(ADMIN_REFUSE, REASON_VERIFY_ALARM, (struct member_id){0});
+            return admin_decided_for(ADMIN_REFUSE, REASON_VERIFY_LISTS_DIFFER, view->list.members[i].id);
+    if (admin_has_alarm(view, ALARM_CORRUPT) || admin_has_alarm(view, ALARM_NO_SPACE))
+        return admin_decided(ADMIN_REFUSE, REASON_VERIFY_ALARM);
     if (awaited.reason != REASON_UNKNOWN)
         return awaited;
     keys = judge_gaps(facts);
-    return keys.reason != REASON_UNKNOWN ? keys : decided(ADMIN_DONE, REASON_VERIFY_SAME, (struct member_id){0});
+    return keys.reason != REASON_UNKNOWN ? keys : admin_decided(ADMIN_DONE, REASON_VERIFY_SAME);
 }

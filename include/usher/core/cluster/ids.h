@@ -5,6 +5,7 @@
 #define USHER_CORE_IDS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct member_id {
@@ -39,6 +40,15 @@ static inline bool cluster_id_equals(struct cluster_id a, struct cluster_id b)
 static inline bool cluster_id_differs(struct cluster_id a, struct cluster_id b)
 {
     return a.value != 0 && b.value != 0 && a.value != b.value;
+}
+
+/* True if `id` is known, and is one of the `count` IDs. */
+static inline bool member_id_is_among(struct member_id id, const struct member_id *ids, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (member_id_equals(ids[i], id))
+            return true;
+    return false;
 }
 
 enum { ID_TEXT_BYTES = 17 }; /* 16 hex digits and the terminating NUL */

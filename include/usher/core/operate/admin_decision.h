@@ -3,8 +3,9 @@
 #ifndef USHER_CORE_ADMIN_DECISION_H
 #define USHER_CORE_ADMIN_DECISION_H
 
-#include "usher/core/cluster/cluster_view.h"
+#include "usher/core/cluster/alarms.h"
 #include "usher/core/reasons/reason.h"
+#include "usher/core/sidecar/cluster_facts.h"
 
 enum admin_action {
     ADMIN_UNKNOWN = 0, /* no action */
@@ -27,10 +28,22 @@ struct admin_decision {
     struct member_id target;
 };
 
+/* Return a decision without a target, and one with a target. */
+struct admin_decision admin_decided(enum admin_action action, enum reason reason);
+struct admin_decision admin_decided_for(enum admin_action action, enum reason reason, struct member_id target);
+
+/* True if a member of the view's cluster reports an alarm of this type. */
+bool admin_has_alarm(const struct cluster_view *view, enum alarm_type type);
+
 /* Checks what every admin command needs: a quorum, a leader and write permission. ADMIN_UNKNOWN = no objection. */
 struct admin_decision admin_objection(const struct cluster_view *view);
 /* Returns a leadership transfer to `to` with `reason`, or a refusal that names the leader if its etcd is too old. */
 struct admin_decision admin_transfer_leader(const struct cluster_view *view, enum reason reason, struct member_id to);
+/* The same, to the best successor of the current leader. Waits if no voter is healthy and caught up. */
+struct admin_decision admin_replace_leader(const struct cluster_facts *facts, enum reason reason);
+/* Decides the next step of `etcd-usher transfer-leader`. `to` is the new leader. If it is 0, the leadership moves from
+ * `facts->ours` to any voter that is healthy and caught up. */
+struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, struct member_id to);
 
 /* Resolves a command-line argument to a member. It may be a hex ID, a name, a client or peer URL, or the host of such a
  * URL: both sites of a migration may have an "etcd-0", but only one has "etcd-0.west.example". An ID or a URL takes

@@ -52,6 +52,9 @@ struct migrate_decision {
 
 struct migrate_decision migrate_decide(const struct migrate_facts *facts);
 
+/* True if the member belongs to the site that is being left. */
+bool migrate_is_source(const struct migrate_facts *facts, struct member_id id);
+
 /* The number of listed members at each site, for progress reports. */
 struct migrate_counts {
     size_t source, target_voters, target_learners;
