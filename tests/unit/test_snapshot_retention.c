@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/operate/snapshot_retention.h"
+#include "usher/core/operate/snapshot_series.h"
 
 enum { NAMES_MAX = 8 };
 static const uint64_t FIRST_TIME = 20280228120000;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/cluster/version.h"
 
 static struct restore_decision step(enum restore_step next, enum reason reason, const char *slot)
 {
@@ -205,7 +206,7 @@ static const char *find_foreign_endpoint(const struct restore_facts *facts)
     return NULL;
 }
 
-/* The name of the first member for which `is_so` holds; NULL if there is none. */
+/* The name of the first member that matches; NULL if there is none. */
 static const char *find(const struct restore_facts *facts,
                         bool (*matches)(const struct restore_facts *facts, size_t index))
 {
@@ -367,4 +368,82 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
     memcpy(out->sha256, local->snapshot.sha256, sizeof out->sha256);
     out->revision = facts->chosen.revision;
     out->min_revision = highest_revision(facts) + bump;
+}
+
+/* --- following a request ------------------------------------------------------------------------------------------ */
+/* Only the member that ran the restore tool tells whether revisions could be raised. */
+static uint64_t expected_revision(const struct restore_progress *progress)
+{
+    const struct set_record *record = progress->record;
+    const struct endpoint_view *bootstrapped =
+        cluster_view_find_endpoint(progress->view, record->cluster, set_record_slot(record, record->restore.slot));
+    bool was_raised = progress->raises_revisions && !restore_request_joins(&record->restore) && bootstrapped != NULL &&
+                      etcd_has(version_parse(bootstrapped->version), ETCD_BUMPS_REVISION);
+
+    return was_raised ? record->restore.min_revision : record->restore.revision;
+}
+
+static bool is_healthy_voter(const struct restore_progress *progress, const char *slot)
+{
+    const struct member_list *list = &progress->view->list;
+    const struct member *member = member_list_find(list, set_record_slot(progress->record, slot));
+
+    return member != NULL && !member->is_learner && progress->health.is_healthy[member - list->members];
+}
+
+static const char *find_missing_voter(const struct restore_progress *progress)
+{
+    const struct restore_request *request = &progress->record->restore;
+
+    for (size_t i = 0; i < request->member_count; i++)
+        if (!request->members[i].is_lost && !progress->is_unwanted[i] &&
+            !is_healthy_voter(progress, request->members[i].slot))
+            return request->members[i].slot;
+    return NULL;
+}
+
+/* Success is a new cluster ID, the expected revision, every member a healthy voter, and a write. Once verified, a
+ * restore stays complete whatever happens to the members later. */
+static struct restore_decision verify(const struct restore_progress *progress, bool was_verified)
+{
+    uint64_t revision = cluster_view_revision(progress->view, progress->record->cluster);
+    const char *missing;
+
+    if (revision == 0)
+        return step(STEP_WAIT, REASON_RESTORE_JOINING, NULL);
+    missing = was_verified ? NULL : find_missing_voter(progress);
+    if (missing != NULL)
+        return step(STEP_WAIT, REASON_RESTORE_JOINING, missing);
+    if (!was_verified && revision < expected_revision(progress))
+        return step(STEP_FAIL, REASON_RESTORE_REVISION_LOW, NULL);
+    if (progress->accepts_writes != TRI_YES)
+        return step(progress->accepts_writes == TRI_UNKNOWN ? STEP_PROBE : STEP_WAIT, REASON_RESTORE_JOINING, NULL);
+    return step(STEP_DONE, REASON_RESTORE_COMPLETE, NULL);
+}
+
+struct restore_decision restore_follow(const struct restore_progress *progress)
+{
+    const struct set_record *record = progress->record;
+    enum restore_phase phase = set_record_restore_phase(record);
+    const char *awaited;
+
+    if (record == NULL || record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
+        return step(STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
+    switch (phase) {
+    case RESTORE_PHASE_STOPPING:
+        awaited = set_record_restore_awaited(record);
+        if (awaited == NULL && restore_request_joins(&record->restore))
+            return step(STEP_PAUSE, REASON_RESTORE_AWAITS_SITE, NULL);
+        return step(STEP_WAIT, REASON_RESTORE_STOPPING, awaited != NULL ? awaited : record->restore.slot);
+    case RESTORE_PHASE_BOOTSTRAPPING:
+        return step(STEP_WAIT, REASON_RESTORE_AWAITED, record->restore.slot);
+    case RESTORE_PHASE_JOINING:
+    case RESTORE_PHASE_COMPLETE:
+        return verify(progress, phase == RESTORE_PHASE_COMPLETE);
+    case RESTORE_PHASE_WITHDRAWN:
+        return step(STEP_FAIL, REASON_RESTORE_WITHDRAWN, NULL);
+    case RESTORE_PHASE_NONE:
+        break;
+    }
+    return step(STEP_FAIL, REASON_RESTORE_NOT_REQUESTED, NULL);
 }

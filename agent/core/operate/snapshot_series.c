@@ -1,5 +1,7 @@
 #include "usher/core/operate/snapshot_series.h"
 
+#include <string.h>
+
 int snapshot_name_compare(const void *a, const void *b)
 {
     const struct snapshot_name *first = a, *second = b;
@@ -44,4 +46,128 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
         return SNAPSHOT_NEWEST_FOUND;
     *out_other = other;
     return SNAPSHOT_NEWEST_LACKS_WRITES;
+}
+
+/* --- retention ---------------------------------------------------------------------------------------------------- */
+/* The snapshots that are held, by index: one for each replaced cluster at most. */
+struct held {
+    size_t count, at[FORGOTTEN_MAX];
+};
+
+/* Converts the digits of a name to seconds since 1970. The year starts in March here, so that the leap day comes last.
+ */
+static int64_t seconds_of(uint64_t time)
+{
+    int64_t month = (int64_t)(time / 100000000 % 100), year = (int64_t)(time / 10000000000) - (month <= 2 ? 1 : 0);
+    int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + (int64_t)(time / 1000000 % 100) - 1;
+    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719468;
+
+    return ((days * 24 + (int64_t)(time / 10000 % 100)) * 60 + (int64_t)(time / 100 % 100)) * 60 +
+           (int64_t)(time % 100);
+}
+
+static bool is_current(const struct snapshot_retention *retention, struct cluster_id cluster)
+{
+    return cluster_id_equals(cluster, retention->verified.cluster);
+}
+
+static bool was_replaced(const struct snapshot_retention *retention, struct cluster_id cluster)
+{
+    const struct set_record *record = retention->record;
+
+    return record != NULL && record->state == RECORD_CLUSTER && is_current(retention, record->cluster) &&
+           set_record_replaced(record, cluster);
+}
+
+/* Revisions compare only within one cluster, so the restore's source must be one of its volumes, or a snapshot with its
+ * ID in the name. */
+static bool was_restored(const struct restore_request *restore, const struct snapshot_name *name)
+{
+    static const char digits[] = "0123456789abcdef";
+    char suffix[] = "-0123456789abcdef.db";
+
+    for (unsigned i = 0; i < 16; i++)
+        suffix[1 + i] = digits[name->cluster.value >> (60 - 4 * i) & 0xf];
+    return cluster_id_equals(restore->replaces, name->cluster) && restore->revision >= name->revision &&
+           (strncmp(restore->location, "volume:", strlen("volume:")) == 0 || strstr(restore->location, suffix) != NULL);
+}
+
+/* The hold starts with the last restore if the record has its time: the cluster may have been down for days before. */
+static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last)
+{
+    const struct restore_request *restore = &retention->record->restore;
+    int64_t taken_s = seconds_of(last->time), since_s = restore->at_s > taken_s ? restore->at_s : taken_s;
+
+    return !was_restored(restore, last) && seconds_of(retention->verified.time) - since_s < RETENTION_HOLD_S;
+}
+
+/* The one with the highest revision; `count` if the cluster has none. */
+static size_t last_of(const struct snapshot_name *names, size_t count, struct cluster_id cluster)
+{
+    size_t last = count;
+
+    for (size_t i = 0; i < count; i++)
+        if (cluster_id_equals(names[i].cluster, cluster) &&
+            (last == count || names[i].revision >= names[last].revision))
+            last = i;
+    return last;
+}
+
+static struct held find_held(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                             size_t count)
+{
+    struct held held = {0};
+
+    for (size_t i = 0; retention->record != NULL && i < retention->record->replaced_count; i++) {
+        struct cluster_id cluster = retention->record->replaced[i];
+        size_t last = last_of(names, count, cluster);
+
+        if (last < count && was_replaced(retention, cluster) && must_hold(retention, &names[last]))
+            held.at[held.count++] = last;
+    }
+    return held;
+}
+
+/* Within a cluster a later snapshot with a lower revision is not newer: one of the two clocks was wrong. */
+static bool supersedes(const struct snapshot_retention *retention, const struct snapshot_name *later,
+                       const struct snapshot_name *earlier)
+{
+    if (cluster_id_equals(later->cluster, earlier->cluster))
+        return later->revision >= earlier->revision;
+    return !is_current(retention, earlier->cluster) &&
+           (is_current(retention, later->cluster) || was_replaced(retention, later->cluster));
+}
+
+static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
+                         size_t at, const struct held *held)
+{
+    size_t ahead = 0;
+
+    /* Nothing goes that is later than the verified snapshot, or that holds more of its cluster's writes. */
+    if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
+        !supersedes(retention, &retention->verified, &names[at]))
+        return false;
+    for (size_t i = 0; i < held->count; i++) {
+        if (held->at[i] == at)
+            return false;
+        ahead += held->at[i] < at ? 1 : 0;
+    }
+    for (size_t i = at + 1; i < count && ahead < retention->keep; i++)
+        ahead += supersedes(retention, &names[i], &names[at]) ? 1 : 0;
+    return ahead >= retention->keep;
+}
+
+void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                               size_t count, bool *out_deletes)
+{
+    const struct held held = find_held(retention, names, count);
+    bool has_verified = false;
+
+    for (size_t i = 0; i < count; i++)
+        has_verified |=
+            is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
+    for (size_t i = 0; i < count; i++)
+        out_deletes[i] = has_verified && retention->keep > 0 &&
+                         (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&
+                         has_aged_out(retention, names, count, i, &held);
 }

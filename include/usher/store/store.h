@@ -7,7 +7,7 @@
 #ifndef USHER_STORE_STORE_H
 #define USHER_STORE_STORE_H
 
-#include "usher/core/operate/snapshot_retention.h"
+#include "usher/core/operate/snapshot_series.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/settings/settings.h"
 #include "usher/store/location.h"

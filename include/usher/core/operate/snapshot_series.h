@@ -1,11 +1,10 @@
-/* Finds the newest snapshot in a backup location from the names alone. A wrong choice would restore the keys of another
- * cluster. */
+/* The series of snapshots in a backup location, judged from their names alone: which is the newest, and which may be
+ * deleted under --snapshot-keep (docs/design.md, Snapshots). A wrong choice would restore the keys of another cluster.
+ */
 #ifndef USHER_CORE_SNAPSHOT_SERIES_H
 #define USHER_CORE_SNAPSHOT_SERIES_H
 
-#include <stddef.h>
-
-#include "usher/core/cluster/ids.h"
+#include "usher/core/cluster/set_record.h"
 
 struct snapshot_name {
     uint64_t time; /* when reading began, UTC, as digits: 20261231235959 */
@@ -32,5 +31,25 @@ int snapshot_name_compare(const void *a, const void *b);
  * SNAPSHOT_NEWEST_LACKS_WRITES. */
 enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
                                             size_t *out_other);
+
+enum { RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
+
+struct snapshot_retention {
+    unsigned keep;                 /* 0 = all */
+    struct snapshot_name verified; /* the snapshot that was just written and verified; its time is "now" */
+    /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
+    const struct set_record *record;
+};
+
+/* Sets out_deletes[i] for each of `names`, which are sorted by snapshot_name_compare().
+ *
+ * The snapshots of `verified`'s cluster and of the clusters that it replaced form one series, of which `keep` stay.
+ * These always stay:
+ *  - `verified` itself. If it is not among `names`, nothing is deleted;
+ *  - snapshots of any other cluster;
+ *  - the last snapshot of a replaced cluster, for RETENTION_HOLD_S, unless the restore is known to have included its
+ * writes. It counts toward `keep`, so that a volume sized for `keep` snapshots does not fill up. */
+void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                               size_t count, bool *out_deletes);
 
 #endif
