@@ -273,8 +273,7 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
         admin, await_members, &index, deadline_earlier(admin->deadline, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)));
 
     if (awaited.action != ADMIN_UNKNOWN)
-        return admin_explain(admin, &awaited, awaited.action == ADMIN_REFUSE ? USHER_EXIT_REFUSED : USHER_EXIT_TIMEOUT,
-                             err);
+        return admin_explain(admin, &awaited, err);
     if (!choose_member(import, err))
         return err->exit;
     format_flags(settings, flags);

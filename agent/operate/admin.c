@@ -6,10 +6,9 @@
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { FIRST_POLL_MS = 5000, MEMBERS_POLL_MS = 2000, TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };
+enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };
 
 void admin_init(struct admin_command *admin, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null)
@@ -19,104 +18,19 @@ void admin_init(struct admin_command *admin, const struct settings *settings, co
     usher_init(&admin->usher, settings, world, store_or_null);
 }
 
-/* --- Polling --- */
-/* Adds the configured endpoints and the local member's client URLs. The local endpoint is used only if there are
- * none. */
-static void add_configured_endpoints(const struct admin_command *admin, struct poll_request *request)
+struct deadline admin_timeout(const struct admin_command *admin)
 {
-    const struct settings *settings = admin->settings;
-
-    observe_add_known_addresses(&admin->usher, request);
-    for (size_t i = 0; i < settings->client_urls.count; i++)
-        observe_add_address(request, settings->client_urls.url[i], false);
-    if (request->address_count == 0)
-        observe_add_address(request, settings->local_endpoint, false);
+    return admin->settings->timeout_ms > 0 ? deadline_in_ms(admin->settings->timeout_ms) : deadline_never();
 }
 
-static void remember_members(struct admin_command *admin)
+bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline by)
 {
-    const struct member_list *list = &admin->usher.view.list;
-
-    if (admin->usher.view.live != LIVE_REACHABLE)
-        return;
-    admin->known_count = 0;
-    for (size_t i = 0; i < list->count; i++)
-        for (size_t k = 0; k < list->members[i].client_urls.count && admin->known_count < ENDPOINTS_MAX; k++)
-            memcpy(admin->known[admin->known_count++], list->members[i].client_urls.url[k], URL_BYTES);
+    return admin->world->clock.wait(admin->world->self, deadline_earlier(by, deadline_in_ms(ms)));
 }
 
-static void poll_endpoints(struct admin_command *admin, const struct poll_request *request, int64_t limit_ms)
+bool admin_is_interrupted(const struct admin_command *admin)
 {
-    struct cluster_view *view = &admin->usher.view;
-    struct usher_error err = {0};
-
-    if (!admin->world->etcd.poll(admin->world->self, request, deadline_in_ms(limit_ms), view, &err)) {
-        view->live = LIVE_UNKNOWN;
-        view->endpoint_count = view->list.count = 0;
-        log_warn("cannot read the cluster state: %s", err.text);
-    }
-}
-
-static struct member_id own_member(const struct admin_command *admin)
-{
-    const struct member_list *list = &admin->usher.view.list;
-
-    for (size_t i = 0; i < list->count; i++)
-        if (url_list_overlaps(&list->members[i].client_urls, &admin->settings->client_urls))
-            return list->members[i].id;
-    return (struct member_id){0};
-}
-
-/* Marks the endpoints that the last poll already waited for in vain. This applies to one poll only, so a member that
- * the command is waiting for gets the full timeout again. */
-static void mark_unresponsive(struct admin_command *admin, struct poll_request *request)
-{
-    const struct cluster_view *last = &admin->usher.view;
-
-    for (size_t i = 0; i < request->address_count && admin->skips_unresponsive; i++)
-        for (size_t k = 0; k < last->endpoint_count; k++)
-            if (url_equals(last->endpoints[k].address, request->addresses[i].text))
-                request->addresses[i].was_unresponsive = !member_id_is_known(last->endpoints[k].member);
-    admin->skips_unresponsive = false;
-}
-
-void admin_poll(struct admin_command *admin)
-{
-    struct cluster_view *view = &admin->usher.view;
-    struct poll_request first = {
-        .first_linearizable_read_is_enough = true, .includes_own = true, .wanted = admin->facts.cluster};
-    struct poll_request all = {.includes_own = true};
-    const struct endpoint_view *leader;
-
-    if (admin->known_count == 0) {
-        add_configured_endpoints(admin, &first);
-        poll_endpoints(admin, &first, FIRST_POLL_MS);
-        remember_members(admin);
-    }
-    all.wanted = cluster_id_is_known(admin->facts.cluster) ? admin->facts.cluster : view->cluster;
-    /* The member list's URLs may be unreachable from here, or unusable: old machines advertise localhost. */
-    add_configured_endpoints(admin, &all);
-    for (size_t i = 0; i < admin->known_count; i++)
-        observe_add_address(&all, admin->known[i], false);
-    if (all.address_count > 0) {
-        mark_unresponsive(admin, &all);
-        poll_endpoints(admin, &all, MEMBERS_POLL_MS);
-    }
-    remember_members(admin);
-    cluster_correct_learner_flags(view, (struct member_id){0});
-    leader = cluster_view_leader(view);
-    admin->facts.view = view;
-    admin->facts.record = &admin->usher.record;
-    admin->facts.peer_urls = &admin->settings->join.peer_urls;
-    quorum_health_from_view(view, &admin->facts.health);
-    observe_peer_traffic(&admin->usher, &admin->facts.health);
-    if (view->live == LIVE_REACHABLE) {
-        admin->facts.cluster = view->cluster;
-        admin->facts.ours = own_member(admin);
-    }
-    admin->facts.leader = leader != NULL ? leader->member : (struct member_id){0};
-    admin->facts.preference_count = admin->settings->leader_preference_count;
-    memcpy(admin->facts.preferences, admin->settings->leader_preferences, sizeof admin->facts.preferences);
+    return admin->world->clock.is_stopping(admin->world->self);
 }
 
 /* --- Resolving member arguments --- */
@@ -188,6 +102,10 @@ bool admin_remove_member(struct admin_command *admin, struct member_id id)
     const char *address = usher_some_voter(&admin->usher, id);
     struct etcd_answer answer = {0};
 
+    if (admin->settings->is_dry_run) {
+        admin_simulate_removal(admin, id);
+        return true;
+    }
     if (address == NULL)
         return false;
     world->etcd.remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
@@ -297,13 +215,11 @@ static void print_waiting(const struct admin_command *admin, const struct admin_
 static void wait_to_retry(struct admin_command *admin, const struct admin_decision *decision,
                           enum reason *last_reported, struct deadline by)
 {
-    const struct world *world = admin->world;
-
     if (!is_step(decision->action) && decision->reason != *last_reported)
         print_waiting(admin, decision);
     *last_reported = decision->reason;
     admin_note_waiting(admin, decision->reason);
-    (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
+    (void)admin_sleep(admin, RETRY_MS, by);
 }
 
 static void print_done(const struct admin_command *admin, const char *prefix, enum reason reason, bool has_simulated)
@@ -347,8 +263,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
         if (decision.action == ADMIN_REFUSE)
             return fail_with(admin, &decision, USHER_EXIT_REFUSED, err);
         /* A dry run cannot wait after a simulated step, because a new poll would undo that step. */
-        if (deadline_left_ms(by) == 0 || admin->world->clock.is_stopping(admin->world->self) ||
-            (has_simulated && !is_step(decision.action)))
+        if (deadline_left_ms(by) == 0 || admin_is_interrupted(admin) || (has_simulated && !is_step(decision.action)))
             return give_up(admin, &decision, err);
         admin->is_retry = decision.action == last.action && decision.target.value == last.target.value;
         if (is_step(decision.action) && take_step(admin, kind, &decision)) {
@@ -366,3 +281,66 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
         poll_members(admin, kind);
     }
 }
+
+/* --- Read-only commands --- */
+static void print_awaited(const struct admin_command *admin, const struct admin_decision *decision)
+{
+    char detail[ADMIN_TEXT_BYTES];
+
+    if (member_id_is_known(decision->target))
+        admin_print(admin, "waiting: %s (%s)", reason_sentence(decision->reason),
+                    admin_describe_member(admin, decision->target, detail));
+    else
+        admin_print(admin, "waiting: %s", reason_sentence(decision->reason));
+    admin_describe_endpoints(admin, detail);
+    if (detail[0] != '\0')
+        admin_print(admin, "  %s", detail);
+}
+
+struct admin_decision admin_await(struct admin_command *admin,
+                                  struct admin_decision (*decide)(struct admin_command *admin, void *self), void *self,
+                                  struct deadline by)
+{
+    enum reason last_reported = REASON_UNKNOWN;
+
+    for (;;) {
+        struct admin_decision decision;
+        admin_poll(admin);
+        decision = decide(admin, self);
+        if (decision.action != ADMIN_WAIT || deadline_is_over(by) || admin_is_interrupted(admin))
+            return decision;
+        if (decision.reason != last_reported)
+            print_awaited(admin, &decision);
+        last_reported = decision.reason;
+        admin_note_waiting(admin, decision.reason);
+        (void)admin_sleep(admin, RETRY_MS, by);
+    }
+}
+
+enum usher_exit admin_explain(const struct admin_command *admin, const struct admin_decision *decision,
+                              struct usher_error *err)
+{
+    char detail[ADMIN_TEXT_BYTES] = "";
+
+    if (admin_is_interrupted(admin)) { /* an interrupted poll proves nothing */
+        usher_error_set(err, "the command was interrupted before it finished");
+        return err->exit = USHER_EXIT_FAILED;
+    }
+    if (member_id_is_known(decision->target))
+        (void)admin_describe_member(admin, decision->target, detail);
+    else
+        admin_describe_endpoints(admin, detail);
+    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason), detail[0] != '\0' ? TEXT_SEEN : "",
+                    detail, cluster_view_remedy(&admin->usher.view, decision->reason));
+    if (decision->action == ADMIN_REFUSE)
+        return err->exit = USHER_EXIT_REFUSED;
+    return err->exit = decision->action == ADMIN_WAIT ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED;
+}
+
+/* --- `etcd-usher transfer-leader [MEMBER]`: to MEMBER, or by default to any member but the local one --- */
+static struct admin_decision decide_transfer(const struct admin_command *admin)
+{
+    return transfer_leader_decide(&admin->facts, admin->whom_count > 0 ? admin->whom[0] : (struct member_id){0});
+}
+
+const struct admin_ops admin_transfer_leader_ops = {.resolves_members = true, .decide = decide_transfer};

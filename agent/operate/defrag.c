@@ -1,27 +1,20 @@
 /* `etcd-usher defrag`: optionally compacts the history, then defragments the members one at a time. */
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 
 #include "maintenance_lock.h"
-#include "result_line.h"
 #include "usher/core/operate/defrag_decision.h"
 #include "usher/util/text_parts.h"
 
 /* The timeout allows a slow disk to read, write and sync the data in use. A defragmentation that takes longer may still
  * succeed (SHRINK_OPEN). */
-enum {
-    SLOW_BYTES_PER_MS = 4 * 1000,
-    MIN_TIMEOUT_MS = 60 * 1000,
-    STATUS_MS = 2000,
-    RECOUNT_MS = 5000,
-    COUNTED_MS = 200,
-    SIZES_BYTES = 64
-};
-
-enum { FREE_SPACE_MS = 1000 };
+enum { SLOW_BYTES_PER_MS = 4 * 1000, MIN_TIMEOUT_MS = 60 * 1000 };
+enum { FREE_SPACE_MS = 1000, RECOUNT_MS = 5000, COUNTED_MS = 200, SIZES_BYTES = 64 };
 
 struct run {
     struct maintenance_lock lock;
+    struct defrag_progress progress;
     int64_t free_bytes[MEMBERS_MAX];  /* by index in the last list; -1 = unknown */
     json_t *defragmented, *unchecked; /* member IDs, for the result line */
 };
@@ -43,10 +36,9 @@ static struct defrag_facts facts_of(const struct admin_command *admin)
     return (struct defrag_facts){.seen = &admin->facts,
                                  .drops_history = admin->settings->drops_history,
                                  .keep = admin->settings->keep_revisions,
-                                 .progress = &admin->defrag,
+                                 .progress = &run->progress,
                                  .free_bytes = run->free_bytes,
-                                 .holds_lock =
-                                     admin->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, admin)};
+                                 .holds_lock = maintenance_lock_is_fresh(&run->lock, admin)};
 }
 
 static struct admin_decision decide(const struct admin_command *admin)
@@ -74,10 +66,8 @@ static struct deadline deadline_for(const struct admin_command *admin, const str
                             deadline_in_ms(MIN_TIMEOUT_MS + endpoint->db_size_bytes / SLOW_BYTES_PER_MS));
 }
 
-static void mark_done(struct admin_command *admin, struct member_id id)
+static void mark_done(struct defrag_progress *progress, struct member_id id)
 {
-    struct defrag_progress *progress = &admin->defrag;
-
     if (progress->done_count < MEMBERS_MAX)
         progress->done[progress->done_count++] = id;
     progress->open = (struct member_id){0};
@@ -86,16 +76,17 @@ static void mark_done(struct admin_command *admin, struct member_id id)
 
 static bool skip(struct admin_command *admin, const struct admin_decision *decision)
 {
+    struct run *run = admin->state;
     char member_text[ADMIN_TEXT_BYTES];
 
     if (!member_id_is_known(decision->target)) {
-        admin->defrag.history_is_settled = true;
+        run->progress.history_is_settled = true;
         admin_print(admin, "%s", reason_sentence(decision->reason));
         return true;
     }
     admin_print(admin, "%s: %s", admin_describe_member(admin, decision->target, member_text),
                 reason_sentence(decision->reason));
-    mark_done(admin, decision->target);
+    mark_done(&run->progress, decision->target);
     return true;
 }
 
@@ -110,6 +101,7 @@ static void simulate_compaction(struct admin_command *admin)
  * the compaction to the others. */
 static bool compact(struct admin_command *admin)
 {
+    struct run *run = admin->state;
     const struct cluster_view *view = &admin->usher.view;
     const struct defrag_facts facts = facts_of(admin);
     uint64_t revision = defrag_compacts_to(&facts);
@@ -131,7 +123,7 @@ static bool compact(struct admin_command *admin)
         if (!admin_step_succeeded(admin, &answer))
             return false;
     }
-    admin->defrag.history_is_settled = true;
+    run->progress.history_is_settled = true;
     return true;
 }
 
@@ -139,6 +131,7 @@ static bool compact(struct admin_command *admin)
  * during the first. */
 static bool refresh_free_pages(struct admin_command *admin)
 {
+    struct run *run = admin->state;
     const char *address = usher_address_of(&admin->usher, admin->facts.leader);
     struct etcd_answer answer = {0};
 
@@ -148,9 +141,9 @@ static bool refresh_free_pages(struct admin_command *admin)
         admin->world->maintenance.refresh_free_pages(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
         if (!admin_step_succeeded(admin, &answer))
             return false;
-        (void)admin->world->clock.wait(admin->world->self, deadline_in_ms(COUNTED_MS));
+        (void)admin_sleep(admin, COUNTED_MS, deadline_never());
     }
-    admin->defrag.is_counted = true;
+    run->progress.is_counted = true;
     return true;
 }
 
@@ -169,7 +162,7 @@ static void warn_if_unchecked(const struct admin_command *admin, const struct en
 
     if (defrag_has_space(&facts, index) == TRI_YES)
         return;
-    (void)json_array_append_new(run->unchecked, result_line_id(endpoint->member.value));
+    (void)json_array_append_new(run->unchecked, admin_id_json(endpoint->member.value));
     admin_print(admin, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
                 run->free_bytes[index] < 0 ? "no agent reports it for this member"
                                            : "the size of its data in use is unknown",
@@ -192,11 +185,9 @@ static void print_step(const struct admin_command *admin, const struct admin_dec
 static void print_result(const struct admin_command *admin, const char *address, int64_t took_ms)
 {
     struct etcd_status status;
-    bool is_known = false;
     char sizes[SIZES_BYTES];
 
-    admin->world->etcd.read_statuses(admin->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
-    if (is_known)
+    if (admin_read_status(admin, address, &status))
         admin_print(admin, "  now %s; the member served no requests for %.1f s",
                     sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
 }
@@ -213,34 +204,27 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
 
     if (endpoint == NULL)
         return false;
-    if (!member_id_equals(admin->defrag.open, decision->target))
+    if (!member_id_equals(run->progress.open, decision->target))
         print_step(admin, decision, endpoint);
     if (!admin->settings->is_dry_run) {
         world->maintenance.defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
         maintenance_lock_release(&run->lock, admin);
         if (!admin_step_succeeded(admin, &answer)) {
-            admin->defrag.open = decision->target;
-            admin->defrag.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
+            run->progress.open = decision->target;
+            run->progress.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
             return false;
         }
         print_result(admin, endpoint->address, world_now_ms(world) - began_ms);
     }
-    (void)json_array_append_new(run->defragmented, result_line_id(decision->target.value));
-    mark_done(admin, decision->target);
+    (void)json_array_append_new(run->defragmented, admin_id_json(decision->target.value));
+    mark_done(&run->progress, decision->target);
     return true;
-}
-
-static bool lock(struct admin_command *admin)
-{
-    struct run *run = admin->state;
-    struct etcd_answer answer = {0};
-
-    maintenance_lock_acquire(&run->lock, admin, &answer);
-    return admin_step_succeeded(admin, &answer);
 }
 
 static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
+    struct run *run = admin->state;
+
     switch ((int)decision->action) {
     case ADMIN_SKIP:
         return skip(admin, decision);
@@ -251,7 +235,7 @@ static bool take(struct admin_command *admin, const struct admin_decision *decis
     case ADMIN_DEFRAGMENT:
         return defragment(admin, decision);
     case ADMIN_LOCK:
-        return lock(admin);
+        return maintenance_lock_acquire(&run->lock, admin);
     default:
         return false;
     }
@@ -277,19 +261,19 @@ static enum usher_exit run_steps(struct admin_command *admin, struct usher_error
 {
     static const struct admin_ops steps = {.observe = observe, .decide = decide, .take = take};
     struct run run = {.defragmented = json_array(), .unchecked = json_array()};
-    struct result_line line = result_line_begin(admin, false);
     enum usher_exit result;
 
+    admin_redirect_progress(admin, false);
     admin->state = &run;
     result = admin_run(admin, &steps, err);
     maintenance_lock_release(&run.lock, admin);
     if (admin->decision.reason == REASON_SHRINK_NO_SPACE)
         explain_no_space(admin, err);
     admin->state = NULL;
-    result_line_print(&line, result, admin->decision.reason, err,
-                      json_pack("{so sb so so}", "member", result_line_id(admin->decision.target.value), "dry_run",
-                                admin->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked",
-                                run.unchecked));
+    admin_print_result(admin, result, admin->decision.reason, err,
+                       json_pack("{so sb so so}", "member", admin_id_json(admin->decision.target.value), "dry_run",
+                                 admin->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked",
+                                 run.unchecked));
     return result;
 }
 

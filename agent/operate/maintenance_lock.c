@@ -11,8 +11,6 @@
 /* FRESH_MS leaves time to log in again: adding the role invalidates JWT tokens, and logins are seconds apart. */
 enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, BACK_OFF_MS = 300, BODY_BYTES = 128 };
 
-static int64_t now_ms(const struct admin_command *admin) { return world_now_ms(admin->world); }
-
 static void note_leader(struct maintenance_lock *lock, const struct admin_command *admin)
 {
     const char *address = usher_address_of(&admin->usher, admin->facts.leader);
@@ -76,8 +74,8 @@ static void expire_role(struct maintenance_lock *lock, const struct admin_comman
 {
     if (strcmp(role, lock->other_role) != 0) {
         snprintf(lock->other_role, sizeof lock->other_role, "%s", role);
-        lock->other_since_ms = now_ms(admin);
-    } else if (now_ms(admin) - lock->other_since_ms >= TTL_MS) {
+        lock->other_since_ms = world_now_ms(admin->world);
+    } else if (world_now_ms(admin->world) - lock->other_since_ms >= TTL_MS) {
         delete_role(lock, admin, role);
     }
 }
@@ -139,28 +137,31 @@ static bool acquire_role(struct maintenance_lock *lock, const struct admin_comma
     return false;
 }
 
-void maintenance_lock_acquire(struct maintenance_lock *lock, const struct admin_command *admin, struct etcd_answer *out)
+bool maintenance_lock_acquire(struct maintenance_lock *lock, struct admin_command *admin)
 {
+    struct etcd_answer answer = {0};
     char body[BODY_BYTES];
 
     maintenance_lock_release(lock, admin);
-    lock->since_ms = now_ms(admin);
+    lock->since_ms = world_now_ms(admin->world);
     snprintf(body, sizeof body, "{\"ID\":\"" LEASE_ID "\",\"TTL\":\"%d\"}", TTL_S);
-    lock->has_lease = change(lock, admin, "/v3/lease/grant", body, out);
+    lock->has_lease = change(lock, admin, "/v3/lease/grant", body, &answer);
     if (lock->has_lease)
-        lock->is_held = has_no_other_role(lock, admin, out);
-    else if (strstr(out->message, "database space exceeded") != NULL || strstr(out->message, "corrupt cluster") != NULL)
-        lock->is_held = acquire_role(lock, admin, out);
-    else if (strstr(out->message, "lease already exists") != NULL)
-        lock->is_held = is_taken(out);
-    out->outcome = lock->is_held ? CALL_OK : CALL_REFUSED;
+        lock->is_held = has_no_other_role(lock, admin, &answer);
+    else if (strstr(answer.message, "database space exceeded") != NULL ||
+             strstr(answer.message, "corrupt cluster") != NULL)
+        lock->is_held = acquire_role(lock, admin, &answer);
+    else if (strstr(answer.message, "lease already exists") != NULL)
+        lock->is_held = is_taken(&answer);
+    answer.outcome = lock->is_held ? CALL_OK : CALL_REFUSED;
     if (!lock->is_held)
         maintenance_lock_release(lock, admin);
+    return admin_step_succeeded(admin, &answer);
 }
 
 bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin)
 {
-    return lock->is_held && now_ms(admin) - lock->since_ms < FRESH_MS;
+    return admin->settings->is_dry_run || (lock->is_held && world_now_ms(admin->world) - lock->since_ms < FRESH_MS);
 }
 
 void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin)
@@ -169,7 +170,7 @@ void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_
 
     note_leader(lock, admin);
     /* Later, the lease may be another run's. */
-    if (lock->has_lease && now_ms(admin) - lock->since_ms < TTL_MS - CALL_MS)
+    if (lock->has_lease && world_now_ms(admin->world) - lock->since_ms < TTL_MS - CALL_MS)
         (void)change(lock, admin, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
     if (lock->role[0] != '\0')
         delete_role(lock, admin, lock->role);

@@ -22,10 +22,10 @@ struct maintenance_lock { /* zeroed = not held */
     int64_t other_since_ms;
 };
 
-/* Tries once, after releasing what this run still holds. `out` is CALL_OK, or has the cause as its message. */
-void maintenance_lock_acquire(struct maintenance_lock *lock, const struct admin_command *admin,
-                              struct etcd_answer *out);
-/* Is it held, and recent enough that a step started now is visible before the lock expires? */
+/* Tries once, after releasing what this run still holds. Reports a failure like admin_step_succeeded(). */
+bool maintenance_lock_acquire(struct maintenance_lock *lock, struct admin_command *admin);
+/* True if it is held, and recent enough that a step started now is visible before the lock expires. Always true for
+ * --dry-run. */
 bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin);
 /* Best effort: a lock that stays behind expires. */
 void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin);

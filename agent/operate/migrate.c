@@ -12,13 +12,8 @@
 #include "usher/join/observe.h"
 #include "usher/util/foreign_text.h"
 
-enum {
-    PLAN_STEPS_MAX = 80,
-    SITE_REPLICAS_MAX = 99,
-    LOGIN_POLLS_MAX = 20,
-    LOGIN_POLL_MS = 500,
-    LOGIN_WAIT_MS = 15 * 1000
-};
+enum { PLAN_STEPS_MAX = 80, SITE_REPLICAS_MAX = 99 };
+enum { LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };
 
 /* Parses "REPLICAS:FULL_SIZE:agent" or "REPLICAS:FULL_SIZE:plain". */
 static bool parse_site(const char *text, struct migrate_site *out)
@@ -85,8 +80,7 @@ static void describe(const struct admin_command *admin, const struct migrate_fac
         !facts->we_are_source)
         snprintf(out, bytes,
                  "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan "
-                 "assumes %lld healthy "
-                 "members there",
+                 "assumes %lld healthy members there",
                  (long long)facts->source.replicas);
     else if (admin->settings->is_dry_run && decision->step == MIGRATE_WAIT && decision->reason != REASON_MOVE_JOINING)
         snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
@@ -135,12 +129,11 @@ static void print_json(const struct admin_command *admin, const struct migrate_d
     json_t *step = json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", migrate_step_name(decision->step), "number",
                              (json_int_t)decision->number, "member", member[0] != '-' ? member : NULL, "reason",
                              reason_name(decision->reason), "message", foreign_text(text));
-    char *line = json_object_update_new(step, quorum_json(admin)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
 
-    if (line != NULL)
-        admin->say(admin->callback_self, line);
-    free(line);
-    json_decref(step);
+    if (json_object_update_new(step, quorum_json(admin)) == 0)
+        admin_print_json(admin, step);
+    else
+        json_decref(step);
 }
 
 static void print(const struct admin_command *admin, const struct migrate_facts *facts,
@@ -152,9 +145,9 @@ static void print(const struct admin_command *admin, const struct migrate_facts 
     if (names_member(admin, decision->member))
         id_to_hex(decision->member.value, member);
     /* Plugins that read the text do this themselves. */
-    if (admin->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source)
+    if (admin_wants_json(admin) && facts->we_are_source)
         swap_site_names(text);
-    if (admin->settings->output == STATUS_OUTPUT_JSON)
+    if (admin_wants_json(admin))
         print_json(admin, decision, member, text);
     else
         admin_print(admin, "%s %lld %s %s %s", migrate_step_name(decision->step), (long long)decision->number, member,
@@ -169,8 +162,7 @@ static void find_dead(const struct admin_command *admin, struct migrate_facts *f
 
     facts->dead_count = 0;
     for (size_t i = 0; i < list->count; i++)
-        is_unresponsive[i] = !admin->facts.health.is_healthy[i] &&
-                             set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
+        is_unresponsive[i] = !admin->facts.health.is_healthy[i] && migrate_is_source(facts, list->members[i].id);
     admin_find_dead(admin, is_unresponsive, is_dead);
     for (size_t i = 0; i < list->count; i++)
         if (is_dead[i])
@@ -185,7 +177,7 @@ static void poll_logged_in(struct admin_command *admin)
     admin_poll(admin);
     for (int i = 0; i < LOGIN_POLLS_MAX && admin->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
          i++) {
-        if (admin->world->clock.wait(admin->world->self, deadline_in_ms(LOGIN_POLL_MS)))
+        if (admin_sleep(admin, LOGIN_POLL_MS, deadline_never()))
             return;
         admin_poll(admin);
     }

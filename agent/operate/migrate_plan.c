@@ -9,7 +9,7 @@ static void simulate_leave(struct admin_command *admin, const struct migrate_fac
     const struct member_list *list = &admin->usher.view.list;
 
     for (size_t i = list->count; i-- > 0 && migrate_count(facts).source > number;)
-        if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source)
+        if (migrate_is_source(facts, list->members[i].id))
             admin_simulate_removal(admin, list->members[i].id);
 }
 
@@ -20,7 +20,7 @@ static void simulate_dead_members(struct admin_command *admin, struct migrate_fa
 
     facts->kept_pods = NULL;
     for (size_t i = list->count; i-- > 0 && migrate_decide(facts).step == MIGRATE_WAIT;)
-        if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source) {
+        if (migrate_is_source(facts, list->members[i].id)) {
             admin->facts.health.is_healthy[i] = false;
             facts->dead[facts->dead_count++] = list->members[i].id;
         }
@@ -54,8 +54,7 @@ static bool simulate_join(struct admin_command *admin, const struct migrate_fact
     struct member_list *list = &admin->usher.view.list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (list->members[i].is_learner &&
-            set_record_has_id(facts->record, list->members[i].id) != facts->we_are_source) {
+        if (list->members[i].is_learner && !migrate_is_source(facts, list->members[i].id)) {
             list->members[i].is_learner = false;
             admin->facts.health.is_healthy[i] = true;
             return true;
@@ -68,8 +67,8 @@ static bool simulate_join(struct admin_command *admin, const struct migrate_fact
 static bool assume_healthy_cluster(struct admin_command *admin, struct migrate_facts *facts)
 {
     struct cluster_view *view = &admin->usher.view;
-    bool target_leads = member_list_find(&view->list, admin->facts.leader) != NULL &&
-                        set_record_has_id(facts->record, admin->facts.leader) != facts->we_are_source;
+    bool target_leads =
+        member_list_find(&view->list, admin->facts.leader) != NULL && !migrate_is_source(facts, admin->facts.leader);
 
     view->live = LIVE_REACHABLE;
     view->access = REASON_UNKNOWN;

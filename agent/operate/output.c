@@ -1,4 +1,5 @@
 /* The output of admin commands. */
+#include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 #include "usher/join/observe.h"
 #include "usher/operate/admin.h"
 #include "usher/util/bounded_text.h"
+#include "usher/util/foreign_text.h"
 
 enum { NETWORK_REPORT_AFTER_MS = 20 * 1000 };
 
@@ -49,6 +51,55 @@ void admin_describe_endpoints(const struct admin_command *admin, char out[ADMIN_
         message_add_endpoints(&text, view);
     snprintf(out, ADMIN_TEXT_BYTES, "%s", bounded_text_c(&text));
     bounded_text_done(&text);
+}
+
+/* --- JSON --- */
+bool admin_wants_json(const struct admin_command *admin) { return admin->settings->output == STATUS_OUTPUT_JSON; }
+
+static void print_to_stderr(void *self, const char *line)
+{
+    (void)self;
+    fprintf(stderr, "%s\n", line);
+}
+
+void admin_redirect_progress(struct admin_command *admin, bool output_carries_data)
+{
+    admin->print_json = output_carries_data ? print_to_stderr : admin->say;
+    if (admin_wants_json(admin) || output_carries_data)
+        admin->say = print_to_stderr;
+}
+
+void admin_print_json(const struct admin_command *admin, json_t *object)
+{
+    void (*print_line)(void *self, const char *line) = admin->print_json != NULL ? admin->print_json : admin->say;
+    char *line = admin_wants_json(admin) ? json_dumps(object, JSON_COMPACT) : NULL;
+
+    if (line != NULL)
+        print_line(admin->callback_self, line);
+    free(line);
+    json_decref(object);
+}
+
+void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,
+                        const struct usher_error *err, json_t *fields)
+{
+    bool is_ok = exit == USHER_EXIT_DONE;
+    json_t *result = json_pack("{sb ss so}", "ok", is_ok, "reason",
+                               reason_name(reason == REASON_UNKNOWN ? REASON_COMMAND_FAILED : reason), "message",
+                               foreign_text(is_ok ? reason_sentence(reason) : err->text));
+
+    if (fields == NULL || json_object_update_new(result, fields) == 0)
+        admin_print_json(admin, result);
+    else
+        json_decref(result);
+}
+
+json_t *admin_id_json(uint64_t id)
+{
+    char text[ID_TEXT_BYTES];
+
+    id_to_hex(id, text);
+    return id == 0 ? json_null() : json_string(text);
 }
 
 /* --- Disconnected members, according to the voters' peer metrics --- */
@@ -107,8 +158,6 @@ void admin_note_waiting(struct admin_command *admin, enum reason reason)
         return;
     admin->has_reported_network = true;
     if (admin_print_connectivity(admin))
-        admin_print(admin,
-                    "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
-                    "`kubectl usher "
-                    "hosts` lists the names and addresses that each one needs");
+        admin_print(admin, "Check that these URLs resolve and are reachable from there. Between two Kubernetes "
+                           "clusters, `kubectl usher hosts` lists the names and addresses that each one needs");
 }

@@ -139,19 +139,14 @@ static size_t started_members(const struct preflight *preflight)
 static void announce_port(const struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
-    json_t *event =
-        settings->output == STATUS_OUTPUT_JSON ? json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]) : NULL;
-    char *line = json_dumps(event, JSON_COMPACT);
 
-    if (line != NULL)
-        admin_print(&preflight->order, "%s", line);
+    if (admin_wants_json(&preflight->order))
+        admin_print_json(&preflight->order, json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]));
     else
         admin_print(&preflight->order,
                     "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher "
                     "preflight --reach=%s",
                     (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
-    free(line);
-    json_decref(event);
 }
 
 /* Waits until as many hosts have connected as there are members, the time is up, the user interrupts, or etcd needs the
@@ -168,7 +163,7 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     preflight->facts.waits_for_callers = true;
     announce_port(preflight);
     while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) &&
-           !world->clock.is_stopping(world->self) && !is_planned(settings)) {
+           !admin_is_interrupted(&preflight->order) && !is_planned(settings)) {
         char found[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
         size_t more = world->network.held_port_clients(world->self, found, CALLERS_MAX);
         for (size_t i = 0; i < more; i++) {
@@ -178,7 +173,7 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
             if (at == *count && at < CALLERS_MAX)
                 memcpy(preflight->callers[(*count)++], found[i], RESOLVED_ADDRESS_BYTES);
         }
-        (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(CALLERS_EVERY_MS)));
+        (void)admin_sleep(&preflight->order, CALLERS_EVERY_MS, by);
     }
 }
 
@@ -415,16 +410,15 @@ static bool check_ignored_names(const char *names, struct usher_error *err)
     return wrong == NULL ||
            usher_error_set(
                err,
-               "--ignore-checks: \"%.*s\" is not a check that can be ignored. Use the name in parentheses "
-               "after a finding. Checks of the quorum, of versions and of the cluster's identity always apply",
+               "--ignore-checks: \"%.*s\" is not a check that can be ignored. Use the name in parentheses after a "
+               "finding. Checks of the quorum, of versions and of the cluster's identity always apply",
                (int)strcspn(wrong, ","), wrong);
 }
 
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err)
 {
-    const struct world *world = preflight->order.world;
     const struct settings *settings = preflight->order.settings;
-    struct deadline end = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
+    struct deadline end = admin_timeout(&preflight->order);
 
     if (!check_ignored_names(settings->ignored_checks, err))
         return err->exit = USHER_EXIT_USAGE;
@@ -433,7 +427,7 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
     } else {
         collect_facts(preflight);
-        if (world->clock.is_stopping(world->self) || deadline_is_over(end)) {
+        if (admin_is_interrupted(&preflight->order) || deadline_is_over(end)) {
             usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;
         }

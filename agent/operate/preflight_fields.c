@@ -1,4 +1,5 @@
 /* Expands the {placeholders} for names, numbers and URLs in the tables of findings. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,6 +9,30 @@
 
 #include "preflight_fields.h"
 
+void preflight_add(struct writer *to, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        bool is_plain = isalnum((unsigned char)*text) != 0 || strchr("-._:/[],=%+@", *text) != NULL;
+        (void)bounded_text_add(to->out, is_plain || !to->for_shell ? text : "?", 1);
+    }
+}
+
+void preflight_add_item(struct writer *to, const char *text)
+{
+    if (to->count++ > 0)
+        (void)bounded_text_add_c(to->out, to->for_shell ? "," : ", ");
+    preflight_add(to, text);
+}
+
+const struct member *preflight_next_member(const struct writer *to, size_t *at)
+{
+    while (*at < view_of(to)->list.count)
+        if ((to->finding->about >> (*at)++ & 1U) != 0)
+            return &view_of(to)->list.members[*at - 1];
+    return NULL;
+}
+
+/* --- Members and URLs --- */
 static void write_members(struct writer *to)
 {
     const struct member *member;
@@ -197,9 +222,8 @@ static void write_defrag_commands(struct writer *to)
 {
     (void)bounded_text_add_c(to->out, "export ETCDCTL_ENDPOINTS=");
     write_endpoints_of_cluster(to);
-    (void)bounded_text_add_c(to->out,
-                             "; etcdctl compact \"$(etcdctl get x -w fields | sed -n 's/^\"Revision\" : //p')\"; "
-                             "etcdctl defrag --command-timeout=10m; etcdctl alarm disarm");
+    (void)bounded_text_add_c(to->out, "; etcdctl compact \"$(etcdctl get x -w fields | sed -n 's/^\"Revision\" : "
+                                      "//p')\"; etcdctl defrag --command-timeout=10m; etcdctl alarm disarm");
 }
 
 static void write_local_member(struct writer *to)
@@ -272,32 +296,32 @@ static void write_urls(struct writer *to)
 }
 
 static const struct preflight_placeholder placeholders[] = {
-    PLACEHOLDER("alarms", write_alarms),
-    PLACEHOLDER("callers", write_callers),
-    PLACEHOLDER("certificates", write_certificates),
-    PLACEHOLDER("client-urls", write_client_urls),
-    PLACEHOLDER("disk", write_disk),
-    PLACEHOLDER("downgrade-to", write_downgrade_to),
-    PLACEHOLDER("endpoint", write_endpoint),
-    PLACEHOLDER("endpoints", write_endpoints),
-    PLACEHOLDER("endpoints-of-cluster", write_endpoints_of_cluster),
-    PLACEHOLDER("holder", write_holder),
-    PLACEHOLDER("id", write_id),
-    PLACEHOLDER("known-bad", write_known_bad),
-    PLACEHOLDER("make-room", write_defrag_commands),
-    PLACEHOLDER("our-version", write_our_version),
-    PLACEHOLDER("ours", write_local_member),
-    PLACEHOLDER("own-hosts", write_own_hosts),
-    PLACEHOLDER("own-names", write_own_names),
-    PLACEHOLDER("own-peer-urls", write_own_peer_urls),
-    PLACEHOLDER("own-port", write_own_port),
-    PLACEHOLDER("peer-urls", write_peer_urls),
-    PLACEHOLDER("their-version", write_their_version),
-    PLACEHOLDER("their-versions", write_their_versions),
-    PLACEHOLDER("unclear-urls", write_unclear_urls),
-    PLACEHOLDER("urls", write_urls),
-    PLACEHOLDER("vacant-endpoints", write_vacant_endpoints),
-    PLACEHOLDER("whom", write_members),
+    {"{alarms}", write_alarms},
+    {"{callers}", write_callers},
+    {"{certificates}", write_certificates},
+    {"{client-urls}", write_client_urls},
+    {"{disk}", write_disk},
+    {"{downgrade-to}", write_downgrade_to},
+    {"{endpoint}", write_endpoint},
+    {"{endpoints}", write_endpoints},
+    {"{endpoints-of-cluster}", write_endpoints_of_cluster},
+    {"{holder}", write_holder},
+    {"{id}", write_id},
+    {"{known-bad}", write_known_bad},
+    {"{make-room}", write_defrag_commands},
+    {"{our-version}", write_our_version},
+    {"{ours}", write_local_member},
+    {"{own-hosts}", write_own_hosts},
+    {"{own-names}", write_own_names},
+    {"{own-peer-urls}", write_own_peer_urls},
+    {"{own-port}", write_own_port},
+    {"{peer-urls}", write_peer_urls},
+    {"{their-version}", write_their_version},
+    {"{their-versions}", write_their_versions},
+    {"{unclear-urls}", write_unclear_urls},
+    {"{urls}", write_urls},
+    {"{vacant-endpoints}", write_vacant_endpoints},
+    {"{whom}", write_members},
     {NULL, NULL},
 };
 

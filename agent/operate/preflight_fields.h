@@ -1,5 +1,5 @@
-/* Shared by the files that expand the {placeholders} in the tables of findings: preflight_fields.c (members and URLs),
- * preflight_limits.c (sizes, times and flags) and preflight_text.c (output helpers). */
+/* Shared by the files that expand the {placeholders} in the tables of findings: preflight_fields.c (members and URLs)
+ * and preflight_limits.c (sizes, times and flags). */
 #ifndef USHER_OPERATE_PREFLIGHT_FIELDS_H
 #define USHER_OPERATE_PREFLIGHT_FIELDS_H
 
@@ -19,10 +19,6 @@ struct preflight_placeholder {
     const char *word; /* with its braces; NULL ends a table */
     void (*write)(struct writer *to);
 };
-#define PLACEHOLDER(name, function)                                                                                    \
-    {                                                                                                                  \
-        "{" name "}", function                                                                                         \
-    }
 extern const struct preflight_placeholder preflight_limit_placeholders[];
 
 static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->order.usher.view; }
@@ -32,7 +28,6 @@ static inline const struct settings *settings_of(const struct writer *to) { retu
  * '?'. */
 void preflight_add(struct writer *to, const char *text);
 void preflight_add_item(struct writer *to, const char *text); /* appends a list item */
-void preflight_add_size(struct writer *to, int64_t bytes);    /* < 0 = unknown */
 
 /* Iterates over the members that the finding is about. Start with *at = 0. Returns NULL at the end. */
 const struct member *preflight_next_member(const struct writer *to, size_t *at);

@@ -3,15 +3,27 @@
 
 #include "preflight_fields.h"
 
+/* Appends a size; < 0 = unknown. */
+static void add_size(struct writer *to, int64_t bytes)
+{
+    static const char *const units[] = {"kB", "MB", "GB", "TB"};
+    double size = (double)bytes / 1000;
+    size_t unit = 0;
+
+    for (; size >= 1000 && unit < 3; unit++)
+        size /= 1000;
+    if (bytes < 0)
+        preflight_add(to, "an unknown size");
+    else
+        (void)bounded_text_printf(to->out, "%.1f %s", size, units[unit]);
+}
+
 static const struct preflight_member *member_facts(const struct writer *to, size_t at)
 {
     return &to->preflight->facts.members[at - 1];
 }
-static void write_database(struct writer *to) { preflight_add_size(to, join_expected_db_bytes(view_of(to))); }
-static void write_needed_space(struct writer *to)
-{
-    preflight_add_size(to, join_free_bytes_for_db(to->preflight->facts.join));
-}
+static void write_database(struct writer *to) { add_size(to, join_expected_db_bytes(view_of(to))); }
+static void write_needed_space(struct writer *to) { add_size(to, join_free_bytes_for_db(to->preflight->facts.join)); }
 
 /* Twice the current database size, plus two WAL segments. */
 static void write_volume(struct writer *to)
@@ -24,7 +36,7 @@ static void write_volume(struct writer *to)
 
 static void write_quota(struct writer *to)
 {
-    preflight_add_size(to, preflight_quota(&to->preflight->facts));
+    add_size(to, preflight_quota(&to->preflight->facts));
     if (to->preflight->facts.flags.value[FLAG_QUOTA][0] == '\0')
         preflight_add(to, " (etcd's default, because no quota was specified)");
 }
@@ -50,9 +62,9 @@ static void write_quotas(struct writer *to)
         const struct endpoint_view *answer = cluster_view_find_endpoint(view_of(to), view_of(to)->cluster, member->id);
         preflight_add_item(to, member->name);
         preflight_add(to, " uses ");
-        preflight_add_size(to, answer != NULL ? answer->db_size_bytes : -1);
+        add_size(to, answer != NULL ? answer->db_size_bytes : -1);
         preflight_add(to, " of ");
-        preflight_add_size(to, member_facts(to, at)->how.quota_bytes);
+        add_size(to, member_facts(to, at)->how.quota_bytes);
     }
 }
 
@@ -164,18 +176,18 @@ static void write_shared_flags(struct writer *to)
 }
 
 const struct preflight_placeholder preflight_limit_placeholders[] = {
-    PLACEHOLDER("better-timing", write_better_timing),
-    PLACEHOLDER("clocks", write_clocks),
-    PLACEHOLDER("database", write_database),
-    PLACEHOLDER("other-flags", write_other_flags),
-    PLACEHOLDER("quota", write_quota),
-    PLACEHOLDER("quotas", write_quotas),
-    PLACEHOLDER("room", write_needed_space),
-    PLACEHOLDER("round-trips", write_round_trips),
-    PLACEHOLDER("shared-flags", write_shared_flags),
-    PLACEHOLDER("their-flags", write_their_flags),
-    PLACEHOLDER("their-quota", write_their_quota),
-    PLACEHOLDER("timing", write_timing),
-    PLACEHOLDER("volume", write_volume),
+    {"{better-timing}", write_better_timing},
+    {"{clocks}", write_clocks},
+    {"{database}", write_database},
+    {"{other-flags}", write_other_flags},
+    {"{quota}", write_quota},
+    {"{quotas}", write_quotas},
+    {"{room}", write_needed_space},
+    {"{round-trips}", write_round_trips},
+    {"{shared-flags}", write_shared_flags},
+    {"{their-flags}", write_their_flags},
+    {"{their-quota}", write_their_quota},
+    {"{timing}", write_timing},
+    {"{volume}", write_volume},
     {NULL, NULL},
 };

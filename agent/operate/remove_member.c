@@ -11,14 +11,6 @@
 enum { AGENTS_MS = 2000 };
 
 /* --- Selecting and checking the members --- */
-static bool is_named(const struct admin_command *admin, struct member_id id)
-{
-    for (size_t i = 0; i < admin->whom_count; i++)
-        if (member_id_equals(admin->whom[i], id))
-            return true;
-    return false;
-}
-
 static void refuse(const struct admin_command *admin, enum reason reason, const char *members, struct usher_error *err)
 {
     const char *problem = reason == REASON_RETIRE_NO_RECORD ? admin->usher.observed.record_problem.text : "";
@@ -110,7 +102,8 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     observe_record(&admin->usher);
     for (size_t i = 0; i < list->count; i++) {
         bool is_ours = remove_member_is_ours(&facts, i);
-        is_selected[i] = facts.by_site ? !is_ours : is_named(admin, list->members[i].id);
+        is_selected[i] =
+            facts.by_site ? !is_ours : member_id_is_among(list->members[i].id, admin->whom, admin->whom_count);
         is_unresponsive[i] = is_selected[i] && is_ours &&
                              cluster_view_find_endpoint(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
@@ -141,17 +134,14 @@ static bool take(struct admin_command *admin, const struct admin_decision *decis
 {
     struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
     bool answers = cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target) != NULL;
-    bool is_dry = admin->settings->is_dry_run;
     char text[ADMIN_TEXT_BYTES];
 
     if (!admin->is_retry)
         admin_print(admin, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu",
-                    is_dry ? "would remove" : "removing", admin_describe_member(admin, decision->target, text),
-                    answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
-    if (!is_dry)
-        return admin_remove_member(admin, decision->target);
-    admin_simulate_removal(admin, decision->target);
-    return true;
+                    admin->settings->is_dry_run ? "would remove" : "removing",
+                    admin_describe_member(admin, decision->target, text), answers ? "" : ", which does not respond",
+                    rest.voters, rest.may_fail);
+    return admin_remove_member(admin, decision->target);
 }
 
 const struct admin_ops admin_remove_member_ops = {

@@ -1,9 +1,9 @@
 /* `etcd-usher replace POD`: removes the member of a pod of this StatefulSet. `kubectl usher replace` then deletes the
  * pod, which joins again. */
+#include <jansson.h>
 #include <string.h>
 
 #include "maintenance_lock.h"
-#include "result_line.h"
 #include "usher/core/operate/remove_member_decision.h"
 #include "usher/core/operate/replace_decision.h"
 #include "usher/join/observe.h"
@@ -66,57 +66,44 @@ static struct admin_decision decide(const struct admin_command *admin)
     const struct replace_facts facts = {.cluster = &admin->facts,
                                         .pod = admin->settings->words[0],
                                         .may_rejoin = admin->settings->join.rejoin != REJOIN_NEVER,
-                                        .holds_lock =
-                                            admin->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, admin),
+                                        .holds_lock = maintenance_lock_is_fresh(&run->lock, admin),
                                         .confirmed = run->confirmed};
 
     return replace_decide(&facts);
 }
 
-static bool remove_member(struct admin_command *admin, const struct admin_decision *decision)
-{
-    struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
-    bool is_dry = admin->settings->is_dry_run;
-    char text[ADMIN_TEXT_BYTES];
-
-    if (!admin->is_retry)
-        admin_print(admin, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
-                    is_dry ? "would remove" : "removing", admin_describe_member(admin, decision->target, text),
-                    rest.voters, rest.may_fail);
-    if (!is_dry)
-        return admin_remove_member(admin, decision->target);
-    admin_simulate_removal(admin, decision->target);
-    return true;
-}
-
 static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
     struct run *run = admin->state;
-    struct etcd_answer answer = {0};
+    struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
+    char text[ADMIN_TEXT_BYTES];
 
-    if (decision->action != ADMIN_LOCK)
-        return remove_member(admin, decision);
-    maintenance_lock_acquire(&run->lock, admin, &answer);
-    return admin_step_succeeded(admin, &answer);
+    if (decision->action == ADMIN_LOCK)
+        return maintenance_lock_acquire(&run->lock, admin);
+    if (!admin->is_retry)
+        admin_print(admin, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
+                    admin->settings->is_dry_run ? "would remove" : "removing",
+                    admin_describe_member(admin, decision->target, text), rest.voters, rest.may_fail);
+    return admin_remove_member(admin, decision->target);
 }
 
 static enum usher_exit run_steps(struct admin_command *admin, struct usher_error *err)
 {
     static const struct admin_ops steps = {.check = check, .observe = observe, .decide = decide, .take = take};
-    struct result_line line = result_line_begin(admin, false);
     struct run run = {0};
     enum usher_exit result;
 
+    admin_redirect_progress(admin, false);
     admin->state = &run;
     result = admin_run(admin, &steps, err);
     maintenance_lock_release(&run.lock, admin);
     admin->state = NULL;
     admin->facts.set = NULL;
-    result_line_print(&line, result, admin->decision.reason, err,
-                      json_pack("{so ss? so sb}", "member", result_line_id(run.found.value), "member_state",
-                                run.found_state, "plan",
-                                member_id_is_known(run.found) ? result_line_id(run.found.value) : json_string("none"),
-                                "dry_run", admin->settings->is_dry_run));
+    admin_print_result(admin, result, admin->decision.reason, err,
+                       json_pack("{so ss? so sb}", "member", admin_id_json(run.found.value), "member_state",
+                                 run.found_state, "plan",
+                                 member_id_is_known(run.found) ? admin_id_json(run.found.value) : json_string("none"),
+                                 "dry_run", admin->settings->is_dry_run));
     return result;
 }
 

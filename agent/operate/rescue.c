@@ -1,13 +1,14 @@
 /* `etcd-usher rescue`: after a permanent loss of quorum, finds the volume with the newest surviving data, and checks
  * that it may be used. It changes nothing; `etcd-usher restore --from-volume` bootstraps a cluster from that volume. */
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "result_line.h"
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
+#include "usher/operate/admin.h"
 #include "usher/util/foreign_text.h"
 #include "usher/util/terminal_text.h"
 #include "usher/util/text_parts.h"
@@ -66,20 +67,19 @@ static bool is_settled(const struct rescue *rescue, const struct admin_decision 
 /* Waits for the agents that have not reported yet. */
 static struct admin_decision await(struct admin_command *admin, struct rescue *rescue)
 {
-    const struct world *world = admin->world;
     struct deadline by = deadline_in_ms(admin->settings->timeout_ms > 0 ? admin->settings->timeout_ms : REPORT_WAIT_MS);
     bool was_printed = false;
 
     for (;;) {
         struct admin_decision decision = decide(admin, rescue);
         if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
-            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->clock.is_stopping(world->self))
+            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || admin_is_interrupted(admin))
             return decision;
         if (!was_printed)
             admin_print(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
                                "their volumes hold");
         was_printed = true;
-        (void)world->clock.wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
+        (void)admin_sleep(admin, RETRY_MS, by);
     }
 }
 
@@ -141,11 +141,11 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct rescue *rescue = calloc(1, sizeof *rescue);
     enum usher_exit result = USHER_EXIT_REFUSED;
-    struct result_line line = result_line_begin(admin, false);
     const struct member *listed;
     struct admin_decision decision;
     char member_text[ADMIN_TEXT_BYTES];
 
+    admin_redirect_progress(admin, false);
     if (rescue == NULL) {
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
@@ -164,12 +164,12 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
                     admin_describe_member(admin, decision.target, member_text), reason_remedy(decision.reason));
         result = USHER_EXIT_DONE;
     } else {
-        (void)admin_explain(admin, &decision, USHER_EXIT_REFUSED, err);
+        (void)admin_explain(admin, &decision, err);
     }
     listed = member_list_find(&rescue->facts.list, decision.target);
-    result_line_print(&line, result, decision.reason, err,
-                      json_pack("{so so}", "member", result_line_id(decision.target.value), "pod",
-                                foreign_text(listed != NULL ? listed->name : "")));
+    admin_print_result(admin, result, decision.reason, err,
+                       json_pack("{so so}", "member", admin_id_json(decision.target.value), "pod",
+                                 foreign_text(listed != NULL ? listed->name : "")));
     free(rescue);
     return result;
 }

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
-#include "result_line.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/apply.h"
@@ -39,11 +38,18 @@ static enum usher_exit end_with_error(const struct restore_run *run, enum reason
                           err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
 }
 
+/* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has
+ * changed. err has the message. */
+static enum usher_exit end_after_failed_write(const struct restore_run *run, struct usher_error *err)
+{
+    struct restore_decision decision = {.step = STEP_FAIL, .reason = REASON_RECORD_NOT_READABLE};
+
+    return restore_finish(run, &decision, err->text, USHER_EXIT_FAILED, err);
+}
+
 static bool is_interrupted(const struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->admin->world;
-
-    return world->clock.is_stopping(world->self) &&
+    return admin_is_interrupted(run->admin) &&
            !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
 }
 
@@ -85,7 +91,7 @@ static bool is_confirmed(const struct restore_run *run)
     const struct admin_command *admin = run->admin;
 
     return !admin->settings->is_dry_run && (admin->settings->restore.is_confirmed ||
-                                            (admin->ask != NULL && run->print == NULL &&
+                                            (admin->ask != NULL && !admin_wants_json(run->admin) &&
                                              admin->ask(admin->callback_self, "Type \"yes\" to restore now: ")));
 }
 
@@ -95,7 +101,7 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
     if (run->admin->settings->is_dry_run)
         return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed",
                               USHER_EXIT_DONE, err);
-    if (run->print != NULL)
+    if (admin_wants_json(run->admin))
         return restore_finish(run, decision, reason_sentence(decision->reason), USHER_EXIT_DONE, err);
     return end_with(run, *decision, USHER_EXIT_USAGE, err);
 }
@@ -126,7 +132,6 @@ static bool fail_to_settle(struct restore_decision *out, enum reason reason)
 /* Observes, waits and stages until a decision needs neither. On failure `out` has the reason, and err the message. */
 static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
 {
-    const struct world *world = run->admin->world;
     struct deadline report_deadline = deadline_in_ms(REPORT_WAIT_MS);
     bool has_printed = false;
 
@@ -138,8 +143,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
             return fail_to_settle(out, REASON_COMMAND_FAILED);
         *out = restore_decide(&run->facts);
         if (out->step == STEP_STAGE && !restore_stage(run, err))
-            return fail_to_settle(out,
-                                  world->clock.is_stopping(world->self) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
+            return fail_to_settle(out, admin_is_interrupted(run->admin) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
         if (out->step != STEP_STAGE && out->step != STEP_WAIT)
             return true;
         if (out->step == STEP_WAIT && !has_printed)
@@ -148,7 +152,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
                                                                   : "all members to report their volumes");
         has_printed |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
-            (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
+            (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
     }
 }
 
@@ -164,8 +168,8 @@ static enum usher_exit end_refused(struct restore_run *run, struct restore_decis
     return end_with(run, decision, USHER_EXIT_REFUSED, err);
 }
 
-/* True: there is a request to follow. False: the run ends with err->exit. */
-static bool check_and_request(struct restore_run *run, struct usher_error *err)
+/* Sets *out_is_requested if there is a request to follow. Otherwise the run has ended, with the returned code. */
+static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_requested, struct usher_error *err)
 {
     const struct set_record *record = &run->admin->usher.record;
     struct restore_decision decision;
@@ -176,20 +180,15 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
         bool is_settled = settle(run, &decision, err);
         if (tries > 0 && (!is_settled || record->state == RECORD_UNREADABLE))
             break;
-        if (!is_settled) {
-            (void)end_with_error(run, decision.reason, err);
-            return false;
-        }
-        if (decision.step == STEP_FOLLOW || strcmp(record->restore.id, run->id) == 0)
-            return true;
-        if (decision.step != STEP_REQUEST) {
-            (void)end_refused(run, decision, err);
-            return false;
-        }
-        if (!is_as_expected(run, err)) {
-            (void)end_with_error(run, REASON_RESTORE_CHANGED, err);
-            return false;
-        }
+        if (!is_settled)
+            return end_with_error(run, decision.reason, err);
+        *out_is_requested = decision.step == STEP_FOLLOW || strcmp(record->restore.id, run->id) == 0;
+        if (*out_is_requested)
+            return USHER_EXIT_DONE;
+        if (decision.step != STEP_REQUEST)
+            return end_refused(run, decision, err);
+        if (!is_as_expected(run, err))
+            return end_with_error(run, REASON_RESTORE_CHANGED, err);
         /* A quorum that has returned since would widen the consent to all its new writes. */
         if (!was_confirmed || (run->facts.live_revision > 0 && !had_quorum)) {
             restore_report_sources(run);
@@ -197,29 +196,23 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
             had_quorum = run->facts.live_revision > 0;
             was_confirmed = is_confirmed(run);
         }
-        if (!was_confirmed) {
-            (void)end_unconfirmed(run, &decision, err);
-            return false;
-        }
-        if (write_request(run, &write_problem))
-            return true;
+        if (!was_confirmed)
+            return end_unconfirmed(run, &decision, err);
+        *out_is_requested = write_request(run, &write_problem);
+        if (*out_is_requested)
+            return USHER_EXIT_DONE;
     }
-    /* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has
-     * changed. */
     usher_error_set(err,
                     "the restore request was not confirmed, but may have been written" TEXT_SEEN "%.1000s" TEXT_NEXT
                     "`etcd-usher restore` without arguments shows whether it is in progress",
                     write_problem.text);
-    (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text,
-                         USHER_EXIT_FAILED, err);
-    return false;
+    return end_after_failed_write(run, err);
 }
 
 /* A lost `kubectl exec` leaves its command running, so a second one may arrive while the first still downloads. Returns
  * the lock, or -1. */
 static int lock_staging(const struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->admin->world;
     char path[PATH_BYTES + 32];
     int fd;
 
@@ -233,7 +226,7 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
     for (bool has_printed = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_printed = true) {
         if (!has_printed)
             admin_print(run->admin, "waiting for another `etcd-usher restore` on this member to finish its checks");
-        (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
+        (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
         if (is_interrupted(run, err)) {
             close(fd);
             return -1;
@@ -270,7 +263,8 @@ static bool is_agents_user(const struct settings *settings, struct usher_error *
 static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 {
     const struct world *world = run->admin->world;
-    bool is_requested;
+    bool is_requested = false;
+    enum usher_exit result;
     int lock;
 
     if (!restore_open_source(run, err))
@@ -280,10 +274,10 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
         return end_with_error(run, REASON_COMMAND_FAILED, err);
     snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->clock.random(world->self),
              (unsigned long long)world->clock.random(world->self));
-    is_requested = check_and_request(run, err);
+    result = check_and_request(run, &is_requested, err);
     discard_unless_requested(run);
     close(lock);
-    return is_requested ? restore_watch(run, err) : err->exit;
+    return is_requested ? restore_watch(run, err) : result;
 }
 
 static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
@@ -308,13 +302,11 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
             apply_record_swap(usher, deadline_never(), &write_problem))
             return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
     }
-    /* A write that failed may have been applied, so this must not end as a refusal either. */
     usher_error_set(err,
                     "the cancellation was not confirmed, and the members may still be stopped" TEXT_SEEN
                     "%.1000s" TEXT_NEXT "run the same command again",
                     write_problem.text);
-    return restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text,
-                          USHER_EXIT_FAILED, err);
+    return end_after_failed_write(run, err);
 }
 
 static enum usher_exit run_restore(struct admin_command *admin, struct usher_error *err)
@@ -328,7 +320,7 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
         return USHER_EXIT_FAILED;
     }
     run->admin = admin;
-    run->print = result_line_begin(admin, false).print;
+    admin_redirect_progress(admin, false);
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.is_again = settings->restore.is_again;
     run->facts.mode = settings->word_count > 0  ? RESTORE_FROM_SNAPSHOT

@@ -14,8 +14,6 @@ enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
 /* The state of one run. It takes several MB, of which little is written: allocate it with calloc. */
 struct restore_run {
     struct admin_command *admin;
-    /* --output=json: standard output, while admin->say goes to standard error; else NULL. */
-    void (*print)(void *self, const char *line);
     char id[NONCE_BYTES]; /* of the request that this run would make; names its staged file */
     struct store *store;  /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];

@@ -77,8 +77,7 @@ static void report_warnings(const struct restore_run *run)
         admin_print(run->admin, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
         admin_print(run->admin, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
-                                "anonymous clients until "
-                                "you run `etcdctl auth enable`");
+                                "anonymous clients until you run `etcdctl auth enable`");
     if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_BUMPS_REVISION)))
         admin_print(run->admin,
                     "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
@@ -108,10 +107,8 @@ void restore_report_plan(const struct restore_run *run)
     }
     admin_print(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");
     if (cluster_id_is_known(settings->join.expected_cluster))
-        admin_print(
-            run->admin,
-            "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
-            "while it can read the set record");
+        admin_print(run->admin, "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a "
+                                "member starts only while it can read the set record");
 }
 
 /* --- Evidence for a decision --- */
@@ -296,8 +293,7 @@ static const char unread_set[] =
     "not checked: whether a pod that the set record does not list holds newer data" TEXT_SEEN
     "no member list is left, and the StatefulSet cannot be read" TEXT_NEXT
     "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run the "
-    "command again. "
-    "If you are sure that no other pod runs etcd or holds newer data, add --allow-older";
+    "command again. If you are sure that no other pod runs etcd or holds newer data, add --allow-older";
 
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
@@ -324,17 +320,13 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     if (decision->step == STEP_ELSEWHERE)
         bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
     else if (reason == REASON_RESCUE_UNREAD) /* not --gone: it may be the only pod left to run the command in */
-        bounded_text_add_c(
-            &text,
-            TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without the data that it may "
-                      "hold, run the same command with --allow-older");
+        bounded_text_add_c(&text, TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without "
+                                            "the data that it may hold, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
-        bounded_text_printf(
-            &text,
-            TEXT_NEXT
-            "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
-            "without it. To start over, run it with --again",
-            decision->slot, decision->slot);
+        bounded_text_printf(&text,
+                            TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with "
+                                      "--gone=%s to continue without it. To start over, run it with --again",
+                            decision->slot, decision->slot);
     else if (reason == REASON_CLUSTERS_DISAGREE)
         bounded_text_add_c(&text, TEXT_NEXT
                            "remove that address from --endpoints (chart: join.endpoints) on all members first");
@@ -368,7 +360,7 @@ static void print_json(const struct restore_run *run, const struct restore_decis
 {
     const struct usher *usher = &run->admin->usher;
     bool has_request = set_record_restore_phase(&usher->record) != RESTORE_PHASE_NONE;
-    char cluster[ID_TEXT_BYTES], plan[RESTORE_PLAN_ID_BYTES], *line;
+    char cluster[ID_TEXT_BYTES], plan[RESTORE_PLAN_ID_BYTES];
     json_t *result;
 
     id_to_hex(usher->record.cluster.value, cluster);
@@ -380,17 +372,13 @@ static void print_json(const struct restore_run *run, const struct restore_decis
         "snapshot_ok", (int)(run->facts.is_staged && restore_object(&usher->facts) == OBJECTION_NONE), "cluster_id",
         cluster_id_is_known(usher->record.cluster) ? cluster : "", "revision",
         (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
-    line = json_dumps(result, JSON_COMPACT);
-    if (line != NULL)
-        run->print(run->admin->callback_self, line);
-    free(line);
-    json_decref(result);
+    admin_print_json(run->admin, result);
 }
 
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
                                enum usher_exit exit, struct usher_error *err)
 {
-    if (run->print != NULL)
+    if (admin_wants_json(run->admin))
         print_json(run, decision, text);
     if (exit == USHER_EXIT_DONE)
         admin_print(run->admin, "%s", text);

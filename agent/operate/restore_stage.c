@@ -1,26 +1,17 @@
 /* Brings the source of a restore onto this member's volume while the cluster still runs: the download is no part of the
  * outage, and the agents need no credentials for the backup location. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "restore_parts.h"
+#include "snapshot_location.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/disk/volume_copy.h"
 #include "usher/util/atomic_file.h"
 
 enum { LIST_MS = 30 * 1000 };
-
-static struct store_limits limits_of(const struct restore_run *run, int64_t limit_ms)
-{
-    const struct world *world = run->admin->world;
-
-    return (struct store_limits){.deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(),
-                                 .is_over = world->clock.is_stopping,
-                                 .self = world->self};
-}
 
 static bool name_source(struct restore_run *run, const char *location, struct usher_error *err)
 {
@@ -36,17 +27,12 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
-static bool open_store(struct restore_run *run, const char *argument, struct usher_error *err)
+static bool open_store(struct restore_run *run, struct usher_error *err)
 {
-    const struct store_limits limits = limits_of(run, run->admin->settings->timeout_ms);
-    char text[STORE_TEXT_BYTES], newest[STORE_TEXT_BYTES], *path = NULL;
+    const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
+    char newest[STORE_TEXT_BYTES];
 
-    if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", argument);
-    snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
-    free(path);
-    if (!store_open(text, run->admin->settings, environ, &run->store, err) ||
-        !store_find_newest(run->store, &limits, newest, err))
+    if (!snapshot_open_location(run->admin, &run->store, err) || !store_find_newest(run->store, &limits, newest, err))
         return false;
     store_location_format(store_location(run->store), run->folder);
     if (strcmp(run->folder, newest) != 0)
@@ -66,7 +52,7 @@ bool restore_open_source(struct restore_run *run, struct usher_error *err)
     if (run->facts.mode != RESTORE_FROM_SNAPSHOT)
         return true;
     if (strcmp(settings->words[0], "-") != 0)
-        return open_store(run, settings->words[0], err);
+        return open_store(run, err);
     return isatty(STDIN_FILENO) == 1
                ? usher_error_set(err, "standard input is a terminal: redirect a snapshot to it, or name a file")
                : name_source(run, RESTORE_STDIN, err);
@@ -109,7 +95,7 @@ static void add_backup(struct restore_run *run, const struct store_entry *entry)
  * exceed. */
 static void list_location(struct restore_run *run, struct store *store, const char *location)
 {
-    const struct store_limits limits = limits_of(run, LIST_MS);
+    const struct store_limits limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
     struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
     const struct store_entry *newest = NULL, *highest = NULL;
     struct store_entry *entries = NULL;
@@ -169,7 +155,7 @@ static bool fetch(struct restore_run *run, const struct store_limits *limits, co
 bool restore_stage(struct restore_run *run, struct usher_error *err)
 {
     const struct settings *settings = run->admin->settings;
-    const struct store_limits limits = limits_of(run, settings->timeout_ms);
+    const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
     char path[STAGED_PATH_BYTES];
 
     /* Removes the files of runs that were killed. */

@@ -122,11 +122,10 @@ static void note_verified(struct restore_run *run)
 
 enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->admin->world;
     const struct settings *settings = run->admin->settings;
-    struct deadline by = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
+    struct deadline by = admin_timeout(run->admin);
     struct deadline report_by =
-        run->print != NULL || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
+        admin_wants_json(run->admin) || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
     struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
     char text[ERROR_TEXT_BYTES], last_text[ERROR_TEXT_BYTES] = "";
 
@@ -141,7 +140,7 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
             return restore_finish(run, &decision, text, USHER_EXIT_FAILED, err);
         if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
             return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
-        if (deadline_is_over(by) || world->clock.is_stopping(world->self)) {
+        if (deadline_is_over(by) || admin_is_interrupted(run->admin)) {
             snprintf(last_text, sizeof last_text,
                      "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: "
                      "%.3000s",
@@ -150,9 +149,9 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
             return restore_finish(run, &decision, last_text,
                                   deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
         }
-        if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
+        if (!admin_wants_json(run->admin) && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
             admin_print(run->admin, "%s", text);
         memcpy(last_text, text, sizeof last_text);
-        (void)world->clock.wait(world->self, deadline_in_ms(RETRY_MS));
+        (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
     }
 }

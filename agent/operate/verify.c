@@ -1,11 +1,12 @@
 /* `etcd-usher verify`: checks that all members have the same data. It changes nothing. */
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "result_line.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/operate/verify_decision.h"
+#include "usher/operate/admin.h"
 #include "usher/util/terminal_text.h"
 
 enum { SETTLE_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
@@ -13,7 +14,6 @@ enum { SETTLE_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 
 struct check {
     struct verify_facts facts;
     struct deadline by;
-    int64_t settle_ms; /* how long to wait for transient differences to resolve */
     struct member_list first, other;
 };
 
@@ -175,41 +175,33 @@ static enum usher_exit report_decision(const struct admin_command *admin, struct
 {
     char cluster[ID_TEXT_BYTES];
 
-    switch ((int)decision.action) {
-    case ADMIN_DONE:
-        id_to_hex(admin->usher.view.cluster.value, cluster);
-        admin_print(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
-        return USHER_EXIT_DONE;
-    case ADMIN_REFUSE:
-        return admin_explain(admin, &decision, USHER_EXIT_REFUSED, err);
-    case ADMIN_WAIT:
-        return admin_explain(admin, &decision, USHER_EXIT_TIMEOUT, err);
-    default:
-        return admin_explain(admin, &decision, USHER_EXIT_FAILED, err);
-    }
+    if (decision.action != ADMIN_DONE)
+        return admin_explain(admin, &decision, err);
+    id_to_hex(admin->usher.view.cluster.value, cluster);
+    admin_print(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
+    return USHER_EXIT_DONE;
 }
 
 static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct check *check = calloc(1, sizeof *check);
-    int64_t timeout_ms = admin->settings->timeout_ms;
-    struct result_line line = result_line_begin(admin, false);
+    int64_t timeout_ms = admin->settings->timeout_ms, settle_ms;
     struct admin_decision decision;
     enum usher_exit result;
 
+    admin_redirect_progress(admin, false);
     if (check == NULL) {
         usher_error_set(err, "out of memory");
-        result_line_print(&line, USHER_EXIT_FAILED, REASON_COMMAND_FAILED, err, NULL);
+        admin_print_result(admin, USHER_EXIT_FAILED, REASON_COMMAND_FAILED, err, NULL);
         return USHER_EXIT_FAILED;
     }
-    check->by = timeout_ms > 0 ? deadline_in_ms(timeout_ms) : deadline_never();
-    check->settle_ms =
-        /* Leaves the rest of the time for hashing. */
-        timeout_ms > 0 && timeout_ms / 2 < SETTLE_MS ? timeout_ms / 2 : SETTLE_MS;
+    check->by = admin_timeout(admin);
+    /* Waits this long for transient differences to resolve, and leaves the rest of the time for hashing. */
+    settle_ms = timeout_ms > 0 && timeout_ms / 2 < SETTLE_MS ? timeout_ms / 2 : SETTLE_MS;
     for (int i = 0; i < TRIES; i++) {
         struct admin_decision awaited;
         check->facts.revision = 0;
-        awaited = admin_await(admin, decide_wait, check, deadline_in_ms(check->settle_ms));
+        awaited = admin_await(admin, decide_wait, check, deadline_in_ms(settle_ms));
         if (admin->usher.view.live != LIVE_REACHABLE || hash_members(admin, check) || awaited.action != ADMIN_UNKNOWN ||
             deadline_is_over(check->by))
             break;
@@ -218,10 +210,10 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
         print_table(admin, check);
     decision = verify_decide(&check->facts);
     result = report_decision(admin, decision, err);
-    result_line_print(&line, result, decision.reason, err,
-                      json_pack("{so so sI}", "member", result_line_id(decision.target.value), "cluster_id",
-                                result_line_id(admin->usher.view.cluster.value), "revision",
-                                (json_int_t)check->facts.revision));
+    admin_print_result(admin, result, decision.reason, err,
+                       json_pack("{so so sI}", "member", admin_id_json(decision.target.value), "cluster_id",
+                                 admin_id_json(admin->usher.view.cluster.value), "revision",
+                                 (json_int_t)check->facts.revision));
     free(check);
     return result;
 }

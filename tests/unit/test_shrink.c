@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/core/operate/defrag_decision.h"
 #include "usher/operate/admin.h"
 
 enum { MB = 1000 * 1000, FAT = 900, NEWEST = 5000, REVISION = 700 };

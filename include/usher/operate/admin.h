@@ -4,9 +4,11 @@
 #ifndef USHER_OPERATE_ADMIN_H
 #define USHER_OPERATE_ADMIN_H
 
-#include "usher/core/operate/defrag_decision.h"
+#include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
 #include "usher/join/usher.h"
+
+struct json_t;
 
 enum { ADMIN_TEXT_BYTES = 1024 };
 
@@ -24,7 +26,6 @@ struct admin_command {
     enum reason waiting_for;     /* these three belong to admin_note_waiting() */
     int64_t waiting_since_ms;
     bool has_reported_network;
-    struct defrag_progress defrag;
     struct admin_decision decision; /* the last one of admin_run() */
     void *state;                    /* the running command's private state */
     bool skips_unresponsive;        /* the next poll does not wait for members that did not respond to the last one */
@@ -32,9 +33,11 @@ struct admin_command {
     char known[ENDPOINTS_MAX][URL_BYTES];
     /* Prints a progress line, which has no newline. */
     void (*say)(void *self, const char *line);
+    /* Prints to standard output after admin_redirect_progress(); NULL before. */
+    void (*print_json)(void *self, const char *line);
     /* Asks the user to confirm, and returns true for yes. NULL without a terminal. */
     bool (*ask)(void *self, const char *question);
-    void *callback_self; /* context of both callbacks */
+    void *callback_self; /* context of the callbacks */
 };
 
 /* The callbacks that implement an admin command. */
@@ -69,15 +72,23 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
 
 enum { ADMIN_PROGRESS_TIMEOUT_MS = 60 * 1000 };
 
+/* Returns when --timeout expires, counted from now; never if it is 0. */
+struct deadline admin_timeout(const struct admin_command *admin);
+/* Sleeps for `ms`, but not past `by`. Returns true if the user interrupted the command. */
+bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline by);
+bool admin_is_interrupted(const struct admin_command *admin);
+/* Reads the status of one endpoint. Returns false if it does not respond within 2 s. */
+bool admin_read_status(const struct admin_command *admin, const char *address, struct etcd_status *out);
+
 /* For read-only commands: polls until `decide` returns anything but a wait, or the deadline expires. Returns the last
  * decision. */
 struct admin_decision admin_await(struct admin_command *admin,
                                   struct admin_decision (*decide)(struct admin_command *admin, void *self), void *self,
                                   struct deadline by);
-/* Writes the decision's message, target and remedy into err. Returns `exit`, or USHER_EXIT_FAILED after an
- * interrupt. */
+/* Writes the decision's message, target and remedy into err. Returns REFUSED for a refusal, TIMEOUT for a wait, and
+ * FAILED for anything else or after an interrupt. */
 enum usher_exit admin_explain(const struct admin_command *admin, const struct admin_decision *decision,
-                              enum usher_exit exit, struct usher_error *err);
+                              struct usher_error *err);
 /* Resolves an argument to a member, and adds it to admin->whom. On failure err lists the candidates. */
 USHER_MUST_CHECK bool admin_resolve_member(struct admin_command *admin, const char *argument, struct usher_error *err);
 
@@ -105,8 +116,22 @@ void admin_simulate_removal(struct admin_command *admin, struct member_id id);
 void admin_print(const struct admin_command *admin, const char *format, ...) USHER_PRINTF(2, 3);
 /* Returns true if the call succeeded. Otherwise prints its error, unless that repeats the previous one. */
 bool admin_step_succeeded(struct admin_command *admin, const struct etcd_answer *answer);
-/* Removes the member through another voter. True if it is gone, also if it was already. */
+/* Removes the member through another voter, or simulates that for --dry-run. True if it is gone, also if it was
+ * already. */
 bool admin_remove_member(struct admin_command *admin, struct member_id id);
+
+/* --- --output=json: progress goes to standard error, and one JSON line reports the result --- */
+bool admin_wants_json(const struct admin_command *admin);
+/* With --output=json, redirects admin_print() to standard error. If the command writes data to standard output, it
+ * always does so, and JSON lines go there too. */
+void admin_redirect_progress(struct admin_command *admin, bool output_carries_data);
+/* Prints `object` as one line if --output=json is set. Releases `object`, which may be NULL. */
+void admin_print_json(const struct admin_command *admin, struct json_t *object);
+/* The same for `fields` together with "ok", "reason" and "message". The message of a failure is err's text. */
+void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,
+                        const struct usher_error *err, struct json_t *fields);
+/* Returns the ID in hex, or null if it is unknown. */
+struct json_t *admin_id_json(uint64_t id);
 
 extern const struct admin_ops admin_transfer_leader_ops; /* `etcd-usher transfer-leader [MEMBER]` */
 extern const struct admin_ops admin_remove_member_ops;   /* `etcd-usher remove-member MEMBER...` or `--other-side` */

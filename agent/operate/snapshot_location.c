@@ -1,0 +1,202 @@
+/* `etcd-usher snapshot LOCATION --check` verifies that a snapshot can be read from here with these credentials, and
+ * that it is intact. `--list` prints the files in a backup location, oldest first, from their names and sizes alone. */
+#include "snapshot_location.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "usher/disk/snapshot_file.h"
+#include "usher/store/result_json.h"
+#include "usher/util/foreign_text.h"
+
+bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
+{
+    const char *argument = admin->settings->words[0];
+    char location[STORE_TEXT_BYTES], *path = NULL;
+
+    if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
+        return usher_error_errno(err, errno, "cannot read %s", argument);
+    snprintf(location, sizeof location, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
+    free(path);
+    return store_open(location, admin->settings, environ, out_store, err);
+}
+
+struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by)
+{
+    return (struct store_limits){
+        .deadline = by, .is_over = admin->world->clock.is_stopping, .self = admin->world->self};
+}
+
+const char *snapshot_size_text(uint64_t bytes, char out[32])
+{
+    bool is_small = bytes < 1000 * 1000;
+
+    snprintf(out, 32, "%.1f %s", (double)bytes / (is_small ? 1e3 : 1e6), is_small ? "kB" : "MB");
+    return out;
+}
+
+/* Returns the reason why snapshot_open_location() failed. */
+static enum reason open_failure(const char *argument)
+{
+    return !store_location_is_intended(argument) && access(argument, F_OK) != 0 && errno == ENOENT
+               ? REASON_STORE_NOT_FOUND
+               : REASON_STORE_UNREADABLE;
+}
+
+/* --- --check --- */
+/* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
+static void print_result(const struct admin_command *admin, const char *location, const struct store_result *result,
+                         const char *space_warning)
+{
+    char sum[STORE_SUM_TEXT_BYTES], size[32];
+
+    admin_print(admin, "%s is whole: %s, intact, SHA-256 %s", location, snapshot_size_text(result->bytes, size),
+                store_sum_text(result->sum, sum));
+    if (result->is_bare)
+        admin_print(admin, "warning: this is a bare database: it has no checksum of its own, and lacks writes that "
+                           "were only in the member's WAL");
+    if (result->reason == REASON_STORE_UNVERIFIED)
+        admin_print(admin, "warning: %s", reason_sentence(result->reason));
+    if (space_warning != NULL)
+        admin_print(admin, "warning: %s", space_warning);
+}
+
+enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err)
+{
+    const struct settings *settings = admin->settings;
+    const char *location = settings->words[0], *space_warning = NULL;
+    struct store_result result = {0};
+    struct usher_error space;
+    const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
+    struct store *store = NULL;
+    bool is_intact = snapshot_open_location(admin, &store, err);
+
+    if (is_intact) {
+        is_intact = store_check(store, &limits, &result.bytes, result.sum, err);
+        result = *store_result(store);
+        location = store_fetched(store);
+    } else {
+        result.reason = open_failure(location);
+    }
+    if (is_intact && !restore_space_is_sufficient(settings->data_dir, result.bytes, &space))
+        space_warning = space.text;
+    if (admin_wants_json(admin) && !is_intact)
+        store_print_failure(stdout, location, result.reason, err->text);
+    else if (admin_wants_json(admin))
+        is_intact = store_print_result(stdout, location, &result, space_warning, err);
+    else if (is_intact)
+        print_result(admin, location, &result, space_warning);
+    store_close(store);
+    return is_intact ? USHER_EXIT_DONE : err->exit;
+}
+
+/* --- --list --- */
+enum { CELL_BYTES = 32 };
+
+#define ROW "%-20s  %12s  %10s  %-16s  "
+
+/* NULL if the time is unknown. */
+static const char *time_text(const struct store_entry *entry, char out[CELL_BYTES])
+{
+    time_t moment = entry->time_s;
+    struct tm utc;
+
+    return moment > 0 && gmtime_r(&moment, &utc) != NULL && strftime(out, CELL_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc) > 0
+               ? out
+               : NULL;
+}
+
+static void print_row(const struct store_entry *entry)
+{
+    char time[CELL_BYTES], revision[CELL_BYTES] = "-", size[CELL_BYTES], cluster[ID_TEXT_BYTES] = "-";
+
+    if (entry->has_our_name) {
+        snprintf(revision, sizeof revision, "%" PRIu64, entry->name.revision);
+        id_to_hex(entry->name.cluster.value, cluster);
+    }
+    printf(ROW, time_text(entry, time) != NULL ? time : "-", revision, snapshot_size_text(entry->bytes, size), cluster);
+    for (const char *at = entry->location; *at != '\0'; at++) /* a file name must not control the terminal */
+        putchar((unsigned char)*at < ' ' || *at == '\x7f' ? '?' : *at);
+    putchar('\n');
+}
+
+static void print_table(const char *location, const struct store_entry *entries, size_t count)
+{
+    if (count == 0) {
+        fprintf(stderr, "There are no files directly in %s.\n", location);
+        return;
+    }
+    printf(ROW "LOCATION\n", "TIME", "REVISION", "SIZE", "CLUSTER");
+    for (size_t i = 0; i < count; i++)
+        print_row(&entries[i]);
+    if (count == STORE_LIST_MAX)
+        fprintf(stderr, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
+}
+
+/* Takes ownership of `value`, which may be NULL. */
+static bool print_value(const char *before, json_t *value)
+{
+    bool is_printed =
+        value != NULL && fputs(before, stdout) != EOF && json_dumpf(value, stdout, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
+
+    json_decref(value);
+    return is_printed;
+}
+
+static json_t *entry_json(const struct store_entry *entry)
+{
+    char time[CELL_BYTES], cluster[ID_TEXT_BYTES];
+
+    id_to_hex(entry->name.cluster.value, cluster);
+    return json_pack("{so ss? so sI ss?}", "place", foreign_text(entry->location), "time", time_text(entry, time),
+                     "revision", entry->has_our_name ? json_integer((json_int_t)entry->name.revision) : json_null(),
+                     "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL);
+}
+
+/* Entry by entry: one document with all of them would take several times their memory. */
+static bool print_json(const char *location, const struct store_entry *entries, size_t count)
+{
+    bool is_printed = print_value("{\"ok\":true,\"place\":", foreign_text(location)) &&
+                      printf(",\"truncated\":%s,\"snapshots\":[", count == STORE_LIST_MAX ? "true" : "false") > 0;
+
+    for (size_t i = 0; i < count && is_printed; i++)
+        is_printed = print_value(i > 0 ? "," : "", entry_json(&entries[i]));
+    return is_printed && puts("]}") != EOF;
+}
+
+static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,
+                  struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES];
+
+    store_location_format(store_location(store), location);
+    if (!wants_json)
+        print_table(location, entries, count);
+    return ((!wants_json || print_json(location, entries, count)) && fflush(stdout) == 0 && ferror(stdout) == 0) ||
+           usher_error_set(err, "cannot write the list to standard output");
+}
+
+enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err)
+{
+    bool wants_json = admin_wants_json(admin);
+    const char *argument = admin->settings->words[0];
+    struct store_entry *entries = NULL;
+    const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
+    struct store *store = NULL;
+    size_t count = 0;
+    bool is_done = snapshot_open_location(admin, &store, err) && store_list(store, &limits, &entries, &count, err);
+
+    if (is_done)
+        is_done = print(store, wants_json, entries, count, err);
+    else if (wants_json)
+        store_print_failure(stdout, argument, store != NULL ? store_result(store)->reason : open_failure(argument),
+                            err->text);
+    free(entries);
+    store_close(store);
+    return is_done ? USHER_EXIT_DONE : err->exit;
+}
