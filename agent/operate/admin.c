@@ -6,7 +6,6 @@
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/text_parts.h"
 
 enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };
 
@@ -34,41 +33,27 @@ bool admin_is_interrupted(const struct admin_command *admin)
 }
 
 /* --- Resolving member arguments --- */
-static void list_members(const struct admin_command *admin, const char *argument, struct bounded_text *out)
-{
-    const struct member_list *list = &admin->usher.view.list;
-    const char *before = "";
-
-    for (size_t i = 0; i < list->count; i++) {
-        char text[ADMIN_TEXT_BYTES];
-        if (argument != NULL && !admin_member_matches(&list->members[i], argument))
-            continue;
-        (void)bounded_text_printf(out, "%s%s", before, admin_describe_member(admin, list->members[i].id, text));
-        before = ", ";
-    }
-}
-
 /* An ID is accepted even if no member has it (any longer); the decision handles that case. */
 bool admin_resolve_member(struct admin_command *admin, const char *argument, struct usher_error *err)
 {
     struct member_id id = {0};
-    size_t count = admin_find_member(&admin->usher.view.list, argument, &id);
-    struct bounded_text text;
+    const struct member_list *list = &admin->usher.view.list;
+    size_t count = admin_find_member(list, argument, &id);
+    char members[ERROR_TEXT_BYTES / 2] = "", one[ADMIN_TEXT_BYTES];
 
     if (count == 1 || (count == 0 && strlen(argument) >= ID_TEXT_BYTES - 3 && id_from_hex(argument, &id.value))) {
         admin->whom[admin->whom_count++] = id;
         return true;
     }
-    bounded_text_init(&text, ERROR_TEXT_BYTES / 2);
-    list_members(admin, count == 0 ? NULL : argument, &text);
+    for (size_t i = 0; i < list->count; i++)
+        if (count == 0 || admin_member_matches(&list->members[i], argument))
+            text_append(members, sizeof members, ", ", "%s", admin_describe_member(admin, list->members[i].id, one));
     if (count == 0)
         usher_error_set(err, "this cluster has no member \"%.100s\"%s. Its members are: %s", argument,
-                        strchr(argument, ',') != NULL ? " (separate several members with spaces)" : "",
-                        bounded_text_c(&text));
+                        strchr(argument, ',') != NULL ? " (separate several members with spaces)" : "", members);
     else
         usher_error_set(err, "%zu members match \"%.100s\": specify one by its ID or host. They are: %s", count,
-                        argument, bounded_text_c(&text));
-    bounded_text_done(&text);
+                        argument, members);
     err->exit = USHER_EXIT_USAGE;
     return false;
 }
@@ -167,15 +152,22 @@ static bool take_step(struct admin_command *admin, const struct admin_ops *kind,
 
 static bool is_step(enum admin_action action) { return action > ADMIN_REFUSE; }
 
+/* Sets err to the reason's sentence, the evidence, and the remedy that fits the last poll. */
+static void set_error(const struct admin_command *admin, enum reason reason, const char *evidence,
+                      struct usher_error *err)
+{
+    usher_error_set(err, "%s", reason_sentence(reason));
+    usher_error_seen(err, "%s", evidence);
+    usher_error_next(err, "%s", cluster_view_remedy(&admin->usher.view, reason));
+}
+
 static enum usher_exit fail_with(const struct admin_command *admin, const struct admin_decision *decision,
                                  enum usher_exit exit, struct usher_error *err)
 {
     char target[ADMIN_TEXT_BYTES], endpoints[ADMIN_TEXT_BYTES];
 
     admin_describe_endpoints(admin, endpoints);
-    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason),
-                    endpoints[0] != '\0' ? TEXT_SEEN : "", endpoints,
-                    cluster_view_remedy(&admin->usher.view, decision->reason));
+    set_error(admin, decision->reason, endpoints, err);
     if (member_id_is_known(decision->target))
         usher_error_wrap(err, "%s", admin_describe_member(admin, decision->target, target));
     return err->exit = exit;
@@ -187,9 +179,9 @@ static enum usher_exit give_up(const struct admin_command *admin, const struct a
 {
     if (!is_step(decision->action))
         return fail_with(admin, decision, USHER_EXIT_TIMEOUT, err);
-    usher_error_set(
-        err, "the command did not finish. Its next step was \"%s\"%s%s. Next: run the same command again to resume",
-        reason_sentence(decision->reason), admin->refusal[0] != '\0' ? ", which failed: " : "", admin->refusal);
+    usher_error_set(err, "the command did not finish. Its next step was \"%s\"%s%s", reason_sentence(decision->reason),
+                    admin->refusal[0] != '\0' ? ", which failed: " : "", admin->refusal);
+    usher_error_next(err, "run the same command again to resume");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
@@ -224,11 +216,13 @@ static void wait_to_retry(struct admin_command *admin, const struct admin_decisi
 
 static void print_done(const struct admin_command *admin, const char *prefix, enum reason reason, bool has_simulated)
 {
-    const char *remedy = reason_remedy(reason);
-    bool needs_no_action = strcmp(remedy, "nothing") == 0;
+    struct message message;
 
-    admin_print(admin, "%s%s%s%s%s", has_simulated ? "expected result: " : "", prefix != NULL ? prefix : "",
-                reason_sentence(reason), needs_no_action ? "" : ". Next: ", needs_no_action ? "" : remedy);
+    message_set(&message, "%s%s%s", has_simulated ? "expected result: " : "", prefix != NULL ? prefix : "",
+                reason_sentence(reason));
+    if (strcmp(reason_remedy(reason), "nothing") != 0)
+        message_next(&message, "%s", reason_remedy(reason));
+    admin_print(admin, "%s", message.text);
 }
 
 static void poll_members(struct admin_command *admin, const struct admin_ops *kind)
@@ -330,8 +324,7 @@ enum usher_exit admin_explain(const struct admin_command *admin, const struct ad
         (void)admin_describe_member(admin, decision->target, detail);
     else
         admin_describe_endpoints(admin, detail);
-    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason), detail[0] != '\0' ? TEXT_SEEN : "",
-                    detail, cluster_view_remedy(&admin->usher.view, decision->reason));
+    set_error(admin, decision->reason, detail, err);
     if (decision->action == ADMIN_REFUSE)
         return err->exit = USHER_EXIT_REFUSED;
     return err->exit = decision->action == ADMIN_WAIT ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED;

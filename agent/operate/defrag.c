@@ -5,7 +5,6 @@
 
 #include "maintenance_lock.h"
 #include "usher/core/operate/defrag_decision.h"
-#include "usher/util/text_parts.h"
 
 /* The timeout allows a slow disk to read, write and sync the data in use. A defragmentation that takes longer may still
  * succeed (SHRINK_OPEN). */
@@ -250,10 +249,10 @@ static void explain_no_space(const struct admin_command *admin, struct usher_err
 
     if (endpoint == NULL)
         return;
-    usher_error_set(err, "%s: %s" TEXT_SEEN "%.1f MB are free, and %.1f MB are needed" TEXT_NEXT "%s",
-                    admin_describe_member(admin, id, member_text), reason_sentence(REASON_SHRINK_NO_SPACE),
-                    (double)run->free_bytes[index_of(admin, id)] / 1e6, (double)defrag_needs_bytes(endpoint) / 1e6,
-                    reason_remedy(REASON_SHRINK_NO_SPACE));
+    usher_error_reason(err, REASON_SHRINK_NO_SPACE);
+    usher_error_wrap(err, "%s", admin_describe_member(admin, id, member_text));
+    usher_error_seen(err, "%.1f MB are free, and %.1f MB are needed",
+                     (double)run->free_bytes[index_of(admin, id)] / 1e6, (double)defrag_needs_bytes(endpoint) / 1e6);
     err->exit = USHER_EXIT_REFUSED;
 }
 

@@ -71,33 +71,32 @@ static bool names_member(const struct admin_command *admin, struct member_id id)
 }
 
 static void describe(const struct admin_command *admin, const struct migrate_facts *facts,
-                     const struct migrate_decision *decision, char *out, size_t bytes)
+                     const struct migrate_decision *decision, struct message *out)
 {
     const struct migrate_counts counts = migrate_count(facts);
     char member[ADMIN_TEXT_BYTES];
 
     if (admin->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 &&
         !facts->we_are_source)
-        snprintf(out, bytes,
-                 "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan "
-                 "assumes %lld healthy members there",
-                 (long long)facts->source.replicas);
+        message_set(out,
+                    "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan "
+                    "assumes %lld healthy members there",
+                    (long long)facts->source.replicas);
     else if (admin->settings->is_dry_run && decision->step == MIGRATE_WAIT && decision->reason != REASON_MOVE_JOINING)
-        snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
-                 reason_sentence(decision->reason));
+        message_set(out, "%s. The rest of the plan assumes that this is resolved", reason_sentence(decision->reason));
     else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its usual message says that nothing was changed */
-        snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
+        message_set(out, "the cluster has no quorum, or it cannot be reached");
     else if (decision->step == MIGRATE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
              decision->reason == REASON_MOVE_NOT_HEALTHY)
-        snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
+        message_set_reason(out, decision->reason);
     else if (names_member(admin, decision->member))
-        snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason),
-                 admin_describe_member(admin, decision->member, member));
+        message_set(out, "%s: %s", reason_sentence(decision->reason),
+                    admin_describe_member(admin, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
-        snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
-                 (long long)facts->target.whole, counts.target_learners);
+        message_set(out, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
+                    (long long)facts->target.whole, counts.target_learners);
     else
-        snprintf(out, bytes, "%s", reason_sentence(decision->reason));
+        message_set(out, "%s", reason_sentence(decision->reason));
 }
 
 /* The reasons' messages call the site that is being left "old". In a rollback, the user knows that site as "new". */
@@ -140,8 +139,10 @@ static void print(const struct admin_command *admin, const struct migrate_facts 
                   const struct migrate_decision *decision)
 {
     char text[2 * ADMIN_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
+    struct message message;
 
-    describe(admin, facts, decision, text, sizeof text);
+    describe(admin, facts, decision, &message);
+    message_copy_line(&message, text, sizeof text);
     if (names_member(admin, decision->member))
         id_to_hex(decision->member.value, member);
     /* Plugins that read the text do this themselves. */

@@ -13,10 +13,11 @@ enum { AGENTS_MS = 2000 };
 /* --- Selecting and checking the members --- */
 static void refuse(const struct admin_command *admin, enum reason reason, const char *members, struct usher_error *err)
 {
-    const char *problem = reason == REASON_RETIRE_NO_RECORD ? admin->usher.observed.record_problem.text : "";
-
-    usher_error_set(err, "%s%s%s%s%s. Next: %s", members, members[0] != '\0' ? ": " : "", reason_sentence(reason),
-                    problem[0] != '\0' ? ": " : "", problem, reason_remedy(reason));
+    usher_error_reason(err, reason);
+    if (reason != REASON_RETIRE_NO_RECORD)
+        usher_error_wrap(err, "%s", members);
+    else if (admin->usher.observed.record_problem.text[0] != '\0')
+        message_append(&err->message, ": %s", admin->usher.observed.record_problem.text);
     err->exit = USHER_EXIT_REFUSED;
 }
 
@@ -26,21 +27,17 @@ static bool check_objections(const struct admin_command *admin, const struct rem
 {
     const struct member_list *list = &facts->view->list;
     enum reason reason = REASON_UNKNOWN;
-    struct bounded_text text;
-    char one[ADMIN_TEXT_BYTES];
+    char members[ERROR_TEXT_BYTES / 2] = "", one[ADMIN_TEXT_BYTES];
 
-    bounded_text_init(&text, ERROR_TEXT_BYTES / 2);
     for (size_t i = 0; i < list->count; i++) {
         enum reason objection = is_selected[i] ? remove_member_objection(facts, i) : REASON_UNKNOWN;
         if (reason == REASON_UNKNOWN)
             reason = objection;
         if (objection != REASON_UNKNOWN && objection == reason)
-            (void)bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "",
-                                      admin_describe_member(admin, list->members[i].id, one));
+            text_append(members, sizeof members, ", ", "%s", admin_describe_member(admin, list->members[i].id, one));
     }
     if (reason != REASON_UNKNOWN)
-        refuse(admin, reason, reason == REASON_RETIRE_NO_RECORD ? "" : bounded_text_c(&text), err);
-    bounded_text_done(&text);
+        refuse(admin, reason, members, err);
     return reason == REASON_UNKNOWN;
 }
 
@@ -81,8 +78,8 @@ static bool is_confirmed(const struct admin_command *admin, const bool is_select
     print_members(admin, "remove", is_selected, true);
     if (admin->ask(admin->callback_self, "Remove these members from the cluster? Type yes: "))
         return true;
-    usher_error_set(err, "the removal was not confirmed; nothing was changed. Next: run the command in a pod of the "
-                         "site that you want to keep");
+    usher_error_set(err, "the removal was not confirmed; nothing was changed");
+    usher_error_next(err, "run the command in a pod of the site that you want to keep");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }

@@ -11,7 +11,6 @@
 #include "usher/operate/admin.h"
 #include "usher/util/foreign_text.h"
 #include "usher/util/terminal_text.h"
-#include "usher/util/text_parts.h"
 
 /* An agent reports its volume after 10 s without a quorum, in its next iteration. */
 enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 1000, CELL_BYTES = 24 };
@@ -137,13 +136,24 @@ static void print_last_snapshot(const struct admin_command *admin)
                     last->place);
 }
 
+/* Installed kubectl plugins match this sentence. */
+static void print_newest(const struct admin_command *admin, const struct admin_decision *decision)
+{
+    char member_text[ADMIN_TEXT_BYTES];
+    struct message message;
+
+    message_set(&message, "%s: its volume has the newest data that is left",
+                admin_describe_member(admin, decision->target, member_text));
+    message_next(&message, "%s", reason_remedy(decision->reason));
+    admin_print(admin, "%s", message.text);
+}
+
 static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct rescue *rescue = calloc(1, sizeof *rescue);
     enum usher_exit result = USHER_EXIT_REFUSED;
     const struct member *listed;
     struct admin_decision decision;
-    char member_text[ADMIN_TEXT_BYTES];
 
     admin_redirect_progress(admin, false);
     if (rescue == NULL) {
@@ -159,9 +169,7 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     if (decision.reason == REASON_UNKNOWN) {
         result = err->exit;
     } else if (decision.action == ADMIN_READ) {
-        /* Installed kubectl plugins match this sentence. */
-        admin_print(admin, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
-                    admin_describe_member(admin, decision.target, member_text), reason_remedy(decision.reason));
+        print_newest(admin, &decision);
         result = USHER_EXIT_DONE;
     } else {
         (void)admin_explain(admin, &decision, err);

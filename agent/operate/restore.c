@@ -15,7 +15,6 @@
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/util/text_parts.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };
@@ -23,10 +22,19 @@ enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
 {
-    char text[ERROR_TEXT_BYTES];
+    struct message message;
 
-    restore_explain(run, &decision, text);
-    return restore_finish(run, &decision, text, exit, err);
+    restore_explain(run, &decision, &message);
+    return restore_finish(run, &decision, &message, exit, err);
+}
+
+static enum usher_exit end_done(const struct restore_run *run, const struct restore_decision *decision,
+                                const char *text, struct usher_error *err)
+{
+    struct message message;
+
+    message_set(&message, "%s", text);
+    return restore_finish(run, decision, &message, USHER_EXIT_DONE, err);
 }
 
 /* err has the message. */
@@ -34,7 +42,7 @@ static enum usher_exit end_with_error(const struct restore_run *run, enum reason
 {
     struct restore_decision decision = {.step = STEP_REFUSE, .reason = reason};
 
-    return restore_finish(run, &decision, err->text,
+    return restore_finish(run, &decision, &err->message,
                           err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
 }
 
@@ -44,7 +52,7 @@ static enum usher_exit end_after_failed_write(const struct restore_run *run, str
 {
     struct restore_decision decision = {.step = STEP_FAIL, .reason = REASON_RECORD_NOT_READABLE};
 
-    return restore_finish(run, &decision, err->text, USHER_EXIT_FAILED, err);
+    return restore_finish(run, &decision, &err->message, USHER_EXIT_FAILED, err);
 }
 
 static bool is_interrupted(const struct restore_run *run, struct usher_error *err)
@@ -99,10 +107,9 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
                                        struct usher_error *err)
 {
     if (run->admin->settings->is_dry_run)
-        return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed",
-                              USHER_EXIT_DONE, err);
+        return end_done(run, decision, "all checks passed. This was a dry run: nothing was changed", err);
     if (admin_wants_json(run->admin))
-        return restore_finish(run, decision, reason_sentence(decision->reason), USHER_EXIT_DONE, err);
+        return end_done(run, decision, reason_sentence(decision->reason), err);
     return end_with(run, *decision, USHER_EXIT_USAGE, err);
 }
 
@@ -116,11 +123,9 @@ static bool is_as_expected(const struct restore_run *run, struct usher_error *er
     restore_plan_id(run, actual);
     if (expected[0] == '\0' || strcmp(expected, actual) == 0)
         return true;
-    return usher_error_set(
-        err,
-        "the snapshot, the cluster or its quorum has changed since the restore was confirmed" TEXT_SEEN
-        "the confirmed plan was %.100s, and the current plan is %s" TEXT_NEXT "run the command again",
-        expected, actual);
+    usher_error_set(err, "the snapshot, the cluster or its quorum has changed since the restore was confirmed");
+    usher_error_seen(err, "the confirmed plan was %.100s, and the current plan is %s", expected, actual);
+    return usher_error_next(err, "run the command again");
 }
 
 static bool fail_to_settle(struct restore_decision *out, enum reason reason)
@@ -202,10 +207,9 @@ static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_r
         if (*out_is_requested)
             return USHER_EXIT_DONE;
     }
-    usher_error_set(err,
-                    "the restore request was not confirmed, but may have been written" TEXT_SEEN "%.1000s" TEXT_NEXT
-                    "`etcd-usher restore` without arguments shows whether it is in progress",
-                    write_problem.text);
+    usher_error_set(err, "the restore request was not confirmed, but may have been written");
+    usher_error_seen(err, "%.1000s", write_problem.text);
+    usher_error_next(err, "`etcd-usher restore` without arguments shows whether it is in progress");
     return end_after_failed_write(run, err);
 }
 
@@ -296,16 +300,14 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
         if (decision.step == STEP_REFUSE)
             return end_with(run, decision, USHER_EXIT_REFUSED, err);
         if (usher->settings->is_dry_run)
-            return restore_finish(run, &decision, "the restore can be cancelled. This was a dry run", USHER_EXIT_DONE,
-                                  err);
+            return end_done(run, &decision, "the restore can be cancelled. This was a dry run", err);
         if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user") ||
             apply_record_swap(usher, deadline_never(), &write_problem))
-            return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
+            return end_done(run, &decision, reason_sentence(decision.reason), err);
     }
-    usher_error_set(err,
-                    "the cancellation was not confirmed, and the members may still be stopped" TEXT_SEEN
-                    "%.1000s" TEXT_NEXT "run the same command again",
-                    write_problem.text);
+    usher_error_set(err, "the cancellation was not confirmed, and the members may still be stopped");
+    usher_error_seen(err, "%.1000s", write_problem.text);
+    usher_error_next(err, "run the same command again");
     return end_after_failed_write(run, err);
 }
 

@@ -58,11 +58,10 @@ enum { RESTORE_PLAN_ID_BYTES = 48 };
 /* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* Builds the message for a decision: what happened, the evidence, and what to do. */
-void restore_explain(const struct restore_run *run, const struct restore_decision *decision,
-                     char out[ERROR_TEXT_BYTES]);
-/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else
- * copied to err. */
-enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
-                               enum usher_exit exit, struct usher_error *err);
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out);
+/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `message` is printed for exit 0, and
+ * else copied to err. */
+enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,
+                               const struct message *message, enum usher_exit exit, struct usher_error *err);
 
 #endif

@@ -10,7 +10,6 @@
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
 #include "usher/util/foreign_text.h"
-#include "usher/util/text_parts.h"
 
 enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
 
@@ -112,27 +111,25 @@ void restore_report_plan(const struct restore_run *run)
 }
 
 /* --- Evidence for a decision --- */
-/* Adds the name by which --gone accepts this member. */
-static void add_member(struct bounded_text *text, const struct restore_members *members, size_t index)
+/* Writes the matching members, each by the name that --gone accepts for it, and returns `out`. */
+static const char *list_members(const struct restore_facts *facts,
+                                bool (*matches)(const struct restore_facts *facts, size_t index), const char *separator,
+                                char out[MESSAGE_BYTES])
 {
-    const struct member *member = &members->list.members[index];
-    char id[ID_TEXT_BYTES];
-
-    id_to_hex(member->id.value, id);
-    bounded_text_add_c(text, members->of[index].is_ours      ? member->name
-                             : member->client_urls.count > 0 ? member->client_urls.url[0]
-                             : member->peer_urls.count > 0   ? member->peer_urls.url[0]
-                                                             : id);
-}
-
-static void add_members(struct bounded_text *text, const struct restore_facts *facts,
-                        bool (*matches)(const struct restore_facts *facts, size_t index), const char *separator)
-{
-    for (size_t i = 0, count = 0; i < facts->members.list.count; i++)
-        if (matches(facts, i)) {
-            bounded_text_add_c(text, count++ > 0 ? separator : "");
-            add_member(text, &facts->members, i);
-        }
+    out[0] = '\0';
+    for (size_t i = 0; i < facts->members.list.count; i++) {
+        const struct member *member = &facts->members.list.members[i];
+        char id[ID_TEXT_BYTES];
+        if (!matches(facts, i))
+            continue;
+        id_to_hex(member->id.value, id);
+        text_append(out, MESSAGE_BYTES, separator, "%s",
+                    facts->members.of[i].is_ours    ? member->name
+                    : member->client_urls.count > 0 ? member->client_urls.url[0]
+                    : member->peer_urls.count > 0   ? member->peer_urls.url[0]
+                                                    : id);
+    }
+    return out;
 }
 
 static bool is_ready_behind_partition(const struct restore_facts *facts, size_t index)
@@ -145,42 +142,38 @@ static bool needs_gone(const struct restore_facts *facts, size_t index)
     return restore_member_is_unknown(facts, index) || facts->members.of[index].is_gone;
 }
 
-static void explain_unreachable(struct bounded_text *text, const struct restore_facts *facts)
+static void explain_unreachable(struct message *message, const struct restore_facts *facts)
 {
-    size_t before;
+    char members[MESSAGE_BYTES];
 
-    bounded_text_add_c(text, TEXT_SEEN "no response from ");
-    add_members(text, facts, restore_member_is_unknown, ", ");
-    bounded_text_add_c(text, TEXT_NEXT);
-    before = text->length_bytes;
-    add_members(text, facts, is_ready_behind_partition, ", ");
-    if (text->length_bytes > before) {
-        bounded_text_add_c(
-            text,
-            ": Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
-            "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then");
-        return;
-    }
-    bounded_text_printf(text, "%s=", reason_remedy(REASON_RESTORE_UNREACHABLE));
-    add_members(text, facts, needs_gone, ",");
+    message_seen(message, "no response from %s", list_members(facts, restore_member_is_unknown, ", ", members));
+    if (list_members(facts, is_ready_behind_partition, ", ", members)[0] != '\0')
+        message_next(
+            message,
+            "%s: Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
+            "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then",
+            members);
+    else
+        message_next(message, "%s=%s", reason_remedy(REASON_RESTORE_UNREACHABLE),
+                     list_members(facts, needs_gone, ",", members));
 }
 
-static void add_newest_source(struct bounded_text *text, const struct restore_run *run)
+static void add_newest_source(struct message *message, const struct restore_run *run)
 {
     const struct restore_source *newest = restore_sources_newest(&run->facts.sources, run->facts.local->record);
+    struct bounded_text command = {.max_bytes = MESSAGE_BYTES};
     char source[SOURCE_TEXT_BYTES];
 
     if (newest == NULL)
         return;
     restore_describe_source(newest, source, sizeof source);
-    bounded_text_printf(text, TEXT_SEEN "the newest is %s, which ", source);
-    restore_add_command(text, run->admin->settings, newest);
-    bounded_text_add_c(text, newest->is_volume && strstr(newest->name, "://") != NULL
-                                 ? " restores when run at that site"
-                                 : " restores");
+    restore_add_command(&command, run->admin->settings, newest);
+    message_seen(message, "the newest is %s, which %s restores%s", source, bounded_text_c(&command),
+                 newest->is_volume && strstr(newest->name, "://") != NULL ? " when run at that site" : "");
+    bounded_text_done(&command);
 }
 
-static void add_result(struct bounded_text *text, const struct restore_run *run)
+static void add_result(struct message *message, const struct restore_run *run)
 {
     const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
@@ -189,111 +182,112 @@ static void add_result(struct bounded_text *text, const struct restore_run *run)
 
     id_to_hex(usher->record.cluster.value, cluster);
     id_to_hex(request->replaces.value, old);
-    bounded_text_printf(text,
-                        ": cluster %s has replaced %s, is at revision %" PRIu64
-                        ", has %zu voter%s and accepts writes. Requested %s ago",
-                        cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters,
-                        voters == 1 ? "" : "s", restore_age_text(request->at_s, age));
+    message_append(message,
+                   ": cluster %s has replaced %s, is at revision %" PRIu64
+                   ", has %zu voter%s and accepts writes. Requested %s ago",
+                   cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters,
+                   voters == 1 ? "" : "s", restore_age_text(request->at_s, age));
     if (!restore_request_joins(request))
-        bounded_text_printf(text, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
+        message_append(message, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
     if (request->state == REQUEST_VERIFIED)
-        bounded_text_add_c(text, ". This run changed nothing; to restore a second time, use --again");
+        message_append(message, ". This run changed nothing; to restore a second time, use --again");
     for (size_t i = 0; i < request->member_count; i++)
         if (request->members[i].is_lost &&
             !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
-            bounded_text_printf(
-                text, ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
-                request->members[i].slot);
+            message_append(message,
+                           ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
+                           request->members[i].slot);
 }
 
-static void add_progress(struct bounded_text *text, const struct restore_run *run,
+static void add_progress(struct message *message, const struct restore_run *run,
                          const struct restore_decision *decision)
 {
     const struct usher *usher = &run->admin->usher;
     char endpoints[ADMIN_TEXT_BYTES];
 
     if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
-        bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
+        message_seen(message, "%s has not confirmed that its etcd has stopped", decision->slot);
     } else if (decision->reason != REASON_RESTORE_JOINING) {
-        bounded_text_printf(text, TEXT_SEEN "%s has the snapshot, and has not bootstrapped the new cluster yet",
-                            decision->slot);
+        message_seen(message, "%s has the snapshot, and has not bootstrapped the new cluster yet", decision->slot);
     } else if (decision->slot != NULL) {
-        bounded_text_printf(text, TEXT_SEEN "%s is not a healthy voter yet", decision->slot);
+        message_seen(message, "%s is not a healthy voter yet", decision->slot);
     } else if (run->write_problem[0] != '\0') {
-        bounded_text_printf(text, TEXT_SEEN "a write was not accepted: %s", run->write_problem);
+        message_seen(message, "a write was not accepted: %s", run->write_problem);
     } else {
         admin_describe_endpoints(run->admin, endpoints);
-        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", endpoints[0] != '\0' ? ": " : "",
-                            endpoints);
+        message_seen(message, "no linearizable read succeeds%s%s", endpoints[0] != '\0' ? ": " : "", endpoints);
     }
 }
 
-static void add_evidence(struct bounded_text *text, const struct restore_run *run,
+static void add_evidence(struct message *message, const struct restore_run *run,
                          const struct restore_decision *decision)
 {
     const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
-    char detail[RESTORE_STATUS_BYTES], age[24];
+    char detail[RESTORE_STATUS_BYTES], members[MESSAGE_BYTES], age[24];
 
     switch ((int)decision->reason) {
     case REASON_SNAPSHOT_TOO_NEW:
     case REASON_RESTORE_UNUSABLE:
         restore_describe_objection(&usher->facts, detail, sizeof detail);
-        bounded_text_printf(text, TEXT_SEEN "%s", detail);
+        message_seen(message, "%s", detail);
         break;
     case REASON_RESTORE_SITE_RUNS:
-        bounded_text_add_c(text, TEXT_SEEN);
-        add_members(text, &run->facts, restore_member_runs_elsewhere, ", ");
+        message_seen(message, "%s", list_members(&run->facts, restore_member_runs_elsewhere, ", ", members));
         break;
     case REASON_RESTORE_NO_SPACE:
-        bounded_text_printf(text, TEXT_SEEN "%s needs %" PRId64 " MB in addition to its old data", decision->slot,
-                            restore_needed_bytes(&usher->facts) / MB);
+        message_seen(message, "%s needs %" PRId64 " MB in addition to its old data", decision->slot,
+                     restore_needed_bytes(&usher->facts) / MB);
         break;
     case REASON_CLUSTERS_DISAGREE:
-        bounded_text_printf(text, TEXT_SEEN "%s belongs to another cluster, so no member could join the restored one",
-                            decision->slot);
+        message_seen(message, "%s belongs to another cluster, so no member could join the restored one",
+                     decision->slot);
         break;
     case REASON_RESTORE_OLDER:
     case REASON_RESCUE_NOTHING_LEFT:
-        add_newest_source(text, run);
+        add_newest_source(message, run);
         break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
     case REASON_RESTORE_JOINING:
-        add_progress(text, run, decision);
+        add_progress(message, run, decision);
         break;
     case REASON_RESTORE_IN_PROGRESS:
     case REASON_RESTORE_REPEATED:
-        bounded_text_printf(text, TEXT_SEEN "requested %s ago, from %s", restore_age_text(request->at_s, age),
-                            request->location[0] != '\0' ? request->location : "the cluster of another site");
+        message_seen(message, "requested %s ago, from %s", restore_age_text(request->at_s, age),
+                     request->location[0] != '\0' ? request->location : "the cluster of another site");
         if (decision->slot != NULL)
-            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it",
-                                decision->slot, decision->slot);
+            message_seen(message, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it",
+                         decision->slot, decision->slot);
         break;
     case REASON_RESTORE_REVISION_LOW:
-        bounded_text_printf(text, TEXT_SEEN "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
-                            cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
+        message_seen(message, "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
+                     cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
         break;
     case REASON_RESTORE_WITHDRAWN:
-        bounded_text_printf(text, TEXT_SEEN "%s", request->why);
+        message_seen(message, "%s", request->why);
         break;
     case REASON_RECORD_NOT_READABLE:
-        bounded_text_printf(text, TEXT_SEEN "%.1000s", usher->observed.record_problem.text);
+        message_seen(message, "%.1000s", usher->observed.record_problem.text);
         break;
     case REASON_RESTORE_COMPLETE:
-        add_result(text, run);
+        add_result(message, run);
         break;
     default:
         if (decision->slot != NULL && decision->slot[0] != '\0')
-            bounded_text_printf(text, TEXT_SEEN "member %s", decision->slot);
+            message_seen(message, "member %s", decision->slot);
     }
 }
 
-static const char unread_set[] =
-    "not checked: whether a pod that the set record does not list holds newer data" TEXT_SEEN
-    "no member list is left, and the StatefulSet cannot be read" TEXT_NEXT
-    "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run the "
-    "command again. If you are sure that no other pod runs etcd or holds newer data, add --allow-older";
+static void explain_unread_set(struct message *out)
+{
+    message_set(out, "not checked: whether a pod that the set record does not list holds newer data");
+    message_seen(out, "no member list is left, and the StatefulSet cannot be read");
+    message_next(
+        out,
+        "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run "
+        "the command again. If you are sure that no other pod runs etcd or holds newer data, add --allow-older");
+}
 
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
@@ -301,40 +295,36 @@ static bool is_ordinary_wait(const struct restore_run *run, const struct restore
     return decision->step == STEP_WAIT && time(NULL) - run->admin->usher.record.restore.at_s < USUAL_RESTORE_S;
 }
 
-void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES])
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out)
 {
     enum reason reason = decision->reason == REASON_SNAPSHOT_TOO_NEW ? REASON_RESTORE_UNUSABLE : decision->reason;
-    struct bounded_text text;
 
     if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
-        snprintf(out, ERROR_TEXT_BYTES, "%s", unread_set);
+        explain_unread_set(out);
         return;
     }
-    bounded_text_init(&text, 4 * ERROR_TEXT_BYTES);
-    bounded_text_add_c(&text, reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one"
-                                                               : reason_sentence(reason));
+    message_set(out, "%s",
+                reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one"
+                                                 : reason_sentence(reason));
     if (reason == REASON_RESTORE_UNREACHABLE)
-        explain_unreachable(&text, &run->facts);
+        explain_unreachable(out, &run->facts);
     else
-        add_evidence(&text, run, decision);
+        add_evidence(out, run, decision);
     if (decision->step == STEP_ELSEWHERE)
-        bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
+        message_next(out, "run the same command on %s", decision->slot);
     else if (reason == REASON_RESCUE_UNREAD) /* not --gone: it may be the only pod left to run the command in */
-        bounded_text_add_c(&text, TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without "
-                                            "the data that it may hold, run the same command with --allow-older");
+        message_next(out, "run `etcd-usher status` in that pod to see the cause. To restore without the data that it "
+                          "may hold, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
-        bounded_text_printf(&text,
-                            TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with "
-                                      "--gone=%s to continue without it. To start over, run it with --again",
-                            decision->slot, decision->slot);
+        message_next(out,
+                     "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
+                     "without it. To start over, run it with --again",
+                     decision->slot, decision->slot);
     else if (reason == REASON_CLUSTERS_DISAGREE)
-        bounded_text_add_c(&text, TEXT_NEXT
-                           "remove that address from --endpoints (chart: join.endpoints) on all members first");
+        message_next(out, "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&
              strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
-        bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
-    text_parts_fit(bounded_text_c(&text), out, ERROR_TEXT_BYTES);
-    bounded_text_done(&text);
+        message_next(out, "%s", reason_remedy(reason));
 }
 
 /* --- The result --- */
@@ -375,14 +365,14 @@ static void print_json(const struct restore_run *run, const struct restore_decis
     admin_print_json(run->admin, result);
 }
 
-enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
-                               enum usher_exit exit, struct usher_error *err)
+enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,
+                               const struct message *message, enum usher_exit exit, struct usher_error *err)
 {
     if (admin_wants_json(run->admin))
-        print_json(run, decision, text);
+        print_json(run, decision, message->text);
     if (exit == USHER_EXIT_DONE)
-        admin_print(run->admin, "%s", text);
-    else if (text != err->text)
-        usher_error_set(err, "%s", text);
+        admin_print(run->admin, "%s", message->text);
+    else if (message != &err->message)
+        usher_error_message(err, message);
     return err->exit = exit;
 }

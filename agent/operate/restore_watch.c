@@ -127,31 +127,30 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
     struct deadline report_by =
         admin_wants_json(run->admin) || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
     struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
-    char text[ERROR_TEXT_BYTES], last_text[ERROR_TEXT_BYTES] = "";
+    struct message message, last = {0};
 
     for (;;) {
         struct restore_decision decision = decide(run);
-        restore_explain(run, &decision, text);
+        restore_explain(run, &decision, &message);
         if (decision.step == STEP_DONE)
             note_verified(run);
         if (decision.step != STEP_PAUSE)
             pause_at = deadline_in_ms(PAUSE_AFTER_MS);
         if (decision.step == STEP_FAIL)
-            return restore_finish(run, &decision, text, USHER_EXIT_FAILED, err);
+            return restore_finish(run, &decision, &message, USHER_EXIT_FAILED, err);
         if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
-            return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
+            return restore_finish(run, &decision, &message, USHER_EXIT_DONE, err);
         if (deadline_is_over(by) || admin_is_interrupted(run->admin)) {
-            snprintf(last_text, sizeof last_text,
-                     "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: "
-                     "%.3000s",
-                     text);
+            message_prepend(
+                &message,
+                "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: ");
             decision.step = STEP_WAIT;
-            return restore_finish(run, &decision, last_text,
+            return restore_finish(run, &decision, &message,
                                   deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
         }
-        if (!admin_wants_json(run->admin) && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
-            admin_print(run->admin, "%s", text);
-        memcpy(last_text, text, sizeof last_text);
+        if (!admin_wants_json(run->admin) && decision.step == STEP_WAIT && strcmp(message.text, last.text) != 0)
+            admin_print(run->admin, "%s", message.text);
+        last = message;
         (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
     }
 }

@@ -10,24 +10,19 @@
 #include <unistd.h>
 
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 enum { SHOW_EVERY_MS = 250, NAMES_MAX = 10 };
-
-static bool usage(struct usher_error *err, const char *what)
-{
-    usher_error_set(err, "%s", what);
-    err->exit = USHER_EXIT_USAGE;
-    return false;
-}
 
 static bool open_standard_output(struct usher_error *err)
 {
     sigset_t signals;
 
-    if (isatty(STDOUT_FILENO) == 1)
-        return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output "
-                          "with `> FILE`");
+    if (isatty(STDOUT_FILENO) == 1) {
+        usher_error_set(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard "
+                             "output with `> FILE`");
+        err->exit = USHER_EXIT_USAGE;
+        return false;
+    }
     /* There is nothing to clean up, and signals must be able to end a write that is blocked on a stalled reader. */
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
@@ -40,17 +35,17 @@ static bool open_standard_output(struct usher_error *err)
 /* A user who names a directory wants to add a snapshot to it. */
 static bool is_directory(const char *path, struct usher_error *err)
 {
-    char text[PATH_BYTES + 64], *absolute;
+    char *absolute;
     struct stat entry;
 
     if (stat(path, &entry) != 0 || !S_ISDIR(entry.st_mode))
         return false;
     absolute = realpath(path, NULL);
-    snprintf(text, sizeof text,
-             "%.200s is a directory" TEXT_NEXT "to add a snapshot to that directory, use file:%.800s", path,
-             absolute != NULL ? absolute : "/DIR");
+    usher_error_set(err, "%.200s is a directory", path);
+    usher_error_next(err, "to add a snapshot to that directory, use file:%.800s", absolute != NULL ? absolute : "/DIR");
+    err->exit = USHER_EXIT_USAGE;
     free(absolute);
-    return !usage(err, text);
+    return true;
 }
 
 bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings,
