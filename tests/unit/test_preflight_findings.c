@@ -108,6 +108,20 @@ static void few_writes_and_one_has_read_them(struct pair *p)
 {
     few_writes(p), bench_set(second(p)->version, VERSION_BYTES, "3.7.0");
 }
+static void single_old_voter(struct pair *p)
+{
+    we_run(p, "3.4.45");
+    all_run(p, "3.3.27");
+    view(p)->list.count = view(p)->endpoint_count = 1;
+}
+static void added_while_oldest_responded(struct pair *p)
+{
+    we_run(p, "3.6.17");
+    second(p)->version[0] = '\0';
+    second(p)->was_asked_version = true;
+    p->facts.ours = join(p)->volume.join_record.member = view(p)->list.members[2].id;
+}
+
 static void in_a_downgrade(struct pair *p) { bench_set(join(p)->downgrade_to, VERSION_BYTES, "3.6.0"); }
 static void with_v2_keys(struct pair *p) { join(p)->has_v2_keys = TRI_YES; }
 static void faulty_36(struct pair *p)
@@ -228,6 +242,12 @@ static void unverified_without_files(struct pair *p) { we_distrust_them(p), lose
 static void small_volume(struct pair *p) { join(p)->free_bytes = 110 * MB; }
 static void no_volume(struct pair *p) { join(p)->free_bytes = -1; }
 static void small_quota(struct pair *p) { flag(&p->facts.flags, FLAG_QUOTA, "100000000"); }
+static void small_quota_during_alarm(struct pair *p)
+{
+    small_quota(p);
+    full(p);
+}
+
 static void smaller_quota(struct pair *p) { flag(&p->facts.flags, FLAG_QUOTA, "200000000"); }
 static void no_quota(struct pair *p) { flag(&p->facts.flags, FLAG_QUOTA, "-1"); }
 static void larger_quota_there(struct pair *p) { told(p)->how.quota_bytes = INT64_C(4294967296); }
@@ -321,6 +341,8 @@ static const struct row {
     {"3.7 beside 3.6", next_to_late_36, {"version-one-way"}, SEVERITY_WARN},
     {"3.7 beside 3.6 with few writes", few_writes, {"version-one-way", "log-may-be-too-old"}, SEVERITY_WARN},
     {"a member of 3.7 has read them", few_writes_and_one_has_read_them, {"version-one-way", "version-known-bad"}, SEVERITY_WARN},
+    {"the only voter runs 3.3", single_old_voter, {"single-member-too-old", "version-one-way"}, SEVERITY_STOP},
+    {"already added, and a member's version is missing", added_while_oldest_responded, {"already-member"}, SEVERITY_NOTE},
     {"a downgrade is on", in_a_downgrade, {"downgrade-is-on"}, SEVERITY_STOP},
     {"keys of the v2 API", with_v2_keys, {"v2-keys"}, SEVERITY_STOP},
     {"a version with a fault", faulty_36, {"version-known-bad"}, SEVERITY_WARN},
@@ -373,6 +395,7 @@ static const struct row {
     {"a volume with room for the log alone", small_volume, {"volume-too-small"}, SEVERITY_STOP},
     {"no volume here", no_volume, {"free-space-unknown"}, SEVERITY_NOTE},
     {"a quota as large as the database", small_quota, {"quota-below-database"}, SEVERITY_STOP},
+    {"a small quota during a NOSPACE alarm", small_quota_during_alarm, {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},
     {"a quota smaller than theirs", smaller_quota, {"quota-below-theirs"}, SEVERITY_WARN},
     {"no quota at all", no_quota, {NULL}, SEVERITY_UNKNOWN},
     {"the default quota beside a larger one", larger_quota_there, {"quota-below-theirs"}, SEVERITY_WARN},
@@ -637,7 +660,7 @@ static void quorum_versions_and_identity_are_mandatory(void **state)
                                                            &preflight_limit_rows};
     static const char mandatory[] =
         "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
-        "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken";
+        "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken single-member-too-old";
 
     (void)state;
     for (size_t t = 0; t < 3; t++)

@@ -44,13 +44,17 @@ int64_t join_free_bytes_for_db(const struct join_facts *facts)
     return available_bytes > segment_bytes ? available_bytes - segment_bytes : available_bytes;
 }
 
-/* If the member were added anyway, its etcd would crash-loop and block other learners. */
-static bool volume_is_too_small(const struct join_facts *facts, struct join_decision *out)
+bool join_volume_is_too_small(const struct join_facts *facts)
 {
     int64_t needed_bytes = join_expected_db_bytes(facts->view);
 
-    return needed_bytes >= 0 && facts->free_bytes >= 0 && join_free_bytes_for_db(facts) < needed_bytes &&
-           wait_for(facts, NULL, REASON_VOLUME_TOO_SMALL, JOIN_AGAIN_MS, out);
+    return needed_bytes >= 0 && facts->free_bytes >= 0 && join_free_bytes_for_db(facts) < needed_bytes;
+}
+
+/* If the member were added anyway, its etcd would crash-loop and block other learners. */
+static bool volume_is_too_small(const struct join_facts *facts, struct join_decision *out)
+{
+    return join_volume_is_too_small(facts) && wait_for(facts, NULL, REASON_VOLUME_TOO_SMALL, JOIN_AGAIN_MS, out);
 }
 
 bool join_may_stop_writes(const struct cluster_view *view)
@@ -63,10 +67,15 @@ bool join_may_stop_writes(const struct cluster_view *view)
 
 /* The first write that our etcd applies would raise NOSPACE, which stops writes in the whole cluster (etcd compares the
  * file size, storage/quota.go). If the alarm is already active, one more member changes nothing. */
+bool join_quota_is_too_small(const struct cluster_view *view, int64_t quota_bytes)
+{
+    return quota_bytes > 0 && quota_bytes <= join_expected_db_bytes(view) && join_may_stop_writes(view);
+}
+
 static bool quota_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->quota_bytes > 0 && facts->quota_bytes <= join_expected_db_bytes(facts->view) &&
-           join_may_stop_writes(facts->view) && wait_for(facts, NULL, REASON_QUOTA_TOO_SMALL, JOIN_AGAIN_MS, out);
+    return join_quota_is_too_small(facts->view, facts->quota_bytes) &&
+           wait_for(facts, NULL, REASON_QUOTA_TOO_SMALL, JOIN_AGAIN_MS, out);
 }
 
 static bool we_removed_just_now(const struct join_facts *facts, struct join_decision *out)
@@ -120,10 +129,14 @@ bool join_adds_a_voter(const struct join_facts *facts)
 
 /* A second voter is needed for the quorum as soon as it is added. If the existing member cannot connect to it, which
  * cannot be tested in advance, there is no quorum to remove it again. */
+bool join_single_voter_is_too_old(const struct join_facts *facts)
+{
+    return member_list_voter_count(&facts->view->list) == 1 && join_adds_a_voter(facts);
+}
+
 static bool single_voter_has_no_learners(const struct join_facts *facts, struct join_decision *out)
 {
-    return member_list_voter_count(&facts->view->list) == 1 && join_adds_a_voter(facts) &&
-           refuse(facts, REASON_SINGLE_MEMBER_TOO_OLD, out);
+    return join_single_voter_is_too_old(facts) && refuse(facts, REASON_SINGLE_MEMBER_TOO_OLD, out);
 }
 
 /* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be
@@ -143,12 +156,21 @@ static bool any_reach_is(const enum reach *results, size_t count, enum reach rea
     return false;
 }
 
+bool join_own_url_has_reach(const struct join_facts *facts, enum reach reach)
+{
+    return any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, reach);
+}
+
+bool join_member_url_has_reach(const struct join_facts *facts, size_t member, enum reach reach)
+{
+    return any_reach_is(facts->ways.members[member], facts->view->list.members[member].peer_urls.count, reach);
+}
+
 /* No peer could dial our URL. Only a missing name counts: nothing should listen there yet, and the peers may have a
  * route that we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->reachability.is_asked &&
-           any_reach_is(facts->reachability.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
+    return facts->ways.is_asked && join_own_url_has_reach(facts, REACH_NO_NAME) &&
            wait_for(facts, NULL, REASON_OWN_URL_UNKNOWN, JOIN_AGAIN_MS, out);
 }
 
@@ -166,8 +188,8 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++)
-        if (any_reach_is(facts->reachability.members[i], list->members[i].peer_urls.count, REACH_NO_NAME))
+    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
+        if (join_member_url_has_reach(facts, i, REACH_NO_NAME))
             return wait_for(facts, &list->members[i], REASON_NAME_UNKNOWN, JOIN_AGAIN_MS, out);
     return false;
 }
@@ -175,28 +197,32 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
 /* Detects a member that serves clients but accepts no connection at any listed peer URL. Its address has changed, and
  * it updates its entry as long as it has a quorum. A joining etcd would dial the old URL and exit, and its entry would
  * break that quorum. Members that are down are left to etcd's own check. */
+bool join_member_is_elsewhere(const struct join_facts *facts, size_t member)
+{
+    const struct cluster_view *view = facts->view;
+
+    return !join_member_url_has_reach(facts, member, REACH_ACCEPTS) &&
+           !join_member_url_has_reach(facts, member, REACH_UNKNOWN) &&
+           cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id) != NULL;
+}
+
 static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++) {
-        const struct member *member = &list->members[i];
-        const enum reach *results = facts->reachability.members[i];
-        size_t count = member->peer_urls.count;
-        if (!any_reach_is(results, count, REACH_ACCEPTS) && !any_reach_is(results, count, REACH_UNKNOWN) &&
-            cluster_view_find_endpoint(facts->view, facts->view->cluster, member->id) != NULL)
-            return wait_for(facts, member, REASON_MEMBER_ELSEWHERE, JOIN_AGAIN_SOON_MS, out);
-    }
+    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
+        if (join_member_is_elsewhere(facts, i))
+            return wait_for(facts, &list->members[i], REASON_MEMBER_ELSEWHERE, JOIN_AGAIN_SOON_MS, out);
     return false;
 }
 
 static bool any_reach_is_unknown(const struct join_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    bool is_unclear = any_reach_is(facts->reachability.ours, facts->settings.peer_urls.count, REACH_UNKNOWN);
+    bool is_unclear = join_own_url_has_reach(facts, REACH_UNKNOWN);
 
     for (size_t i = 0; !is_unclear && i < list->count; i++)
-        is_unclear = any_reach_is(facts->reachability.members[i], list->members[i].peer_urls.count, REACH_UNKNOWN);
+        is_unclear = join_member_url_has_reach(facts, i, REACH_UNKNOWN);
     return is_unclear;
 }
 

@@ -17,11 +17,22 @@ static bool object(const struct join_facts *facts, enum version_conflict conflic
     return true;
 }
 
+enum version_conflict join_version_conflict(const struct join_facts *facts)
+{
+    struct version_range members;
+    enum versions_reported reported = member_versions(facts->view, &members);
+    enum version_conflict conflict = version_judge_join(version_parse(facts->etcd_version), &members);
+
+    /* We were added when more members responded. Only reported versions count against us now, not missing ones. */
+    if (conflict == VERSION_TOO_OLD && reported != VERSIONS_ALL_REPORTED &&
+        member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
+        return VERSION_CONFLICT_NONE;
+    return conflict;
+}
+
 bool join_object_to_versions(const struct join_facts *facts, struct join_decision *out)
 {
     struct version_range members;
-    enum version_conflict conflict;
-    enum versions_reported reported;
 
     /* Without a quorum, one member's local list may have to do. */
     if (join_cluster_state(facts) != LIVE_REACHABLE && !facts->has_own_list)
@@ -30,17 +41,11 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
         *out = join_about_member(facts, NULL, join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS));
         return true;
     }
-    reported = member_versions(facts->view, &members);
-    conflict = version_judge_join(version_parse(facts->etcd_version), &members);
-    if (reported == VERSIONS_UNKNOWN) {
+    if (member_versions(facts->view, &members) == VERSIONS_UNKNOWN) {
         *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
         return true;
     }
-    /* We were added when more members responded. Only reported versions count against us now, not missing ones. */
-    if (conflict == VERSION_TOO_OLD && reported != VERSIONS_ALL_REPORTED &&
-        member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
-        return false;
-    return object(facts, conflict, &members, out);
+    return object(facts, join_version_conflict(facts), &members, out);
 }
 
 enum reason join_log_problem(const struct join_facts *facts)

@@ -112,11 +112,7 @@ static bool an_endpoint_is_vacant(const struct preflight_facts *facts)
 /* --- versions ----------------------------------------------------------------------------------------------------- */
 static enum version_conflict conflict(const struct preflight_facts *facts)
 {
-    struct version_range members;
-
-    if (preflight_list(facts) != NULL)
-        member_versions(facts->join->view, &members);
-    return version_judge_join(version_parse(facts->join->etcd_version), &members);
+    return preflight_list(facts) != NULL ? join_version_conflict(facts->join) : VERSION_CONFLICT_NONE;
 }
 
 /* If the members are very old, do not advise running their version here. */
@@ -138,6 +134,12 @@ static bool needs_patch(const struct preflight_facts *facts) { return conflict(f
 static bool versions_are_compatible(const struct preflight_facts *facts)
 {
     return conflict(facts) == VERSION_CONFLICT_NONE;
+}
+
+static bool single_voter_is_too_old(const struct preflight_facts *facts, struct finding *finding)
+{
+    return preflight_list(facts) != NULL && !member_id_is_known(facts->ours) &&
+           join_single_voter_is_too_old(facts->join) && use_reason(finding, REASON_SINGLE_MEMBER_TOO_OLD);
 }
 
 static bool is_one_newer(const struct preflight_facts *facts)
@@ -303,6 +305,8 @@ static const struct preflight_row rows[] = {
      "this pod's etcd would exit at startup: it is older than the cluster",
      "etcd {our-version} here, {their-versions} in the cluster",
      "Run the cluster's version here:\n--set image.tag=v{their-version}"},
+    {SEVERITY_STOP, "single-member-too-old", WHEN(.custom = single_voter_is_too_old), "",
+     "The members run {their-versions}", ""},
     {SEVERITY_STOP, "v2-keys", WHEN(.holds = has_v2_keys),
      "this pod's etcd would exit because the cluster has keys in the v2 store",
      "etcd {our-version} here, {their-versions} in the cluster",

@@ -13,10 +13,7 @@ int64_t preflight_quota(const struct preflight_facts *facts)
 
 static bool volume_is_too_small(const struct preflight_facts *facts)
 {
-    int64_t needed_bytes = join_expected_db_bytes(facts->join->view);
-
-    return !member_id_is_known(facts->ours) && needed_bytes >= 0 && facts->join->free_bytes >= 0 &&
-           join_free_bytes_for_db(facts->join) < needed_bytes;
+    return !member_id_is_known(facts->ours) && join_volume_is_too_small(facts->join);
 }
 
 static bool free_space_is_unknown(const struct preflight_facts *facts) { return facts->join->free_bytes < 0; }
@@ -31,12 +28,11 @@ static void warn_if_default(const struct preflight_facts *facts, enum etcd_flag 
     finding->sentence = sentence;
 }
 
-/* etcd compares the file size, not the size in use (storage/quota.go), and its alarm affects the whole cluster. */
 static bool quota_is_below_database(const struct preflight_facts *facts, struct finding *finding)
 {
     warn_if_default(facts, FLAG_QUOTA,
                     "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
-    return preflight_quota(facts) <= join_expected_db_bytes(facts->join->view);
+    return join_quota_is_too_small(facts->join->view, preflight_quota(facts));
 }
 
 static bool has_more_quota(const struct preflight_facts *facts, size_t member)
@@ -49,7 +45,7 @@ static bool quota_is_below_theirs(const struct preflight_facts *facts, struct fi
     warn_if_default(facts, FLAG_QUOTA,
                     "not checked: the quota of this pod's etcd. The default is smaller than the members' quota",
                     finding);
-    return preflight_quota(facts) > join_expected_db_bytes(facts->join->view);
+    return !join_quota_is_too_small(facts->join->view, preflight_quota(facts));
 }
 
 static bool is_nearly_full(const struct preflight_facts *facts, size_t member)

@@ -3,16 +3,6 @@
 
 #include "preflight_rows.h"
 
-static const struct reachability_facts *ways(const struct preflight_facts *facts) { return &facts->join->reachability; }
-
-static bool some_are(const enum reach *reach, size_t count, enum reach wanted)
-{
-    for (size_t i = 0; i < count; i++)
-        if (reach[i] == wanted)
-            return true;
-    return false;
-}
-
 static size_t urls_of(const struct preflight_facts *facts, size_t member)
 {
     return facts->join->view->list.members[member].peer_urls.count;
@@ -21,29 +11,24 @@ static size_t urls_of(const struct preflight_facts *facts, size_t member)
 /* --- the members' peer URLs --------------------------------------------------------------------------------------- */
 static bool has_no_name(const struct preflight_facts *facts, size_t member)
 {
-    return some_are(ways(facts)->members[member], urls_of(facts, member), REACH_NO_NAME);
+    return join_member_url_has_reach(facts->join, member, REACH_NO_NAME);
 }
 
-/* The same test as the join's (join_before_add.c). A member that is completely down is reported by another row. */
+/* A name that does not resolve is reported by another row. */
 static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
 {
-    const enum reach *reach = ways(facts)->members[member];
-    size_t count = urls_of(facts, member);
-
-    return preflight_member_responds(facts, member) && !some_are(reach, count, REACH_ACCEPTS) &&
-           !some_are(reach, count, REACH_UNKNOWN) && !has_no_name(facts, member);
+    return join_member_is_elsewhere(facts->join, member) && !has_no_name(facts, member);
 }
 
 static bool is_unclear(const struct preflight_facts *facts, size_t member)
 {
-    return some_are(ways(facts)->members[member], urls_of(facts, member), REACH_UNKNOWN);
+    return join_member_url_has_reach(facts->join, member, REACH_UNKNOWN);
 }
 
 /* Without our peer certificate, silence may be the member's answer to our handshake. */
 static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_member_responds(facts, member) &&
-           some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
+    return preflight_member_responds(facts, member) && join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&
            facts->members[member].peer == PORT_SILENT &&
            facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }
@@ -51,8 +36,7 @@ static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member
 static bool names_are_unclear(const struct preflight_facts *facts, struct finding *finding)
 {
     finding->about = preflight_matching_members(facts, is_unclear);
-    return finding->about != 0 || (preflight_list(facts) != NULL &&
-                                   some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
+    return finding->about != 0 || (preflight_list(facts) != NULL && join_own_url_has_reach(facts->join, REACH_UNKNOWN));
 }
 
 /* --- our URLs ----------------------------------------------------------------------------------------------------- */
@@ -68,12 +52,12 @@ static bool has_our_client_url(const struct preflight_facts *facts, size_t membe
 
 static bool our_name_is_unknown(const struct preflight_facts *facts)
 {
-    return some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_NO_NAME);
+    return join_own_url_has_reach(facts->join, REACH_NO_NAME);
 }
 
 static bool our_url_leads_to_another(const struct preflight_facts *facts)
 {
-    return ways(facts)->holder.is_held && preflight_matching_members(facts, has_our_peer_url) == 0;
+    return facts->join->ways.holder.is_held && preflight_matching_members(facts, has_our_peer_url) == 0;
 }
 
 static bool our_port_is_taken(const struct preflight_facts *facts) { return facts->own_port == OWN_PORT_TAKEN; }
@@ -81,7 +65,7 @@ static bool our_port_is_taken(const struct preflight_facts *facts) { return fact
 static bool our_url_leads_elsewhere(const struct preflight_facts *facts)
 {
     return facts->own_port >= OWN_PORT_ELSEWHERE && facts->caller_count == 0 && !our_name_is_unknown(facts) &&
-           !ways(facts)->holder.is_held;
+           !facts->join->ways.holder.is_held;
 }
 
 static bool no_peer_connected(const struct preflight_facts *facts, struct finding *finding)

@@ -6,6 +6,7 @@
 #ifndef USHER_CORE_JOIN_DECISION_H
 #define USHER_CORE_JOIN_DECISION_H
 
+#include "usher/core/cluster/version.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/reasons/reason.h"
 
@@ -79,6 +80,18 @@ bool join_cluster_is_older(const struct join_facts *facts);
 int64_t join_expected_db_bytes(const struct cluster_view *view);
 /* Returns the bytes that our volume has free for the database, after allowing for the WAL. Returns -1 if unknown. */
 int64_t join_free_bytes_for_db(const struct join_facts *facts);
+
+/* The conditions that prevent a member add. `preflight` reports the same ones. `member` is an index in the view's list.
+ */
+bool join_volume_is_too_small(const struct join_facts *facts);
+bool join_quota_is_too_small(const struct cluster_view *view, int64_t quota_bytes); /* false if it is 0 (unknown) */
+bool join_single_voter_is_too_old(const struct join_facts *facts);
+enum version_conflict join_version_conflict(const struct join_facts *facts);
+/* True if one of our peer URLs, or one of the member's, was probed with this result. */
+bool join_own_url_has_reach(const struct join_facts *facts, enum reach reach);
+bool join_member_url_has_reach(const struct join_facts *facts, size_t member, enum reach reach);
+/* True if the member serves clients, but accepts no connection at any listed peer URL. */
+bool join_member_is_elsewhere(const struct join_facts *facts, size_t member);
 
 /* Returns true if our etcd could stop the cluster's writes by having a quota below the database size. That is not so if
  * there is no quorum without us, or a NOSPACE alarm has already stopped them. */
