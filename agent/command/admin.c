@@ -50,9 +50,9 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
         return result;
     if (real_world_init(&parts->real, settings, wake, err)) {
         admin_init(&parts->admin, settings, &parts->real.world, real_world_store(&parts->real));
-        parts->admin.say = print_line;
+        parts->admin.print = print_line;
         parts->admin.callback_self = &parts->real.world;
-        parts->admin.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
+        parts->admin.confirm = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
         result = kind != NULL ? admin_run(&parts->admin, kind, err) : migrate_next(&parts->admin, err);
         real_world_done(&parts->real);
     }

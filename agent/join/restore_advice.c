@@ -62,7 +62,7 @@ static size_t count_unknown(const struct rescue_facts *volumes)
     size_t count = 0;
 
     for (size_t i = 0; i < volumes->list.count; i++)
-        count += volumes->fates[i] == VOLUME_SILENT || volumes->fates[i] == VOLUME_UNREAD ? 1 : 0;
+        count += volumes->statuses[i] == VOLUME_UNRESPONSIVE || volumes->statuses[i] == VOLUME_UNREAD ? 1 : 0;
     return count;
 }
 

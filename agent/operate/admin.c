@@ -42,7 +42,7 @@ bool admin_resolve_member(struct admin_command *admin, const char *argument, str
     char members[ERROR_TEXT_BYTES / 2] = "", one[ADMIN_TEXT_BYTES];
 
     if (count == 1 || (count == 0 && strlen(argument) >= ID_TEXT_BYTES - 3 && id_from_hex(argument, &id.value))) {
-        admin->whom[admin->whom_count++] = id;
+        admin->targets[admin->target_count++] = id;
         return true;
     }
     for (size_t i = 0; i < list->count; i++)
@@ -59,14 +59,14 @@ bool admin_resolve_member(struct admin_command *admin, const char *argument, str
 }
 
 /* Resolves and checks the arguments once, as soon as there is a member list. */
-static bool find_members(struct admin_command *admin, const struct admin_ops *kind, struct usher_error *err)
+static bool find_members(struct admin_command *admin, const struct admin_ops *ops, struct usher_error *err)
 {
     if (admin->was_checked || admin->usher.view.live != LIVE_REACHABLE)
         return true;
-    while (kind->resolves_members && admin->whom_count < admin->settings->word_count)
-        if (!admin_resolve_member(admin, admin->settings->words[admin->whom_count], err))
+    while (ops->resolves_members && admin->target_count < admin->settings->word_count)
+        if (!admin_resolve_member(admin, admin->settings->words[admin->target_count], err))
             return false;
-    admin->was_checked = kind->check == NULL || kind->check(admin, err);
+    admin->was_checked = ops->check == NULL || ops->check(admin, err);
     return admin->was_checked;
 }
 
@@ -133,13 +133,13 @@ void admin_simulate_removal(struct admin_command *admin, struct member_id id)
     memmove(&is_healthy[at], &is_healthy[at + 1], following * sizeof is_healthy[0]);
 }
 
-static bool take_step(struct admin_command *admin, const struct admin_ops *kind, const struct admin_decision *decision)
+static bool take_step(struct admin_command *admin, const struct admin_ops *ops, const struct admin_decision *decision)
 {
     char from[ADMIN_TEXT_BYTES], to[ADMIN_TEXT_BYTES];
     bool is_dry = admin->settings->is_dry_run;
 
     if (decision->action != ADMIN_MOVE_LEADER)
-        return kind->take != NULL && kind->take(admin, decision);
+        return ops->take != NULL && ops->take(admin, decision);
     if (!admin->is_retry)
         admin_print(admin, "%s leadership from %s to %s", is_dry ? "would transfer" : "transferring",
                     admin_describe_member(admin, admin->facts.leader, from),
@@ -225,14 +225,14 @@ static void print_done(const struct admin_command *admin, const char *prefix, en
     admin_print(admin, "%s", message.text);
 }
 
-static void poll_members(struct admin_command *admin, const struct admin_ops *kind)
+static void poll_members(struct admin_command *admin, const struct admin_ops *ops)
 {
     admin_poll(admin);
-    if (kind->observe != NULL)
-        kind->observe(admin);
+    if (ops->observe != NULL)
+        ops->observe(admin);
 }
 
-enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *kind, struct usher_error *err)
+enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *ops, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     int64_t timeout_ms = settings->timeout_ms > 0 ? settings->timeout_ms : ADMIN_PROGRESS_TIMEOUT_MS;
@@ -241,17 +241,17 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
     enum reason last_reported = REASON_UNKNOWN;
     bool has_simulated = false;
 
-    if (kind->run != NULL)
-        return kind->run(admin, err);
+    if (ops->run != NULL)
+        return ops->run(admin, err);
     admin->deadline = settings->timeout_ms > 0 ? by : deadline_never();
-    poll_members(admin, kind);
+    poll_members(admin, ops);
     for (;;) {
-        if (!find_members(admin, kind, err))
+        if (!find_members(admin, ops, err))
             return err->exit;
         last = decision;
-        admin->decision = decision = kind->decide(admin);
+        admin->decision = decision = ops->decide(admin);
         if (decision.action == ADMIN_DONE) {
-            print_done(admin, kind->done_prefix, decision.reason, has_simulated);
+            print_done(admin, ops->done_prefix, decision.reason, has_simulated);
             return USHER_EXIT_DONE;
         }
         if (decision.action == ADMIN_REFUSE)
@@ -260,7 +260,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
         if (deadline_left_ms(by) == 0 || admin_is_interrupted(admin) || (has_simulated && !is_step(decision.action)))
             return give_up(admin, &decision, err);
         admin->is_retry = decision.action == last.action && decision.target.value == last.target.value;
-        if (is_step(decision.action) && take_step(admin, kind, &decision)) {
+        if (is_step(decision.action) && take_step(admin, ops, &decision)) {
             if (settings->timeout_ms == 0 && decision.action != ADMIN_LOCK) /* a lock is no progress */
                 by = deadline_in_ms(timeout_ms);
             has_simulated = settings->is_dry_run;
@@ -272,7 +272,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *k
             /* Some refusals are transient, as for a voter that has been away for less than 5 s. */
             wait_to_retry(admin, &decision, &last_reported, by);
         }
-        poll_members(admin, kind);
+        poll_members(admin, ops);
     }
 }
 
@@ -333,7 +333,7 @@ enum usher_exit admin_explain(const struct admin_command *admin, const struct ad
 /* --- `etcd-usher transfer-leader [MEMBER]`: to MEMBER, or by default to any member but the local one --- */
 static struct admin_decision decide_transfer(const struct admin_command *admin)
 {
-    return transfer_leader_decide(&admin->facts, admin->whom_count > 0 ? admin->whom[0] : (struct member_id){0});
+    return transfer_leader_decide(&admin->facts, admin->target_count > 0 ? admin->targets[0] : (struct member_id){0});
 }
 
 const struct admin_ops admin_transfer_leader_ops = {.resolves_members = true, .decide = decide_transfer};

@@ -28,10 +28,10 @@ static void remember_members(struct admin_command *admin)
 
     if (admin->usher.view.live != LIVE_REACHABLE)
         return;
-    admin->known_count = 0;
+    admin->member_url_count = 0;
     for (size_t i = 0; i < list->count; i++)
-        for (size_t k = 0; k < list->members[i].client_urls.count && admin->known_count < ENDPOINTS_MAX; k++)
-            memcpy(admin->known[admin->known_count++], list->members[i].client_urls.url[k], URL_BYTES);
+        for (size_t k = 0; k < list->members[i].client_urls.count && admin->member_url_count < ENDPOINTS_MAX; k++)
+            memcpy(admin->member_urls[admin->member_url_count++], list->members[i].client_urls.url[k], URL_BYTES);
 }
 
 static void poll_endpoints(struct admin_command *admin, const struct poll_request *request, int64_t limit_ms)
@@ -77,7 +77,7 @@ void admin_poll(struct admin_command *admin)
     struct poll_request all = {.includes_own = true};
     const struct endpoint_view *leader;
 
-    if (admin->known_count == 0) {
+    if (admin->member_url_count == 0) {
         add_configured_endpoints(admin, &first);
         poll_endpoints(admin, &first, FIRST_POLL_MS);
         remember_members(admin);
@@ -85,8 +85,8 @@ void admin_poll(struct admin_command *admin)
     all.wanted = cluster_id_is_known(admin->facts.cluster) ? admin->facts.cluster : view->cluster;
     /* The member list's URLs may be unreachable from here, or unusable: old machines advertise localhost. */
     add_configured_endpoints(admin, &all);
-    for (size_t i = 0; i < admin->known_count; i++)
-        observe_add_address(&all, admin->known[i], false);
+    for (size_t i = 0; i < admin->member_url_count; i++)
+        observe_add_address(&all, admin->member_urls[i], false);
     if (all.address_count > 0) {
         mark_unresponsive(admin, &all);
         poll_endpoints(admin, &all, MEMBERS_POLL_MS);

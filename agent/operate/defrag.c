@@ -32,7 +32,7 @@ static struct defrag_facts facts_of(const struct admin_command *admin)
 {
     const struct run *run = admin->state;
 
-    return (struct defrag_facts){.seen = &admin->facts,
+    return (struct defrag_facts){.observed = &admin->facts,
                                  .drops_history = admin->settings->drops_history,
                                  .keep = admin->settings->keep_revisions,
                                  .progress = &run->progress,
@@ -69,7 +69,7 @@ static void mark_done(struct defrag_progress *progress, struct member_id id)
 {
     if (progress->done_count < MEMBERS_MAX)
         progress->done[progress->done_count++] = id;
-    progress->open = (struct member_id){0};
+    progress->unconfirmed = (struct member_id){0};
     progress->tries = 0;
 }
 
@@ -203,13 +203,13 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
 
     if (endpoint == NULL)
         return false;
-    if (!member_id_equals(run->progress.open, decision->target))
+    if (!member_id_equals(run->progress.unconfirmed, decision->target))
         print_step(admin, decision, endpoint);
     if (!admin->settings->is_dry_run) {
         world->maintenance.defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
         maintenance_lock_release(&run->lock, admin);
         if (!admin_step_succeeded(admin, &answer)) {
-            run->progress.open = decision->target;
+            run->progress.unconfirmed = decision->target;
             run->progress.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
             return false;
         }

@@ -24,8 +24,8 @@ static bool parse_site(const char *text, struct migrate_site *out)
     if (end == text || *end != ':' || out->replicas < 0 || out->replicas > SITE_REPLICAS_MAX)
         return false;
     text = end + 1;
-    out->whole = strtol(text, &end, 10);
-    if (end == text || *end != ':' || out->whole < 0 || out->whole > SITE_REPLICAS_MAX)
+    out->full_size = strtol(text, &end, 10);
+    if (end == text || *end != ':' || out->full_size < 0 || out->full_size > SITE_REPLICAS_MAX)
         return false;
     out->has_agent = strcmp(end, ":agent") == 0;
     return out->has_agent || strcmp(end, ":plain") == 0;
@@ -94,7 +94,7 @@ static void describe(const struct admin_command *admin, const struct migrate_fac
                     admin_describe_member(admin, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
         message_set(out, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
-                    (long long)facts->target.whole, counts.target_learners);
+                    (long long)facts->target.full_size, counts.target_learners);
     else
         message_set(out, "%s", reason_sentence(decision->reason));
 }
@@ -186,7 +186,7 @@ static void poll_logged_in(struct admin_command *admin)
 
 enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *err)
 {
-    struct migrate_facts facts = {.seen = &admin->facts, .record = &admin->usher.record};
+    struct migrate_facts facts = {.observed = &admin->facts, .record = &admin->usher.record};
     struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
     bool reports_network = admin->settings->word_count == 1 && strcmp(admin->settings->words[0], "network") == 0;

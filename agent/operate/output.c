@@ -22,7 +22,7 @@ void admin_print(const struct admin_command *admin, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
-    admin->say(admin->callback_self, line);
+    admin->print(admin->callback_self, line);
 }
 
 const char *admin_describe_member(const struct admin_command *admin, struct member_id id, char out[ADMIN_TEXT_BYTES])
@@ -64,14 +64,14 @@ static void print_to_stderr(void *self, const char *line)
 
 void admin_redirect_progress(struct admin_command *admin, bool output_carries_data)
 {
-    admin->print_json = output_carries_data ? print_to_stderr : admin->say;
+    admin->print_json = output_carries_data ? print_to_stderr : admin->print;
     if (admin_wants_json(admin) || output_carries_data)
-        admin->say = print_to_stderr;
+        admin->print = print_to_stderr;
 }
 
 void admin_print_json(const struct admin_command *admin, json_t *object)
 {
-    void (*print_line)(void *self, const char *line) = admin->print_json != NULL ? admin->print_json : admin->say;
+    void (*print_line)(void *self, const char *line) = admin->print_json != NULL ? admin->print_json : admin->print;
     char *line = admin_wants_json(admin) ? json_dumps(object, JSON_COMPACT) : NULL;
 
     if (line != NULL)

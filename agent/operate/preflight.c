@@ -17,8 +17,8 @@ enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_M
 /* Reads the flags of the running etcd; --etcd-flags overrides them. */
 static void read_local_flags(struct preflight *preflight)
 {
-    const struct world *world = preflight->order.world;
-    const char *given_flags = preflight->order.settings->etcd_flags;
+    const struct world *world = preflight->admin.world;
+    const char *given_flags = preflight->admin.settings->etcd_flags;
     struct etcd_flags *flags = &preflight->facts.flags;
 
     world->host.read_etcd_flags(world->self, deadline_in_ms(REQUEST_MS), flags);
@@ -32,8 +32,8 @@ static void read_local_flags(struct preflight *preflight)
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
                     const struct record_store *store_or_null)
 {
-    admin_init(&preflight->order, settings, world, store_or_null);
-    preflight->facts.join = &preflight->order.usher.facts;
+    admin_init(&preflight->admin, settings, world, store_or_null);
+    preflight->facts.join = &preflight->admin.usher.facts;
     preflight->facts.client_urls = &settings->client_urls;
     preflight->facts.given = settings->endpoints;
     preflight->facts.given_count = settings->endpoint_count;
@@ -59,7 +59,7 @@ static void check_peer_file(struct preflight *preflight, enum etcd_flag flag)
 
 static void read_certificates(struct preflight *preflight)
 {
-    const struct settings *settings = preflight->order.settings;
+    const struct settings *settings = preflight->admin.settings;
     static const enum etcd_flag flags[CERTIFICATES] = {FLAG_PEER_CERTIFICATE, FLAG_SERVER_CERTIFICATE};
     const struct url_list *urls[CERTIFICATES] = {&settings->join.peer_urls, &settings->client_urls};
 
@@ -93,14 +93,14 @@ static bool is_planned(const struct settings *settings)
 /* Listens on the peer port. Skipped if the URL does not resolve or leads to a member, which other checks report. */
 static void listen_on_peer_port(struct preflight *preflight)
 {
-    const struct settings *settings = preflight->order.settings;
-    const struct world *world = preflight->order.world;
-    const struct reachability_facts *ways = &preflight->order.usher.facts.reachability;
+    const struct settings *settings = preflight->admin.settings;
+    const struct world *world = preflight->admin.world;
+    const struct reachability_facts *ways = &preflight->admin.usher.facts.ways;
     const char *url = settings->join.peer_urls.url[0];
     struct port_answer answer = {0};
     struct usher_error err = {0};
     char plain[URL_BYTES];
-    const char *asked = plain;
+    const char *queried = plain;
     bool is_taken = false;
 
     if (settings->join.peer_urls.count == 0 || member_id_is_known(preflight->facts.ours) ||
@@ -114,7 +114,7 @@ static void listen_on_peer_port(struct preflight *preflight)
         return;
     }
     to_plain_http(url, plain);
-    world->network.identify_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
+    world->network.identify_ports(world->self, &queried, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
     preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
                                 : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
                                     ? OWN_PORT_LEADS_HERE
@@ -127,10 +127,10 @@ static void listen_on_peer_port(struct preflight *preflight)
 
 static size_t started_members(const struct preflight *preflight)
 {
-    const struct member_list *list = &preflight->order.usher.view.list;
+    const struct member_list *list = &preflight->admin.usher.view.list;
     size_t count = 0;
 
-    for (size_t i = 0; preflight->order.usher.view.live == LIVE_REACHABLE && i < list->count; i++)
+    for (size_t i = 0; preflight->admin.usher.view.live == LIVE_REACHABLE && i < list->count; i++)
         count += member_is_started(&list->members[i]) ? 1 : 0;
     return count;
 }
@@ -138,12 +138,12 @@ static size_t started_members(const struct preflight *preflight)
 /* When the plugin reads this line, it makes the other site connect. */
 static void announce_port(const struct preflight *preflight)
 {
-    const struct settings *settings = preflight->order.settings;
+    const struct settings *settings = preflight->admin.settings;
 
-    if (admin_wants_json(&preflight->order))
-        admin_print_json(&preflight->order, json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]));
+    if (admin_wants_json(&preflight->admin))
+        admin_print_json(&preflight->admin, json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]));
     else
-        admin_print(&preflight->order,
+        admin_print(&preflight->admin,
                     "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher "
                     "preflight --reach=%s",
                     (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
@@ -153,8 +153,8 @@ static void announce_port(const struct preflight *preflight)
  * port. */
 static void wait_for_callers(struct preflight *preflight, struct deadline end)
 {
-    const struct settings *settings = preflight->order.settings;
-    const struct world *world = preflight->order.world;
+    const struct settings *settings = preflight->admin.settings;
+    const struct world *world = preflight->admin.world;
     struct deadline by = deadline_earlier(end, deadline_in_ms(settings->listen_for_ms));
     size_t wanted = started_members(preflight), *count = &preflight->facts.caller_count;
 
@@ -163,7 +163,7 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     preflight->facts.waits_for_callers = true;
     announce_port(preflight);
     while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) &&
-           !admin_is_interrupted(&preflight->order) && !is_planned(settings)) {
+           !admin_is_interrupted(&preflight->admin) && !is_planned(settings)) {
         char found[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
         size_t more = world->network.held_port_clients(world->self, found, CALLERS_MAX);
         for (size_t i = 0; i < more; i++) {
@@ -173,36 +173,36 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
             if (at == *count && at < CALLERS_MAX)
                 memcpy(preflight->callers[(*count)++], found[i], RESOLVED_ADDRESS_BYTES);
         }
-        (void)admin_sleep(&preflight->order, CALLERS_EVERY_MS, by);
+        (void)admin_sleep(&preflight->admin, CALLERS_EVERY_MS, by);
     }
 }
 
 /* --- The members --- */
-struct asked { /* members to query, with one URL each */
+struct queried { /* members to query, with one URL each */
     size_t count, member[MEMBERS_MAX];
     const char *url[MEMBERS_MAX];
 };
 
-static struct asked clients_of(const struct preflight *preflight)
+static struct queried clients_of(const struct preflight *preflight)
 {
-    const struct usher *usher = &preflight->order.usher;
-    struct asked asked = {0};
+    const struct usher *usher = &preflight->admin.usher;
+    struct queried queried = {0};
 
     for (size_t i = 0; usher->view.live == LIVE_REACHABLE && i < usher->view.list.count; i++) {
         const char *address = usher_address_of(usher, usher->view.list.members[i].id);
         if (address == NULL)
             continue;
-        asked.member[asked.count] = i;
-        asked.url[asked.count++] = address;
+        queried.member[queried.count] = i;
+        queried.url[queried.count++] = address;
     }
-    return asked;
+    return queried;
 }
 
 /* Selects each member's first peer URL that accepts a connection. */
-static struct asked peers_of(const struct preflight *preflight)
+static struct queried peers_of(const struct preflight *preflight)
 {
-    const struct usher *usher = &preflight->order.usher;
-    struct asked asked = {0};
+    const struct usher *usher = &preflight->admin.usher;
+    struct queried queried = {0};
 
     for (size_t i = 0; usher->view.live == LIVE_REACHABLE && i < usher->view.list.count; i++) {
         const struct url_list *urls = &usher->view.list.members[i].peer_urls;
@@ -211,27 +211,27 @@ static struct asked peers_of(const struct preflight *preflight)
             k++;
         if (k == urls->count)
             continue;
-        asked.member[asked.count] = i;
-        asked.url[asked.count++] = urls->url[k];
+        queried.member[queried.count] = i;
+        queried.url[queried.count++] = urls->url[k];
     }
-    return asked;
+    return queried;
 }
 
-static void ask_peers(struct preflight *preflight)
+static void probe_peers(struct preflight *preflight)
 {
-    const struct world *world = preflight->order.world;
+    const struct world *world = preflight->admin.world;
     const struct etcd_flags *flags = &preflight->facts.flags;
     const struct tls_files files = {flags->value[FLAG_PEER_CA], flags->value[FLAG_PEER_CERTIFICATE],
                                     flags->value[FLAG_PEER_KEY]};
-    struct asked asked = peers_of(preflight);
+    struct queried queried = peers_of(preflight);
     struct port_answer answers[MEMBERS_MAX];
 
-    if (asked.count == 0)
+    if (queried.count == 0)
         return;
-    world->network.identify_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
+    world->network.identify_ports(world->self, queried.url, queried.count, files.certificate[0] != '\0' ? &files : NULL,
                                   deadline_in_ms(REQUEST_MS), answers);
-    for (size_t i = 0; i < asked.count; i++)
-        preflight->facts.members[asked.member[i]].peer = answers[i].word;
+    for (size_t i = 0; i < queried.count; i++)
+        preflight->facts.members[queried.member[i]].peer = answers[i].word;
 }
 
 static int compare_int64(const void *a, const void *b)
@@ -242,35 +242,36 @@ static int compare_int64(const void *a, const void *b)
 
 /* Requests the version, which etcd serves from memory, so that only the network is measured and not the disk. A member
  * that does not respond is dropped from later rounds. */
-static void measure_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS],
+static void measure_round(struct preflight *preflight, struct queried *queried, int64_t (*took_ms)[ROUND_TRIPS],
                           size_t counts[MEMBERS_MAX], bool is_counted)
 {
-    const struct world *world = preflight->order.world;
+    const struct world *world = preflight->admin.world;
     struct port_answer answers[MEMBERS_MAX];
     size_t left = 0;
 
-    world->network.identify_ports(world->self, asked->url, asked->count, NULL, deadline_in_ms(ROUND_TRIP_MS), answers);
-    for (size_t i = 0; i < asked->count; i++) {
-        size_t member = asked->member[i];
+    world->network.identify_ports(world->self, queried->url, queried->count, NULL, deadline_in_ms(ROUND_TRIP_MS),
+                                  answers);
+    for (size_t i = 0; i < queried->count; i++) {
+        size_t member = queried->member[i];
         if (answers[i].word != PORT_ETCD)
             continue;
         preflight->facts.members[member].clock_skew_ms = answers[i].clock_skew_ms;
         if (is_counted)
             took_ms[member][counts[member]++] = answers[i].took_ms;
-        asked->member[left] = member;
-        asked->url[left++] = asked->url[i];
+        queried->member[left] = member;
+        queried->url[left++] = queried->url[i];
     }
-    asked->count = left;
+    queried->count = left;
 }
 
 /* Takes the median of several round trips. The first one also opens the connection, and is not counted. */
-static void measure_round_trips(struct preflight *preflight, struct asked asked)
+static void measure_round_trips(struct preflight *preflight, struct queried queried)
 {
     int64_t took_ms[MEMBERS_MAX][ROUND_TRIPS];
     size_t counts[MEMBERS_MAX] = {0};
 
-    for (int round = 0; round <= ROUND_TRIPS && asked.count > 0; round++)
-        measure_round(preflight, &asked, took_ms, counts, round > 0);
+    for (int round = 0; round <= ROUND_TRIPS && queried.count > 0; round++)
+        measure_round(preflight, &queried, took_ms, counts, round > 0);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         if (counts[i] == 0)
             continue;
@@ -279,9 +280,9 @@ static void measure_round_trips(struct preflight *preflight, struct asked asked)
     }
 }
 
-static void ask_agents(struct preflight *preflight)
+static void find_agents(struct preflight *preflight)
 {
-    const struct usher *usher = &preflight->order.usher;
+    const struct usher *usher = &preflight->admin.usher;
     bool has[MEMBERS_MAX] = {false};
 
     if (usher->view.live != LIVE_REACHABLE)
@@ -291,25 +292,25 @@ static void ask_agents(struct preflight *preflight)
         preflight->facts.members[i].has_agent = has[i];
 }
 
-static void ask_clients(struct preflight *preflight)
+static void query_members(struct preflight *preflight)
 {
-    const struct world *world = preflight->order.world;
-    struct asked asked = clients_of(preflight);
-    struct member_settings *how = calloc(MEMBERS_MAX, sizeof *how);
+    const struct world *world = preflight->admin.world;
+    struct queried queried = clients_of(preflight);
+    struct member_settings *settings = calloc(MEMBERS_MAX, sizeof *settings);
 
-    if (how != NULL && asked.count > 0) {
-        measure_round_trips(preflight, asked);
-        world->etcd.read_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
-        for (size_t i = 0; i < asked.count; i++)
-            preflight->facts.members[asked.member[i]].how = how[i];
+    if (settings != NULL && queried.count > 0) {
+        measure_round_trips(preflight, queried);
+        world->etcd.read_flags(world->self, queried.url, queried.count, deadline_in_ms(REQUEST_MS), settings);
+        for (size_t i = 0; i < queried.count; i++)
+            preflight->facts.members[queried.member[i]].settings = settings[i];
     }
-    free(how);
+    free(settings);
 }
 
 /* --- Running the checks --- */
 static void find_local_member(struct preflight *preflight)
 {
-    const struct usher *usher = &preflight->order.usher;
+    const struct usher *usher = &preflight->admin.usher;
     struct member_id id = preflight->facts.decision.action == JOIN_START_JOINING ? preflight->facts.decision.target
                                                                                  : usher->facts.wal.member;
 
@@ -321,18 +322,18 @@ static void find_local_member(struct preflight *preflight)
  * endpoints stay included, because the advertised URLs may be unreachable from here, which must be reported. */
 static void poll_all_endpoints(struct preflight *preflight, bool first_linearizable_read_is_enough)
 {
-    struct usher *usher = &preflight->order.usher;
+    struct usher *usher = &preflight->admin.usher;
     bool is_member = usher->facts.etcd_runs_here == TRI_YES && usher->facts.wal.state == WAL_IDS;
     struct poll_request request = {.first_linearizable_read_is_enough = first_linearizable_read_is_enough,
                                    .includes_own = is_member,
                                    .wanted = usher->view.cluster};
-    char(*known)[URL_BYTES] = preflight->order.known; /* copies, because the poll overwrites the member list */
+    char(*known)[URL_BYTES] = preflight->admin.member_urls; /* copies, because the poll overwrites the member list */
     struct usher_error err = {0};
     size_t count = 0;
 
     observe_add_known_addresses(usher, &request);
     if (is_member)
-        observe_add_address(&request, preflight->order.settings->local_endpoint, false);
+        observe_add_address(&request, preflight->admin.settings->local_endpoint, false);
     for (size_t i = 0; usher->view.live == LIVE_REACHABLE && i < usher->view.list.count; i++)
         for (size_t k = 0; k < usher->view.list.members[i].client_urls.count && count < ENDPOINTS_MAX; k++) {
             memcpy(known[count], usher->view.list.members[i].client_urls.url[k], URL_BYTES);
@@ -359,7 +360,7 @@ static bool is_on_another_volume(const struct world *world)
 
 static void collect_facts(struct preflight *preflight)
 {
-    struct usher *usher = &preflight->order.usher;
+    struct usher *usher = &preflight->admin.usher;
 
     read_local_flags(preflight);
     observe_join(usher);
@@ -376,29 +377,29 @@ static void collect_facts(struct preflight *preflight)
     usher->facts.reachability = (struct reachability_facts){0};
     observe_reach(usher, deadline_in_ms(REQUEST_MS));
     if (usher->view.live == LIVE_REACHABLE)
-        usher->facts.reachability.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
-    ask_peers(preflight);
-    ask_clients(preflight);
-    ask_agents(preflight);
+        usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
+    probe_peers(preflight);
+    query_members(preflight);
+    find_agents(preflight);
     read_certificates(preflight);
     listen_on_peer_port(preflight);
 }
 
 static void try_urls(struct preflight *preflight)
 {
-    const struct url_list *urls = &preflight->order.settings->reach_urls;
-    const struct world *world = preflight->order.world;
-    const char *asked[MEMBER_URLS_MAX];
+    const struct url_list *urls = &preflight->admin.settings->reach_urls;
+    const struct world *world = preflight->admin.world;
+    const char *queried[MEMBER_URLS_MAX];
     struct port_answer answers[MEMBER_URLS_MAX];
     char plain[MEMBER_URLS_MAX][URL_BYTES];
 
     for (size_t i = 0; i < urls->count; i++) {
         to_plain_http(urls->url[i], plain[i]);
-        asked[i] = plain[i];
+        queried[i] = plain[i];
     }
     preflight->reach.count = urls->count;
-    world->network.probe(world->self, asked, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
-    world->network.identify_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
+    world->network.probe(world->self, queried, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
+    world->network.identify_ports(world->self, queried, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < urls->count; i++)
         preflight->reach.word[i] = answers[i].word;
 }
@@ -417,8 +418,8 @@ static bool check_ignored_names(const char *names, struct usher_error *err)
 
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err)
 {
-    const struct settings *settings = preflight->order.settings;
-    struct deadline end = admin_timeout(&preflight->order);
+    const struct settings *settings = preflight->admin.settings;
+    struct deadline end = admin_timeout(&preflight->admin);
 
     if (!check_ignored_names(settings->ignored_checks, err))
         return err->exit = USHER_EXIT_USAGE;
@@ -427,11 +428,11 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
     } else {
         collect_facts(preflight);
-        if (admin_is_interrupted(&preflight->order) || deadline_is_over(end)) {
+        if (admin_is_interrupted(&preflight->admin) || deadline_is_over(end)) {
             usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;
         }
-        if (preflight->order.usher.view.live == LIVE_UNKNOWN) {
+        if (preflight->admin.usher.view.live == LIVE_UNKNOWN) {
             usher_error_set(err, "cannot read the cluster state: this machine is out of memory or sockets");
             return err->exit;
         }

@@ -39,7 +39,7 @@ static void write_members(struct writer *to)
     char text[ADMIN_TEXT_BYTES];
 
     for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
-        preflight_add_item(to, admin_describe_member(&to->preflight->order, member->id, text));
+        preflight_add_item(to, admin_describe_member(&to->preflight->admin, member->id, text));
 }
 
 static void write_id(struct writer *to)
@@ -141,7 +141,7 @@ static void write_endpoints_of_cluster(struct writer *to)
 
 static void write_endpoint(struct writer *to)
 {
-    const char *address = usher_some_voter(&to->preflight->order.usher, (struct member_id){0});
+    const char *address = usher_some_voter(&to->preflight->admin.usher, (struct member_id){0});
     preflight_add(to, address != NULL ? address : "URL");
 }
 
@@ -206,13 +206,13 @@ static void write_alarms(struct writer *to)
         const struct endpoint_view *endpoint = &view->endpoints[i];
         for (size_t k = 0; k < endpoint->no_space.count; k++) {
             preflight_add_item(to, "NOSPACE alarm on ");
-            preflight_add(to, admin_describe_member(&to->preflight->order, endpoint->no_space.members[k], text));
+            preflight_add(to, admin_describe_member(&to->preflight->admin, endpoint->no_space.members[k], text));
         }
         if (endpoint->is_corrupt) {
             preflight_add_item(to, "CORRUPT alarm");
             if (member_id_is_known(endpoint->corrupt_member)) {
                 preflight_add(to, " on ");
-                preflight_add(to, admin_describe_member(&to->preflight->order, endpoint->corrupt_member, text));
+                preflight_add(to, admin_describe_member(&to->preflight->admin, endpoint->corrupt_member, text));
             }
         }
     }
@@ -229,12 +229,12 @@ static void write_defrag_commands(struct writer *to)
 static void write_local_member(struct writer *to)
 {
     char text[ADMIN_TEXT_BYTES];
-    preflight_add(to, admin_describe_member(&to->preflight->order, to->preflight->facts.ours, text));
+    preflight_add(to, admin_describe_member(&to->preflight->admin, to->preflight->facts.ours, text));
 }
 
 static void write_disk(struct writer *to)
 {
-    const struct usher *usher = &to->preflight->order.usher;
+    const struct usher *usher = &to->preflight->admin.usher;
 
     if (usher->observed.data_dir_detail[0] != '\0' || usher->observed.wal_problem.text[0] != '\0') {
         preflight_add(to, usher->observed.data_dir_detail[0] != '\0' ? usher->observed.data_dir_detail
@@ -255,7 +255,7 @@ static void write_holder(struct writer *to)
 
     (void)bounded_text_printf(to->out, "%s resolves to %s, the address of %s", found->url,
                               found->address[0] != '\0' ? found->address : "the local host",
-                              admin_describe_member(&to->preflight->order, found->member, text));
+                              admin_describe_member(&to->preflight->admin, found->member, text));
 }
 
 static void write_own_port(struct writer *to) { preflight_add(to, to->preflight->own_port_text); }
@@ -308,7 +308,7 @@ static const struct preflight_placeholder placeholders[] = {
     {"{holder}", write_holder},
     {"{id}", write_id},
     {"{known-bad}", write_known_bad},
-    {"{make-room}", write_defrag_commands},
+    {"{defrag-commands}", write_defrag_commands},
     {"{our-version}", write_our_version},
     {"{ours}", write_local_member},
     {"{own-hosts}", write_own_hosts},
@@ -321,15 +321,16 @@ static const struct preflight_placeholder placeholders[] = {
     {"{unclear-urls}", write_unclear_urls},
     {"{urls}", write_urls},
     {"{vacant-endpoints}", write_vacant_endpoints},
-    {"{whom}", write_members},
+    {"{members}", write_members},
     {NULL, NULL},
 };
 
-static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *word, const char *text)
+static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *placeholder,
+                                                          const char *text)
 {
-    while (word->word != NULL && strncmp(text, word->word, strlen(word->word)) != 0)
-        word++;
-    return word->word != NULL ? word : NULL;
+    while (placeholder->name != NULL && strncmp(text, placeholder->name, strlen(placeholder->name)) != 0)
+        placeholder++;
+    return placeholder->name != NULL ? placeholder : NULL;
 }
 
 void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
@@ -337,15 +338,15 @@ void preflight_fill(const struct preflight *preflight, const struct finding *fin
 {
     while (*text != '\0') {
         size_t plain = strcspn(text, "{");
-        const struct preflight_placeholder *word = placeholder_at(placeholders, text + plain);
+        const struct preflight_placeholder *placeholder = placeholder_at(placeholders, text + plain);
         (void)bounded_text_add(out, text, plain);
         text += plain;
-        if (word == NULL)
-            word = placeholder_at(preflight_limit_placeholders, text);
-        if (word != NULL) {
+        if (placeholder == NULL)
+            placeholder = placeholder_at(preflight_limit_placeholders, text);
+        if (placeholder != NULL) {
             struct writer to = {preflight, finding, out, for_shell, 0};
-            word->write(&to);
-            text += strlen(word->word);
+            placeholder->write(&to);
+            text += strlen(placeholder->name);
         } else if (*text != '\0') {
             (void)bounded_text_add(out, text++, 1);
         }

@@ -16,13 +16,13 @@ struct writer {
 };
 
 struct preflight_placeholder {
-    const char *word; /* with its braces; NULL ends a table */
+    const char *name; /* with its braces; NULL ends a table */
     void (*write)(struct writer *to);
 };
 extern const struct preflight_placeholder preflight_limit_placeholders[];
 
-static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->order.usher.view; }
-static inline const struct settings *settings_of(const struct writer *to) { return to->preflight->order.settings; }
+static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->admin.usher.view; }
+static inline const struct settings *settings_of(const struct writer *to) { return to->preflight->admin.settings; }
 
 /* Appends untrusted text. In a shell command, any character that is not part of a name, address, number or path becomes
  * '?'. */

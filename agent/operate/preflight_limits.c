@@ -23,7 +23,7 @@ static const struct preflight_member *member_facts(const struct writer *to, size
     return &to->preflight->facts.members[at - 1];
 }
 static void write_database(struct writer *to) { add_size(to, join_expected_db_bytes(view_of(to))); }
-static void write_needed_space(struct writer *to) { add_size(to, join_free_bytes_for_db(to->preflight->facts.join)); }
+static void write_free_space(struct writer *to) { add_size(to, join_free_bytes_for_db(to->preflight->facts.join)); }
 
 /* Twice the current database size, plus two WAL segments. */
 static void write_volume(struct writer *to)
@@ -46,8 +46,8 @@ static void write_their_quota(struct writer *to)
     int64_t largest_bytes = 0;
 
     for (size_t i = 0; i < view_of(to)->list.count; i++)
-        if (to->preflight->facts.members[i].how.quota_bytes > largest_bytes)
-            largest_bytes = to->preflight->facts.members[i].how.quota_bytes;
+        if (to->preflight->facts.members[i].settings.quota_bytes > largest_bytes)
+            largest_bytes = to->preflight->facts.members[i].settings.quota_bytes;
     if (largest_bytes > 0)
         (void)bounded_text_printf(to->out, "%lld", (long long)largest_bytes);
     else
@@ -64,7 +64,7 @@ static void write_quotas(struct writer *to)
         preflight_add(to, " uses ");
         add_size(to, answer != NULL ? answer->db_size_bytes : -1);
         preflight_add(to, " of ");
-        add_size(to, member_facts(to, at)->how.quota_bytes);
+        add_size(to, member_facts(to, at)->settings.quota_bytes);
     }
 }
 
@@ -129,7 +129,7 @@ static void write_other_flags(struct writer *to)
                 continue;
             preflight_add_item(to, member->name);
             (void)bounded_text_printf(to->out, " has --%s=%s, but this pod has %s", etcd_flag_name(flag),
-                                      etcd_flags_value(&member_facts(to, at)->how.flags, flag),
+                                      etcd_flags_value(&member_facts(to, at)->settings.flags, flag),
                                       etcd_flags_value(&facts->flags, flag));
         }
 }
@@ -151,10 +151,10 @@ static void write_their_flags(struct writer *to)
 
     (void)bounded_text_add_c(to->out, "--quota-backend-bytes=");
     write_their_quota(to);
-    while (at < view_of(to)->list.count && !shows_a_shared_flag(&to->preflight->facts.members[at].how.flags))
+    while (at < view_of(to)->list.count && !shows_a_shared_flag(&to->preflight->facts.members[at].settings.flags))
         at++;
     for (int i = 0; at < view_of(to)->list.count && i < FLAGS_SHARED; i++) {
-        const char *value = etcd_flags_value(&to->preflight->facts.members[at].how.flags, (enum etcd_flag)i);
+        const char *value = etcd_flags_value(&to->preflight->facts.members[at].settings.flags, (enum etcd_flag)i);
         if (value[0] == '\0' || strcmp(value, etcd_flag_default((enum etcd_flag)i)) == 0 ||
             (is_short && (i == FLAG_HEARTBEAT || i == FLAG_ELECTION)))
             continue;
@@ -182,7 +182,7 @@ const struct preflight_placeholder preflight_limit_placeholders[] = {
     {"{other-flags}", write_other_flags},
     {"{quota}", write_quota},
     {"{quotas}", write_quotas},
-    {"{room}", write_needed_space},
+    {"{free-space}", write_free_space},
     {"{round-trips}", write_round_trips},
     {"{shared-flags}", write_shared_flags},
     {"{their-flags}", write_their_flags},

@@ -78,10 +78,10 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
 
 static json_t *members_of(const struct preflight *preflight, const struct finding *finding)
 {
-    const struct member_list *list = &preflight->order.usher.view.list;
+    const struct member_list *list = &preflight->admin.usher.view.list;
     json_t *members = json_array();
 
-    for (size_t i = 0; preflight->order.usher.view.live == LIVE_REACHABLE && i < list->count; i++) {
+    for (size_t i = 0; preflight->admin.usher.view.live == LIVE_REACHABLE && i < list->count; i++) {
         char hex[ID_TEXT_BYTES];
         id_to_hex(list->members[i].id.value, hex);
         if ((finding->about >> i & 1U) != 0)

@@ -47,10 +47,10 @@ static void print_absent_members(const struct admin_command *admin)
 {
     char text[ADMIN_TEXT_BYTES];
 
-    for (size_t i = 0; i < admin->whom_count; i++)
-        if (member_list_find(&admin->usher.view.list, admin->whom[i]) == NULL)
+    for (size_t i = 0; i < admin->target_count; i++)
+        if (member_list_find(&admin->usher.view.list, admin->targets[i]) == NULL)
             admin_print(admin, "%s is not a member of this cluster: it was already removed, or the ID is wrong",
-                        admin_describe_member(admin, admin->whom[i], text));
+                        admin_describe_member(admin, admin->targets[i], text));
 }
 
 static void print_members(const struct admin_command *admin, const char *verb, const bool is_selected[MEMBERS_MAX],
@@ -72,11 +72,11 @@ static bool is_confirmed(const struct admin_command *admin, const bool is_select
 
     for (size_t i = 0; i < admin->usher.view.list.count; i++)
         count += is_selected[i] ? 1 : 0;
-    if (count == 0 || admin->ask == NULL || admin->settings->is_dry_run)
+    if (count == 0 || admin->confirm == NULL || admin->settings->is_dry_run)
         return true;
     print_members(admin, "keep  ", is_selected, false);
     print_members(admin, "remove", is_selected, true);
-    if (admin->ask(admin->callback_self, "Remove these members from the cluster? Type yes: "))
+    if (admin->confirm(admin->callback_self, "Remove these members from the cluster? Type yes: "))
         return true;
     usher_error_set(err, "the removal was not confirmed; nothing was changed");
     usher_error_next(err, "run the command in a pod of the site that you want to keep");
@@ -91,7 +91,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     const struct member_list *list = &admin->usher.view.list;
     struct remove_member_facts facts = {
         .view = &admin->usher.view,
-        .book = {.record = &admin->usher.record, .set = &set, .peer_urls = &settings->join.peer_urls},
+        .owners = {.record = &admin->usher.record, .set = &set, .peer_urls = &settings->join.peer_urls},
         .ours = admin->facts.ours,
         .by_site = settings->other_side};
     bool is_selected[MEMBERS_MAX] = {false}, is_unresponsive[MEMBERS_MAX] = {false};
@@ -100,7 +100,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     for (size_t i = 0; i < list->count; i++) {
         bool is_ours = remove_member_is_ours(&facts, i);
         is_selected[i] =
-            facts.by_site ? !is_ours : member_id_is_among(list->members[i].id, admin->whom, admin->whom_count);
+            facts.by_site ? !is_ours : member_id_is_among(list->members[i].id, admin->targets, admin->target_count);
         is_unresponsive[i] = is_selected[i] && is_ours &&
                              cluster_view_find_endpoint(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
@@ -113,7 +113,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     print_absent_members(admin);
     for (size_t i = 0; i < list->count && facts.by_site; i++)
         if (is_selected[i])
-            admin->whom[admin->whom_count++] = list->members[i].id;
+            admin->targets[admin->target_count++] = list->members[i].id;
     admin->skips_unresponsive = true;
     admin_poll(admin); /* the checks took time, and the quorum rule needs a fresh member list */
     return true;
@@ -124,19 +124,19 @@ _Static_assert((int)ADMIN_ARGUMENTS_MAX >= (int)MEMBERS_MAX,
 /* --- Steps --- */
 static struct admin_decision decide(const struct admin_command *admin)
 {
-    return remove_member_decide(&admin->facts, admin->whom, admin->whom_count);
+    return remove_member_decide(&admin->facts, admin->targets, admin->target_count);
 }
 
 static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
     struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
-    bool answers = cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target) != NULL;
+    bool responds = cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision->target) != NULL;
     char text[ADMIN_TEXT_BYTES];
 
     if (!admin->is_retry)
         admin_print(admin, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu",
                     admin->settings->is_dry_run ? "would remove" : "removing",
-                    admin_describe_member(admin, decision->target, text), answers ? "" : ", which does not respond",
+                    admin_describe_member(admin, decision->target, text), responds ? "" : ", which does not respond",
                     rest.voters, rest.may_fail);
     return admin_remove_member(admin, decision->target);
 }

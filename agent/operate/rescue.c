@@ -27,7 +27,7 @@ static bool mark_gone(struct rescue *rescue, const char *name_or_id)
     struct member_id id = {0};
 
     if (admin_find_member(list, name_or_id, &id) == 1) {
-        rescue->facts.is_given_up[member_list_find(list, id) - list->members] = true;
+        rescue->facts.is_gone[member_list_find(list, id) - list->members] = true;
         return true;
     }
     if (rescue->facts.listed_count == 0) /* no agent has reported the member list yet */
@@ -58,7 +58,7 @@ static struct admin_decision decide(struct admin_command *admin, struct rescue *
 static bool is_settled(const struct rescue *rescue, const struct admin_decision *decision)
 {
     for (size_t i = 0; i < rescue->facts.list.count; i++)
-        if (rescue->facts.fates[i] == VOLUME_UNREAD)
+        if (rescue->facts.statuses[i] == VOLUME_UNREAD)
             return false;
     return decision->action != ADMIN_REFUSE;
 }
@@ -92,19 +92,19 @@ static const char *number_text(uint64_t number, char out[CELL_BYTES])
 static void print_member(const struct admin_command *admin, const struct rescue_facts *facts, size_t index)
 {
     static const struct terminal plain = {0};
-    static const char *const fates[] = {[VOLUME_SILENT] = "no response",
-                                        [VOLUME_UNREAD] = "not reported",
-                                        [VOLUME_HERE] = "present",
-                                        [VOLUME_LOST] = "lost"};
+    static const char *const statuses[] = {[VOLUME_UNRESPONSIVE] = "no response",
+                                           [VOLUME_UNREAD] = "not reported",
+                                           [VOLUME_PRESENT] = "present",
+                                           [VOLUME_LOST] = "lost"};
     const struct member *member = &facts->list.members[index];
     const char *role = index >= facts->listed_count ? "-" : member->is_learner ? "learner" : "voter";
-    bool is_given_up = facts->is_given_up[index] && facts->fates[index] != VOLUME_HERE;
+    bool is_gone = facts->is_gone[index] && facts->statuses[index] != VOLUME_PRESENT;
     char name[NAME_BYTES], id[ID_TEXT_BYTES], applied[CELL_BYTES], revision[CELL_BYTES];
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
     admin_print(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
-                is_given_up ? "marked gone" : fates[facts->fates[index]], number_text(facts->applied[index], applied),
+                is_gone ? "marked gone" : statuses[facts->statuses[index]], number_text(facts->applied[index], applied),
                 number_text(facts->revisions[index], revision));
 }
 

@@ -99,8 +99,8 @@ static bool is_confirmed(const struct restore_run *run)
     const struct admin_command *admin = run->admin;
 
     return !admin->settings->is_dry_run && (admin->settings->restore.is_confirmed ||
-                                            (admin->ask != NULL && !admin_wants_json(run->admin) &&
-                                             admin->ask(admin->callback_self, "Type \"yes\" to restore now: ")));
+                                            (admin->confirm != NULL && !admin_wants_json(run->admin) &&
+                                             admin->confirm(admin->callback_self, "Type \"yes\" to restore now: ")));
 }
 
 static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision,

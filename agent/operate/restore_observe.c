@@ -18,7 +18,7 @@ void restore_observe_cluster(struct restore_run *run)
 
     /* The members that earlier polls found are of another cluster. */
     if (!cluster_id_equals(admin->facts.cluster, recorded))
-        admin->known_count = 0;
+        admin->member_url_count = 0;
     admin->facts.cluster = recorded;
     admin_poll(admin);
 }
@@ -86,7 +86,7 @@ static void check_unresponsive_pods(struct restore_run *run)
 
     for (size_t i = 0; world->has_kubernetes && i < members->list.count; i++) {
         struct pod_facts pod;
-        if (!members->of[i].is_ours || members->of[i].presence != PRESENCE_SILENT)
+        if (!members->of[i].is_ours || members->of[i].presence != PRESENCE_UNRESPONSIVE)
             continue;
         world->kube.read_pod(world->self, members->list.members[i].name, deadline_in_ms(API_READ_MS), &pod, NULL);
         if (pod.answer == API_NOT_FOUND || (pod.answer == API_FOUND && pod.is_unscheduled))
@@ -151,7 +151,7 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
     members->of[member_list_find(&members->list, id) - members->list.members].is_gone = true;
     listed = member_list_find(&volumes->list, id);
     if (listed != NULL)
-        volumes->is_given_up[listed - volumes->list.members] = true;
+        volumes->is_gone[listed - volumes->list.members] = true;
     return true;
 }
 

@@ -28,7 +28,7 @@ static void run(void *argument)
     if (command->order == NULL)
         abort();
     admin_init(command->order, &command->settings, &command->world, &command->store);
-    command->order->say = print;
+    command->order->print = print;
     command->order->callback_self = command;
     command->exit = admin_run(command->order, command->kind, &command->err);
     command->has_exited = true;

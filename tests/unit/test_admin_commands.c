@@ -32,7 +32,7 @@ static int set_up(void **state)
     fake.silence_ms = 5000;
     admin = calloc(1, sizeof *admin);
     admin_init(admin, &fake.settings, &fake.world, &fake.store);
-    admin->say = record_line;
+    admin->print = record_line;
     printed[0] = '\0';
     return 0;
 }

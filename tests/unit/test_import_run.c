@@ -292,7 +292,7 @@ static enum usher_exit run(bool writers_moved)
     err = (struct usher_error){0};
     fake.settings.writers_moved = writers_moved;
     admin_init(order, &fake.settings, &fake.world, &fake.store);
-    order->say = say;
+    order->print = say;
     result = admin_run(order, &admin_import_v2_ops, &err);
     free(order);
     return result;

@@ -92,7 +92,7 @@ static int begin(void **state)
     }
     order = calloc(1, sizeof *order);
     admin_init(order, &fake.settings, &fake.world, &fake.store);
-    order->say = say;
+    order->print = say;
     bolt_give_text(database, "meta", "keys", "data");
     said[0] = asked[0] = '\0';
     breaks_off = false;

@@ -50,7 +50,7 @@ static void begin(size_t old, size_t new_voters, size_t learners)
     for (size_t i = 0; i < new_voters + learners; i++)
         add_member(NEW + i, i >= new_voters);
     facts = (struct migrate_facts){
-        .seen = &order->facts, .record = &order->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
+        .observed = &order->facts, .record = &order->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
 }
 
 static int set_up(void **state)

@@ -27,9 +27,9 @@ static int set_up(void **state)
     fake.silence_ms = 3000; /* a person waits */
     preflight = calloc(1, sizeof *preflight);
     preflight_init(preflight, &fake.settings, &fake.world, NULL);
-    preflight->order.usher.view = fake.view;
-    preflight->facts.join = &preflight->order.usher.facts;
-    preflight->order.usher.facts.view = &preflight->order.usher.view;
+    preflight->admin.usher.view = fake.view;
+    preflight->facts.join = &preflight->admin.usher.facts;
+    preflight->admin.usher.facts.view = &preflight->admin.usher.view;
     return 0;
 }
 
@@ -80,11 +80,11 @@ static void each_word_is_known(void **state)
 /* A member's URL is what somebody else wrote into the list. */
 static void what_others_chose_runs_nothing(void **state)
 {
-    struct member *member = &preflight->order.usher.view.list.members[0];
+    struct member *member = &preflight->admin.usher.view.list.members[0];
     char out[1024];
 
     (void)state;
-    preflight->order.usher.view.list.count = 1;
+    preflight->admin.usher.view.list.count = 1;
     member->peer_urls.count = 1;
     snprintf(member->peer_urls.url[0], URL_BYTES, "http://a$(reboot);`x`'|&\\\"\x1b:2380");
     fill("{peer-urls}", true, out, sizeof out);
@@ -111,9 +111,9 @@ static void flags_of_the_others(void **state)
     char out[1024];
 
     (void)state;
-    member->how.flags.is_whole = true;
-    snprintf(member->how.flags.value[FLAG_ELECTION], FLAG_VALUE_BYTES, "500");
-    member->how.quota_bytes = 5;
+    member->settings.flags.is_whole = true;
+    snprintf(member->settings.flags.value[FLAG_ELECTION], FLAG_VALUE_BYTES, "500");
+    member->settings.quota_bytes = 5;
     member->round_trip_ms = 20;
     fill("{their-flags}", true, out, sizeof out);
     assert_string_equal(out, "--quota-backend-bytes=5 --election-timeout=500");
@@ -122,12 +122,12 @@ static void flags_of_the_others(void **state)
     assert_string_equal(out, "--quota-backend-bytes=5 --heartbeat-interval=120 --election-timeout=1200");
     fill("{their-flags}", false, out, sizeof out);
     assert_string_equal(out, "--quota-backend-bytes=5 --election-timeout=500");
-    preflight->order.usher.view.list.count = 2; /* two others, and no way from here to ourselves */
+    preflight->admin.usher.view.list.count = 2; /* two others, and no way from here to ourselves */
     preflight->facts.members[1].round_trip_ms = 1;
-    preflight->facts.ours = preflight->order.usher.view.list.members[1].id;
-    member->how.ways.count = 1;
-    member->how.ways.of[0].to = preflight->facts.ours;
-    member->how.ways.of[0].round_trip_ms = 130;
+    preflight->facts.ours = preflight->admin.usher.view.list.members[1].id;
+    member->settings.ways.count = 1;
+    member->settings.ways.of[0].to = preflight->facts.ours;
+    member->settings.ways.of[0].round_trip_ms = 130;
     fill("{round-trips}", false, out, sizeof out);
     assert_null(strstr(out, " 1 ms"));
     assert_non_null(strstr(out, "has a round-trip time of 120 ms"));

@@ -41,7 +41,7 @@ static void good(struct pair *p)
         facts->members[i] = (struct preflight_member){.peer = PORT_ETCD,
                                                       .round_trip_ms = 2,
                                                       .has_agent = true,
-                                                      .how = {.quota_bytes = 2147483648, .flags.is_whole = true}};
+                                                      .settings = {.quota_bytes = 2147483648, .flags.is_whole = true}};
     }
 }
 
@@ -170,7 +170,7 @@ static void in_its_place(struct pair *p)
 {
     p->facts.decision = (struct join_decision){.action = JOIN_REMOVE, .target = second(p)->id};
 }
-static void bitnami(struct pair *p) { told(p)->how.is_bitnami = true; }
+static void bitnami(struct pair *p) { told(p)->settings.is_bitnami = true; }
 static void without_usher(struct pair *p) { told(p)->has_agent = false; }
 static void same_name(struct pair *p) { bench_set(second(p)->name, NAME_BYTES, "pod-0"); }
 /* -- ways -- */
@@ -250,8 +250,8 @@ static void small_quota_during_alarm(struct pair *p)
 
 static void smaller_quota(struct pair *p) { flag(&p->facts.flags, FLAG_QUOTA, "200000000"); }
 static void no_quota(struct pair *p) { flag(&p->facts.flags, FLAG_QUOTA, "-1"); }
-static void larger_quota_there(struct pair *p) { told(p)->how.quota_bytes = INT64_C(4294967296); }
-static void nearly_full(struct pair *p) { told(p)->how.quota_bytes = 120 * MB; }
+static void larger_quota_there(struct pair *p) { told(p)->settings.quota_bytes = INT64_C(4294967296); }
+static void nearly_full(struct pair *p) { told(p)->settings.quota_bytes = 120 * MB; }
 static void far(struct pair *p, int64_t round_trip_ms) { told(p)->round_trip_ms = round_trip_ms; }
 static void next_door(struct pair *p) { far(p, 100); }
 static void another_region(struct pair *p) { far(p, 101); }
@@ -259,53 +259,53 @@ static void another_region_with_timing(struct pair *p)
 {
     far(p, 140), flag(&p->facts.flags, FLAG_HEARTBEAT, "140"), flag(&p->facts.flags, FLAG_ELECTION, "1400");
     for (size_t i = 0; i < 3; i++)
-        flag(&p->facts.members[i].how.flags, FLAG_HEARTBEAT, "140"),
-            flag(&p->facts.members[i].how.flags, FLAG_ELECTION, "1400");
+        flag(&p->facts.members[i].settings.flags, FLAG_HEARTBEAT, "140"),
+            flag(&p->facts.members[i].settings.flags, FLAG_ELECTION, "1400");
 }
 static void the_moon(struct pair *p) { far(p, 2600); }
 static void others_are_far_apart(struct pair *p)
 {
-    p->facts.members[0].how.ways.count = 1;
-    p->facts.members[0].how.ways.of[0].to = view(p)->list.members[2].id;
-    p->facts.members[0].how.ways.of[0].round_trip_ms = 101;
+    p->facts.members[0].settings.ways.count = 1;
+    p->facts.members[0].settings.ways.of[0].to = view(p)->list.members[2].id;
+    p->facts.members[0].settings.ways.of[0].round_trip_ms = 101;
 }
 static void who_has_gone_was_far(struct pair *p)
 {
-    others_are_far_apart(p), p->facts.members[0].how.ways.of[0].to.value = 0x60e;
+    others_are_far_apart(p), p->facts.members[0].settings.ways.of[0].to.value = 0x60e;
 }
 static void one_of_them_waits_too_little(struct pair *p)
 {
-    another_region_with_timing(p), flag(&told(p)->how.flags, FLAG_ELECTION, "1000");
+    another_region_with_timing(p), flag(&told(p)->settings.flags, FLAG_ELECTION, "1000");
 }
 static void slow_next_door(struct pair *p)
 {
     another_region_with_timing(p), far(p, 90), flag(&p->facts.flags, FLAG_HEARTBEAT, "160"),
         flag(&p->facts.flags, FLAG_ELECTION, "1600");
     for (size_t i = 0; i < 3; i++)
-        p->facts.members[i].how.flags = p->facts.flags;
+        p->facts.members[i].settings.flags = p->facts.flags;
 }
 static void not_measured(struct pair *p) { far(p, 0); }
 static void not_measured_behind_a_proxy(struct pair *p) { not_measured(p), mesh(p); }
 static void clock_ahead(struct pair *p) { told(p)->clock_skew_ms = 1001; }
 static void clock_behind(struct pair *p) { told(p)->clock_skew_ms = -1001; }
 static void clock_a_little_off(struct pair *p) { told(p)->clock_skew_ms = 1000; }
-static void other_tokens(struct pair *p) { flag(&told(p)->how.flags, FLAG_AUTH_TOKEN, "jwt"); }
+static void other_tokens(struct pair *p) { flag(&told(p)->settings.flags, FLAG_AUTH_TOKEN, "jwt"); }
 static void flags_unsaid(struct pair *p) { p->facts.flags.is_whole = false, other_tokens(p); }
-static void flags_in_a_file(struct pair *p) { told(p)->how.flags.is_whole = false; }
+static void flags_in_a_file(struct pair *p) { told(p)->settings.flags.is_whole = false; }
 static void timing_in_variables(struct pair *p)
 {
-    another_region_with_timing(p), told(p)->how.flags = (struct etcd_flags){0};
+    another_region_with_timing(p), told(p)->settings.flags = (struct etcd_flags){0};
 }
 static void large_database_unknown_quota(struct pair *p)
 {
     p->facts.flags.is_whole = false, view(p)->endpoints[0].db_size_bytes = INT64_C(3000) * MB;
-    p->facts.members[0].how.quota_bytes = INT64_C(8000) * MB;
+    p->facts.members[0].settings.quota_bytes = INT64_C(8000) * MB;
 }
 static void the_moon_unknown_timing(struct pair *p)
 {
     the_moon(p), p->facts.flags.is_whole = false;
     for (size_t i = 0; i < 3; i++)
-        flag(&p->facts.members[i].how.flags, FLAG_ELECTION, "26000");
+        flag(&p->facts.members[i].settings.flags, FLAG_ELECTION, "26000");
 }
 static void the_moon_their_default(struct pair *p) { the_moon(p), p->facts.flags.is_whole = false; }
 static void peer_not_asked(struct pair *p) { told(p)->peer = PORT_UNKNOWN; }

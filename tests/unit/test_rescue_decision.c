@@ -92,7 +92,7 @@ static void each_row_is_decided(void **state)
         facts.live = row->live;
         rescue_gather(volumes, strlen(row->volumes), &record, &facts);
         for (size_t k = 0; k < facts.list.count; k++)
-            facts.is_given_up[k] = strchr("XYZ", row->volumes[k]) != NULL;
+            facts.is_gone[k] = strchr("XYZ", row->volumes[k]) != NULL;
         decision = rescue_decide(&facts);
         if (decision.action != row->action || decision.reason != row->reason || decision.target.value != row->target)
             fail_msg("%s %s: %s about %llu", row->volumes, row->applied, reason_name(decision.reason),
@@ -134,7 +134,7 @@ static void who_is_asked_twice_is_one(void **state)
         volumes[3].data.revision = applied * 10;
         volumes[0].data.revision = 30;
         rescue_gather(volumes, 4, &record, &facts);
-        assert_int_equal(facts.fates[0], VOLUME_HERE);
+        assert_int_equal(facts.statuses[0], VOLUME_PRESENT);
         assert_int_equal(facts.applied[0], applied > 3 ? applied : 3);
         assert_int_equal(facts.revisions[0], applied > 3 ? applied * 10 : 30);
     }
@@ -218,7 +218,7 @@ static void all_who_are_asked_name_the_same(void **state)
     facts.live = LIVE_NO_QUORUM;
     for (unsigned turn = 0; turn < 2; turn++) {
         rescue_gather(volumes, 5, &record, &facts);
-        memset(facts.is_given_up, true, sizeof facts.is_given_up);
+        memset(facts.is_gone, true, sizeof facts.is_gone);
         assert_int_equal(rescue_decide(&facts).target.value, 2);
         first = volumes[1];
         volumes[1] = volumes[2];

@@ -68,7 +68,7 @@ static struct restore_decision decide(void)
     restore_sources_gather(&facts.volumes, &bench->record, &facts.sources);
     for (size_t i = 0; i < facts.members.list.count && i < AGENTS; i++) {
         facts.members.of[i].is_gone |= is_gone[i];
-        if (facts.members.of[i].presence == PRESENCE_SILENT)
+        if (facts.members.of[i].presence == PRESENCE_UNRESPONSIVE)
             facts.members.of[i].presence = by_api[i];
     }
     return restore_decide(&facts);

@@ -21,7 +21,7 @@ enum { CLUSTER = 0xc1 };
 static struct cluster_view *view;
 static struct cluster_facts facts;
 static struct member_id whom[MEMBERS_MAX];
-static size_t whom_count;
+static size_t target_count;
 
 static void add(char kind, bool leads)
 {
@@ -41,7 +41,7 @@ static void add(char kind, bool leads)
     if (leads)
         facts.leader = member->id;
     if (strchr("oxl", kind) != NULL)
-        whom[whom_count++] = member->id;
+        whom[target_count++] = member->id;
 }
 
 static void set_leader(struct member_id leader)
@@ -55,7 +55,7 @@ static void make(const char *cluster)
 {
     view->live = LIVE_REACHABLE;
     view->cluster.value = CLUSTER;
-    view->list.count = whom_count = 0;
+    view->list.count = target_count = 0;
     facts = (struct cluster_facts){.view = view, .cluster = {CLUSTER}};
     for (const char *at = cluster; *at != '\0'; at++)
         if (*at != '*')
@@ -119,7 +119,7 @@ static void the_next_step(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct admin_decision decision;
         make(rows[i].cluster);
-        decision = remove_member_decide(&facts, whom, whom_count);
+        decision = remove_member_decide(&facts, whom, target_count);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
             decision.target.value != rows[i].target)
             fail_msg("%s: %s: %d, %s, %llu", rows[i].name, rows[i].cluster, (int)decision.action,
@@ -148,19 +148,19 @@ static void who_leads_then(void **state)
     (void)state;
     make("*onnn");
     facts.record = &record; /* the others may be the next to go */
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 3);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 3);
     facts.record = NULL;
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 2);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 2);
     view->endpoints[1].raft_applied_index = 100; /* lags behind */
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 3);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 3);
     facts.preference_count = 1;
     snprintf(facts.preferences[0], NAME_BYTES, "4");
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).target.value, 4);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 4);
     for (size_t i = 1; i < 4; i++)
         view->endpoints[i].raft_applied_index = 100;
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).reason, REASON_HANDOVER_NOBODY_FIT);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).reason, REASON_HANDOVER_NOBODY_FIT);
     facts.leader.value = 0x99; /* out already, and does not know it yet */
-    assert_int_equal(remove_member_decide(&facts, whom, whom_count).reason, REASON_ORDER_NO_LEADER);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).reason, REASON_ORDER_NO_LEADER);
 }
 
 static void what_is_left_is_told(void **state)
@@ -212,7 +212,7 @@ static void walk(const char *start, size_t leader)
         size_t at;
         make(cluster);
         set_leader((struct member_id){leader + 1});
-        decision = remove_member_decide(&facts, whom, whom_count);
+        decision = remove_member_decide(&facts, whom, target_count);
         if (decision.action == ADMIN_DONE || decision.action == ADMIN_WAIT || decision.action == ADMIN_REFUSE)
             break;
         at = (size_t)decision.target.value - 1;
@@ -301,7 +301,8 @@ static void whose_it_is(void **state)
     (void)state;
     make("n");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct remove_member_facts asked = {.view = view, .book = {&record, &set, &peer_urls, NULL, {0}}, .ours = {5}};
+        struct remove_member_facts asked = {
+            .view = view, .owners = {&record, &set, &peer_urls, NULL, {0}}, .ours = {5}};
         struct member *member = &view->list.members[0];
         record = (struct set_record){.state = rows[i].record, .cluster = {CLUSTER}, .slot_count = 3};
         snprintf(record.claim.nonce, NONCE_BYTES, "%s", rows[i].we_founded ? "n1" : "");

@@ -128,7 +128,7 @@ static int begin(void **state)
     snprintf(fake.settings.pod_name, NAME_BYTES, "etcd-3");
     order = calloc(1, sizeof *order);
     admin_init(order, &fake.settings, &fake.world, &fake.store);
-    order->say = say;
+    order->print = say;
     said[0] = written_through[0] = '\0';
     looks_at_write = lost_answers = refusals = new_members = agents_at = 0;
     err = (struct usher_error){0};
@@ -253,7 +253,7 @@ static void a_person_is_asked_which_side_goes(void **state)
 {
     (void)state;
     fake.settings.other_side = true;
-    order->ask = answer;
+    order->confirm = answer;
     says_yes = false;
     assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
@@ -263,7 +263,7 @@ static void a_person_is_asked_which_side_goes(void **state)
     assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("456");
     said[0] = '\0';
-    order->whom_count = 0, order->was_checked = false;
+    order->target_count = 0, order->was_checked = false;
     assert_int_equal(admin_run(order, &admin_remove_member_ops, &err),
                      USHER_EXIT_DONE); /* nobody is left to be asked about */
     assert_null(strstr(said, "keep  "));
@@ -392,7 +392,7 @@ static void but_our_dead_may_go(void **state)
     assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
     fake.shows_connected = false;
-    order->whom_count = 0;
+    order->target_count = 0;
     assert_int_equal(admin_run(order, &admin_remove_member_ops, &err), USHER_EXIT_DONE);
     assert_members("12345");
 }

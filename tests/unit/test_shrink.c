@@ -92,7 +92,7 @@ static struct admin_decision decide(const struct defrag_facts *some, const struc
 
     quorum_health_from_view(&fake->view, &seen.health);
     seen.leader = leader != NULL ? leader->member : (struct member_id){0};
-    facts.seen = &seen;
+    facts.observed = &seen;
     facts.progress = progress;
     facts.holds_lock = true;
     return defrag_decide(&facts);
@@ -149,21 +149,26 @@ static void one_after_another(void **state)
         {"before the history is dropped, too", {HEALTHY, HEALTHY, SILENT}, {0}, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, 3},
         {"who did not say that it is done",
          {HEALTHY, HEALTHY, SILENT},
-         {SETTLED, .open = {3}, .tries = 1},
+         {SETTLED, .unconfirmed = {3}, .tries = 1},
          ADMIN_WAIT,
          REASON_SHRINK_OPEN,
          3},
-        {"and answers, not done", {0}, {SETTLED, .open = {3}, .tries = 1}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
+        {"and answers, not done",
+         {0},
+         {SETTLED, .unconfirmed = {3}, .tries = 1},
+         ADMIN_DEFRAGMENT,
+         REASON_SHRINK_NEXT,
+         3},
         {"and answers, done after all",
          {HEALTHY, HEALTHY, SMALL},
-         {SETTLED, .open = {3}, .tries = 1},
+         {SETTLED, .unconfirmed = {3}, .tries = 1},
          ADMIN_SKIP,
          REASON_SHRINK_AFTER_ALL,
          3},
-        {"in vain, twice", {0}, {SETTLED, .open = {3}, .tries = 2}, ADMIN_REFUSE, REASON_SHRINK_FAILED, 3},
+        {"in vain, twice", {0}, {SETTLED, .unconfirmed = {3}, .tries = 2}, ADMIN_REFUSE, REASON_SHRINK_FAILED, 3},
         {"twice, and it does not answer",
          {HEALTHY, HEALTHY, SILENT},
-         {SETTLED, .open = {3}, .tries = 2},
+         {SETTLED, .unconfirmed = {3}, .tries = 2},
          ADMIN_WAIT,
          REASON_SHRINK_OPEN,
          3},
@@ -190,7 +195,7 @@ static void who_is_alone_and_silent_is_waited_for(void **state)
     fake->view.live = LIVE_NO_QUORUM;
     assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).reason,
                      REASON_ORDER_NO_QUORUM);
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED, .open = {1}}).reason,
+    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED, .unconfirmed = {1}}).reason,
                      REASON_SHRINK_OPEN);
 }
 
@@ -390,7 +395,7 @@ static enum usher_exit run(struct usher_error *err)
     fake->world.clock.wait = let_pass;
     memset(order, 0, sizeof *order);
     admin_init(order, &fake->settings, &fake->world, NULL);
-    order->say = say;
+    order->print = say;
     return admin_run(order, &admin_defrag_ops, err);
 }
 

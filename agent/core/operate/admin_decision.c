@@ -90,53 +90,53 @@ struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, 
 }
 
 /* "http://etcd-0.west:2380" has the host "etcd-0.west", with or without the port. */
-static bool has_host(const char *url, const char *word)
+static bool has_host(const char *url, const char *argument)
 {
     struct url_parts parts = url_split(url);
     const char *address = parts.authority.start;
-    size_t length = strlen(word);
+    size_t length = strlen(argument);
 
-    if (parts.scheme.length == 0 || length == 0 || strncmp(address, word, length) != 0)
+    if (parts.scheme.length == 0 || length == 0 || strncmp(address, argument, length) != 0)
         return false;
     return address[length] == '\0' || (address[length] == ':' && length >= parts.host.length);
 }
 
-static bool has_address(const struct member *member, const char *word)
+static bool has_address(const struct member *member, const char *argument)
 {
     const struct url_list *urls[] = {&member->client_urls, &member->peer_urls};
 
     for (size_t k = 0; k < 2; k++)
         for (size_t i = 0; i < urls[k]->count; i++)
-            if (url_equals(urls[k]->url[i], word) || has_host(urls[k]->url[i], word))
+            if (url_equals(urls[k]->url[i], argument) || has_host(urls[k]->url[i], argument))
                 return true;
     return false;
 }
 
-static bool has_name(const struct member *member, const char *word)
+static bool has_name(const struct member *member, const char *argument)
 {
-    return word[0] != '\0' && strcmp(member->name, word) == 0;
+    return argument[0] != '\0' && strcmp(member->name, argument) == 0;
 }
 
-bool admin_member_matches(const struct member *member, const char *word)
+bool admin_member_matches(const struct member *member, const char *argument)
 {
-    return has_address(member, word) || has_name(member, word);
+    return has_address(member, argument) || has_name(member, argument);
 }
 
-size_t admin_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
+size_t admin_find_member(const struct member_list *list, const char *argument, struct member_id *out_id)
 {
     struct member_id found = {0};
     bool is_address = false;
     size_t named = 0;
 
-    if (id_from_hex(word, &found.value) && member_list_find(list, found) != NULL) {
+    if (id_from_hex(argument, &found.value) && member_list_find(list, found) != NULL) {
         *out_id = found;
         return 1;
     }
     for (size_t i = 0; i < list->count; i++)
-        is_address |= has_address(&list->members[i], word);
+        is_address |= has_address(&list->members[i], argument);
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        if (is_address ? !has_address(member, word) : !has_name(member, word))
+        if (is_address ? !has_address(member, argument) : !has_name(member, argument))
             continue;
         found = member->id;
         named++;

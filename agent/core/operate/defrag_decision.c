@@ -6,7 +6,7 @@ enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
 
 static bool is_unconfirmed(const struct defrag_facts *facts, struct member_id id)
 {
-    return member_id_equals(facts->progress->open, id);
+    return member_id_equals(facts->progress->unconfirmed, id);
 }
 
 static bool is_done(const struct defrag_progress *progress, struct member_id id)
@@ -16,25 +16,25 @@ static bool is_done(const struct defrag_progress *progress, struct member_id id)
 
 /* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
  * for as long. */
-static bool is_in_sync(const struct cluster_facts *seen, size_t i)
+static bool is_in_sync(const struct cluster_facts *observed, size_t i)
 {
     const struct endpoint_view *endpoint =
-        cluster_view_find_endpoint(seen->view, seen->cluster, seen->view->list.members[i].id);
-    const struct endpoint_view *leader = cluster_view_leader(seen->view);
+        cluster_view_find_endpoint(observed->view, observed->cluster, observed->view->list.members[i].id);
+    const struct endpoint_view *leader = cluster_view_leader(observed->view);
 
-    return seen->health.is_healthy[i] && endpoint != NULL && leader != NULL &&
+    return observed->health.is_healthy[i] && endpoint != NULL && leader != NULL &&
            endpoint->raft_applied_index + CAUGHT_UP_ENTRIES >= leader->raft_index;
 }
 
 /* One member at a time: the previous one must have recovered before the next is paused. */
 static struct admin_decision wait_for_all(const struct defrag_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
     struct admin_decision waits = {0};
 
     for (size_t i = 0; i < list->count; i++) {
         struct member_id id = list->members[i].id;
-        if (is_in_sync(facts->seen, i))
+        if (is_in_sync(facts->observed, i))
             continue;
         if (is_unconfirmed(facts, id))
             return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_OPEN, id);
@@ -45,7 +45,7 @@ static struct admin_decision wait_for_all(const struct defrag_facts *facts)
 
 uint64_t defrag_compacts_to(const struct defrag_facts *facts)
 {
-    const struct endpoint_view *leader = cluster_view_leader(facts->seen->view);
+    const struct endpoint_view *leader = cluster_view_leader(facts->observed->view);
 
     return facts->drops_history && leader != NULL && leader->revision > facts->keep ? leader->revision - facts->keep
                                                                                     : 0;
@@ -63,15 +63,15 @@ static struct admin_decision settle_history(const struct defrag_facts *facts)
 /* An unconfirmed member comes first, and the leader last. */
 static const struct member *choose_next(const struct defrag_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
-    const struct member *next = member_list_find(list, facts->progress->open);
+    const struct member_list *list = &facts->observed->view->list;
+    const struct member *next = member_list_find(list, facts->progress->unconfirmed);
 
     for (size_t i = 0; next == NULL && i < list->count; i++)
         if (!is_done(facts->progress, list->members[i].id) &&
-            !member_id_equals(list->members[i].id, facts->seen->leader))
+            !member_id_equals(list->members[i].id, facts->observed->leader))
             next = &list->members[i];
-    if (next == NULL && !is_done(facts->progress, facts->seen->leader))
-        next = member_list_find(list, facts->seen->leader);
+    if (next == NULL && !is_done(facts->progress, facts->observed->leader))
+        next = member_list_find(list, facts->observed->leader);
     return next;
 }
 
@@ -95,9 +95,9 @@ int64_t defrag_needs_bytes(const struct endpoint_view *endpoint)
 
 enum tri defrag_has_space(const struct defrag_facts *facts, size_t index)
 {
-    const struct cluster_facts *seen = facts->seen;
+    const struct cluster_facts *observed = facts->observed;
     const struct endpoint_view *endpoint =
-        cluster_view_find_endpoint(seen->view, seen->cluster, seen->view->list.members[index].id);
+        cluster_view_find_endpoint(observed->view, observed->cluster, observed->view->list.members[index].id);
 
     if (endpoint == NULL || defrag_needs_bytes(endpoint) == 0 || facts->free_bytes == NULL ||
         facts->free_bytes[index] < 0)
@@ -110,11 +110,11 @@ enum tri defrag_has_space(const struct defrag_facts *facts, size_t index)
 /* All remaining members are checked before each step, so that a run that cannot finish pauses none of them. */
 static struct admin_decision check_space(const struct defrag_facts *facts)
 {
-    const struct cluster_view *view = facts->seen->view;
+    const struct cluster_view *view = facts->observed->view;
 
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
-        const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, facts->seen->cluster, member->id);
+        const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, facts->observed->cluster, member->id);
 
         if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) ||
             defrag_has_space(facts, i) != TRI_NO)
@@ -129,25 +129,25 @@ static struct admin_decision check_space(const struct defrag_facts *facts)
 
 static struct admin_decision judge(const struct defrag_facts *facts, const struct member *member)
 {
-    const struct cluster_facts *seen = facts->seen;
-    const struct endpoint_view *endpoint = cluster_view_find_endpoint(seen->view, seen->cluster, member->id);
+    const struct cluster_facts *observed = facts->observed;
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(observed->view, observed->cluster, member->id);
 
     if (member->is_learner)
         return admin_decided_for(ADMIN_SKIP, REASON_SHRINK_LEARNER, member->id);
-    if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint) && !facts->progress->is_counted)
+    if (endpoint != NULL && has_little_to_reclaim(observed->view, endpoint) && !facts->progress->is_counted)
         return admin_decided(ADMIN_RECOUNT, REASON_SHRINK_RECOUNT);
-    if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint))
+    if (endpoint != NULL && has_little_to_reclaim(observed->view, endpoint))
         return admin_decided_for(
             ADMIN_SKIP, is_unconfirmed(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN, member->id);
     if (is_unconfirmed(facts, member->id) && facts->progress->tries >= DEFRAG_TRIES_MAX)
         return admin_decided_for(ADMIN_REFUSE, REASON_SHRINK_FAILED, member->id);
-    switch (quorum_judge_removal(seen->view, &seen->health, member->id)) {
+    switch (quorum_judge_removal(observed->view, &observed->health, member->id)) {
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
             return admin_decided(ADMIN_LOCK, REASON_SHRINK_LOCK);
         /* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
-        if (member_id_equals(seen->leader, member->id))
-            return admin_replace_leader(seen, REASON_SHRINK_LEADER_LAST);
+        if (member_id_equals(observed->leader, member->id))
+            return admin_replace_leader(observed, REASON_SHRINK_LEADER_LAST);
         return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
     case QUORUM_LAST_VOTER:
         return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
@@ -161,13 +161,13 @@ static struct admin_decision judge(const struct defrag_facts *facts, const struc
 
 struct admin_decision defrag_decide(const struct defrag_facts *facts)
 {
-    const struct cluster_view *view = facts->seen->view;
+    const struct cluster_view *view = facts->observed->view;
     struct admin_decision decision = admin_objection(view);
     const struct member *next;
 
     /* If it is the only voter, there is no quorum until it is done. */
-    if (decision.action == ADMIN_WAIT && member_id_is_known(facts->progress->open))
-        return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
+    if (decision.action == ADMIN_WAIT && member_id_is_known(facts->progress->unconfirmed))
+        return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_OPEN, facts->progress->unconfirmed);
     if (decision.action != ADMIN_UNKNOWN)
         return decision;
     if (admin_has_alarm(view, ALARM_CORRUPT))

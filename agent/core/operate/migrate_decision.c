@@ -22,7 +22,7 @@ bool migrate_is_source(const struct migrate_facts *facts, struct member_id id)
 
 struct migrate_counts migrate_count(const struct migrate_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
     struct migrate_counts counts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
@@ -37,34 +37,35 @@ struct migrate_counts migrate_count(const struct migrate_facts *facts)
 }
 
 /* --- scaling up the target ---------------------------------------------------------------------------------------- */
-/* Every pod of the target must be known by its ID, including any beyond `whole`. An unknown one would be taken for a
- * member of the source. */
+/* Every pod of the target must be known by its ID, including any beyond `full_size`. An unknown one would be taken for
+ * a member of the source. */
 static size_t target_size(const struct migrate_facts *facts)
 {
-    return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
+    return (size_t)(facts->target.replicas > facts->target.full_size ? facts->target.replicas
+                                                                     : facts->target.full_size);
 }
 
 static struct migrate_decision scale_up_target(const struct migrate_facts *facts, const struct migrate_counts *counts)
 {
     size_t joined = counts->target_voters + counts->target_learners;
 
-    if (facts->source.replicas < facts->source.whole && (size_t)facts->source.replicas < counts->source)
-        return scale(MIGRATE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+    if (facts->source.replicas < facts->source.full_size && (size_t)facts->source.replicas < counts->source)
+        return scale(MIGRATE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.full_size);
     if (!facts->target.has_agent && joined < target_size(facts))
         return decided(MIGRATE_REFUSE, REASON_MOVE_NO_WAY_BACK);
     if (joined == 0 && facts->target.replicas == 0 && !facts->is_prepared)
         return decided(MIGRATE_PREPARE, REASON_MOVE_PREPARE);
-    if (facts->target.replicas < facts->target.whole)
-        return scale(MIGRATE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.whole);
+    if (facts->target.replicas < facts->target.full_size)
+        return scale(MIGRATE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.full_size);
     return decided(MIGRATE_WAIT, REASON_MOVE_JOINING);
 }
 
 static bool target_is_healthy(const struct migrate_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (!migrate_is_source(facts, list->members[i].id) && !facts->seen->health.is_healthy[i])
+        if (!migrate_is_source(facts, list->members[i].id) && !facts->observed->health.is_healthy[i])
             return false;
     return true;
 }
@@ -72,13 +73,13 @@ static bool target_is_healthy(const struct migrate_facts *facts)
 /* --- scaling down the source -------------------------------------------------------------------------------------- */
 static struct migrate_decision transfer_leader(const struct migrate_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
     struct migrate_decision decision = decided(MIGRATE_WAIT, REASON_HANDOVER_NOBODY_FIT);
 
     for (size_t i = 0; i < list->count && decision.step == MIGRATE_WAIT; i++) {
         struct admin_decision transfer = {0};
         if (!migrate_is_source(facts, list->members[i].id))
-            transfer = transfer_leader_decide(facts->seen, list->members[i].id);
+            transfer = transfer_leader_decide(facts->observed, list->members[i].id);
         if (transfer.action == ADMIN_MOVE_LEADER)
             decision = decided(MIGRATE_TRANSFER_LEADER, REASON_MOVE_LEADER);
         else if (transfer.reason == REASON_HANDOVER_TOO_OLD)
@@ -131,7 +132,7 @@ static struct migrate_decision remove_member(const struct member *member)
 /* Removes a member of the source whose pod was deleted without removing it. */
 static struct migrate_decision remove_dead_or_wait(const struct migrate_facts *facts, enum reason reason)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
 
     for (size_t i = list->count; i-- > 0;)
         if (migrate_is_source(facts, list->members[i].id) && is_dead(facts, &list->members[i]))
@@ -142,11 +143,11 @@ static struct migrate_decision remove_dead_or_wait(const struct migrate_facts *f
 /* True if a quorum remains when the source is scaled to `replicas`. */
 static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
     size_t healthy = 0, of_source = 0, stopping = (size_t)facts->source.replicas - replicas;
 
     for (size_t i = 0; i < list->count; i++)
-        if (!list->members[i].is_learner && facts->seen->health.is_healthy[i]) {
+        if (!list->members[i].is_learner && facts->observed->health.is_healthy[i]) {
             healthy++;
             of_source += migrate_is_source(facts, list->members[i].id) ? 1 : 0;
         }
@@ -158,10 +159,10 @@ static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
  * quorum. */
 static const struct member *one_of_two(const struct migrate_facts *facts)
 {
-    const struct member_list *list = &facts->seen->view->list;
+    const struct member_list *list = &facts->observed->view->list;
 
     for (size_t i = 0; i < list->count && member_list_voter_count(list) == 2; i++)
-        if (migrate_is_source(facts, list->members[i].id) && facts->seen->health.is_healthy[i])
+        if (migrate_is_source(facts, list->members[i].id) && facts->observed->health.is_healthy[i])
             return &list->members[i];
     return NULL;
 }
@@ -172,7 +173,7 @@ static struct migrate_decision scale_down_source(const struct migrate_facts *fac
 {
     const struct member *before_its_pod;
 
-    if (counts->source > (size_t)facts->source.whole)
+    if (counts->source > (size_t)facts->source.full_size)
         return decided(MIGRATE_REFUSE, REASON_MOVE_STRANGERS);
     if ((size_t)facts->source.replicas < counts->source)
         return remove_dead_or_wait(facts, REASON_MOVE_LEAVING);
@@ -185,13 +186,13 @@ static struct migrate_decision scale_down_source(const struct migrate_facts *fac
 /* Returns what prevents any step; MIGRATE_UNKNOWN if nothing does. */
 static struct migrate_decision objection(const struct migrate_facts *facts)
 {
-    struct admin_decision common = admin_objection(facts->seen->view);
+    struct admin_decision common = admin_objection(facts->observed->view);
 
-    if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 ||
-        facts->target.whole <= 0)
+    if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.full_size <= 0 ||
+        facts->target.full_size <= 0)
         return decided(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER);
-    if (common.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
-        return scale(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+    if (common.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.full_size)
+        return scale(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.full_size);
     /* Logins also fail while members restart. Before the first step, preflight reports the failure. */
     if (common.reason == REASON_ACCESS_LOGIN)
         return decided(MIGRATE_WAIT, common.reason);
@@ -208,7 +209,7 @@ static struct migrate_decision objection(const struct migrate_facts *facts)
 static bool has_begun(const struct migrate_facts *facts)
 {
     return facts->is_prepared || facts->we_are_source || facts->target.replicas > 0 ||
-           facts->source.replicas < facts->source.whole;
+           facts->source.replicas < facts->source.full_size;
 }
 
 struct migrate_decision migrate_decide(const struct migrate_facts *facts)
@@ -226,13 +227,13 @@ struct migrate_decision migrate_decide(const struct migrate_facts *facts)
     /* An unrecorded member of ours would be counted as the target's. */
     if (facts->we_are_source && counts.target_voters + counts.target_learners > target_size(facts))
         return decided(MIGRATE_WAIT, REASON_MOVE_NO_RECORD);
-    if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.whole)
+    if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.full_size)
         return scale_up_target(facts, &counts);
     if (counts.target_learners > 0)
         return decided(MIGRATE_WAIT, REASON_MOVE_JOINING);
     if (!target_is_healthy(facts))
         return decided(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY);
-    leader = member_list_find(&facts->seen->view->list, facts->seen->leader);
+    leader = member_list_find(&facts->observed->view->list, facts->observed->leader);
     if (leader != NULL && migrate_is_source(facts, leader->id))
         return transfer_leader(facts);
     if (counts.source > 0 && !facts->clients_have_moved)

@@ -274,7 +274,7 @@ static bool we_are_a_member(const struct preflight_facts *facts) { return member
 
 static bool is_bitnami(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].how.is_bitnami;
+    return facts->members[member].settings.is_bitnami;
 }
 
 static bool has_unknown_manager(const struct preflight_facts *facts, size_t member)
@@ -319,34 +319,35 @@ static const struct preflight_row rows[] = {
      "downgrade cancel"},
     {SEVERITY_STOP, "alarm-no-space", WHEN(.holds = is_full),
      "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)", "{alarms}",
-     "Compact (this discards the key history), defragment, and disarm the alarm:\n{make-room}"},
+     "Compact (this discards the key history), defragment, and disarm the alarm:\n{defrag-commands}"},
     {SEVERITY_STOP, "alarm-corrupt", WHEN(.holds = is_corrupt),
      "a CORRUPT alarm is active: a new member might receive corrupt data", "{alarms}",
      "Find the member whose hash differs, and replace it first:\netcdctl endpoint hashkv --cluster --write-out=table"},
     {SEVERITY_STOP, "voter-away", WHEN(.holds = add_needs_all_voters, .any_member = is_unresponsive_voter),
-     "etcd refuses to add a member while a voter is unavailable", "No response from {whom}",
+     "etcd refuses to add a member while a voter is unavailable", "No response from {members}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
     {SEVERITY_STOP, "learner-never-started", WHEN(.any_member = is_unstarted_learner),
-     "a learner that never started blocks new members: etcd allows one learner at a time", "{whom}",
+     "a learner that never started blocks new members: etcd allows one learner at a time", "{members}",
      "Start that learner, or remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
     {SEVERITY_STOP, "init-waits", WHEN(.custom = init_would_not_join), "", "{disk}", ""},
     {SEVERITY_WARN, "would-replace", WHEN(.custom = init_would_remove),
-     "this pod would remove an existing member and join as its replacement", "{whom}",
+     "this pod would remove an existing member and join as its replacement", "{members}",
      "If that is not intended, give this pod its own peer URL and set record"},
     {SEVERITY_WARN, "voter-spared", WHEN(.holds = add_is_accepted_anyway, .any_member = is_unresponsive_voter),
-     "a voter is unavailable, so the cluster tolerates fewer failures during the migration", "No response from {whom}",
+     "a voter is unavailable, so the cluster tolerates fewer failures during the migration",
+     "No response from {members}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
     {SEVERITY_WARN, "learner-before-us", WHEN(.any_member = is_started_learner),
-     "new members must wait until an existing learner is promoted", "{whom}. etcd allows one learner at a time",
+     "new members must wait until an existing learner is promoted", "{members}. etcd allows one learner at a time",
      "No action is needed if it catches up. To see its progress:\netcdctl endpoint status --cluster --write-out=table"},
     {SEVERITY_WARN, "client-url-unreachable", WHEN(.any_member = is_closed_to_clients),
      "no learner can be promoted while one of these members is the leader",
-     "{whom}. Promotion uses the leader's client URL, and only their peer URLs are reachable from here",
+     "{members}. Promotion uses the leader's client URL, and only their peer URLs are reachable from here",
      "Allow connections from here to their client URLs: {client-urls}"},
     {SEVERITY_WARN, "version-early", WHEN(.holds = versions_are_compatible, .any_member = needs_newer_patch),
-     "etcd's upgrade guide requires newer patch releases before this minor version joins", "{whom}",
+     "etcd's upgrade guide requires newer patch releases before this minor version joins", "{members}",
      "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
     {SEVERITY_WARN, "version-one-way", WHEN(.holds = is_one_newer),
      "the migration cannot be rolled back after the last member with the older etcd has left",
@@ -361,12 +362,12 @@ static const struct preflight_row rows[] = {
      "Upgrade to a newer patch release of the same minor version before the migration"},
     {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami),
      "the source's Helm chart removes members that it does not manage",
-     "{whom}: started by the bitnami chart's scripts",
+     "{members}: started by the bitnami chart's scripts",
      "Add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:\n--set "
      "preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
     {SEVERITY_NOTE, "other-changers", WHEN(.any_member = has_unknown_manager),
      "not checked: whether other automation on the source adds or removes members",
-     "No etcd-usher agent responds for {whom}",
+     "No etcd-usher agent responds for {members}",
      "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get "
      "jobs,cronjobs"},
     {SEVERITY_NOTE, "endpoint-vacant", WHEN(.holds = an_endpoint_is_vacant),
@@ -376,7 +377,7 @@ static const struct preflight_row rows[] = {
     {SEVERITY_NOTE, "version-not-told", WHEN(.holds = version_is_not_given),
      "not checked: whether this pod's etcd version is compatible with the cluster", "The members run {their-versions}",
      "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
-    {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), "two members will have the same name", "{whom}",
+    {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), "two members will have the same name", "{members}",
      "In commands, identify them by member ID or host"},
     {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), "this pod is already a member", "{ours}",
      "Nothing"},

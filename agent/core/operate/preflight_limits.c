@@ -37,7 +37,7 @@ static bool quota_is_below_database(const struct preflight_facts *facts, struct 
 
 static bool has_more_quota(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].how.quota_bytes > preflight_quota(facts);
+    return facts->members[member].settings.quota_bytes > preflight_quota(facts);
 }
 
 static bool quota_is_below_theirs(const struct preflight_facts *facts, struct finding *finding)
@@ -53,7 +53,7 @@ static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
     const struct cluster_view *view = facts->join->view;
     const struct endpoint_view *endpoint =
         cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id);
-    int64_t quota_bytes = facts->members[member].how.quota_bytes;
+    int64_t quota_bytes = facts->members[member].settings.quota_bytes;
 
     return endpoint != NULL && quota_bytes > 0 && endpoint->db_size_bytes / PERCENT_FULL >= quota_bytes / 100;
 }
@@ -69,7 +69,7 @@ int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_fr
         if (facts->members[i].round_trip_ms > longest_ms)
             longest_ms = facts->members[i].round_trip_ms;
     for (size_t i = 0; list != NULL && i < list->count; i++) {
-        const struct member_round_trips *ways = &facts->members[i].how.ways;
+        const struct member_round_trips *ways = &facts->members[i].settings.ways;
         for (size_t k = 0; k < ways->count; k++) {
             const struct member *to = member_list_find(list, ways->of[k].to);
             /* Metrics may remain for a removed member, so only listed members count. */
@@ -111,7 +111,7 @@ struct preflight_timing preflight_timing(const struct preflight_facts *facts)
     };
 
     for (size_t i = 0; list != NULL && i < list->count; i++)
-        take_shorter(&facts->members[i].how.flags, &shortest);
+        take_shorter(&facts->members[i].settings.flags, &shortest);
     return shortest;
 }
 
@@ -133,7 +133,8 @@ static bool round_trip_exceeds_election(const struct preflight_facts *facts)
 
 static bool times_out_too_soon(const struct preflight_facts *facts, size_t member)
 {
-    return longest_round_trip(facts) >= etcd_flags_number(&facts->members[member].how.flags, FLAG_ELECTION, INT64_MAX);
+    return longest_round_trip(facts) >=
+           etcd_flags_number(&facts->members[member].settings.flags, FLAG_ELECTION, INT64_MAX);
 }
 
 static bool election_cannot_finish(const struct preflight_facts *facts, struct finding *finding)
@@ -182,7 +183,7 @@ static bool timing_is_long(const struct preflight_facts *facts)
  * have their own row. */
 static bool may_have_short_timeouts(const struct preflight_facts *facts, size_t member)
 {
-    const struct etcd_flags *flags = &facts->members[member].how.flags;
+    const struct etcd_flags *flags = &facts->members[member].settings.flags;
 
     return (etcd_flags_value(flags, FLAG_HEARTBEAT)[0] == '\0' || etcd_flags_value(flags, FLAG_ELECTION)[0] == '\0') &&
            preflight_timing_for(longest_round_trip(facts)).election_ms > preflight_timing_for(0).election_ms &&
@@ -208,7 +209,7 @@ static bool has_clock_offset(const struct preflight_facts *facts, size_t member)
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag)
 {
     bool is_timing = flag == FLAG_HEARTBEAT || flag == FLAG_ELECTION;
-    return etcd_flags_differ(&facts->flags, &facts->members[member].how.flags, flag) &&
+    return etcd_flags_differ(&facts->flags, &facts->members[member].settings.flags, flag) &&
            !(is_timing && preflight_timing_is_short(facts));
 }
 
@@ -223,7 +224,7 @@ static bool has_other_flags(const struct preflight_facts *facts, size_t member)
 static bool hides_its_flags(const struct preflight_facts *facts, size_t member)
 {
     for (int flag = 0; flag < FLAGS_SHARED; flag++)
-        if (etcd_flags_value(&facts->members[member].how.flags, (enum etcd_flag)flag)[0] == '\0')
+        if (etcd_flags_value(&facts->members[member].settings.flags, (enum etcd_flag)flag)[0] == '\0')
             return preflight_member_responds(facts, member);
     return false;
 }
@@ -236,7 +237,7 @@ static bool flags_are_not_given(const struct preflight_facts *facts)
 static const struct preflight_row rows[] = {
     {SEVERITY_STOP, "volume-too-small", WHEN(.holds = volume_is_too_small),
      "this pod's volume is too small for the cluster's database",
-     "The database needs {database}; {room} are free after reserving space for the WAL",
+     "The database needs {database}; {free-space} are free after reserving space for the WAL",
      "Give this pod a larger volume; in charts/etcd:\n--set persistence.size={volume}"},
     {SEVERITY_STOP, "quota-below-database", WHEN(.custom = quota_is_below_database),
      "the database exceeds this pod's quota: a NOSPACE alarm would stop all writes",
@@ -252,14 +253,14 @@ static const struct preflight_row rows[] = {
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
     {SEVERITY_WARN, "database-near-quota", WHEN(.any_member = is_nearly_full),
      "the database is close to its quota: etcd may reject writes during the migration", "{quotas}",
-     "Compact (this discards the key history) and defragment:\n{make-room}"},
+     "Compact (this discards the key history) and defragment:\n{defrag-commands}"},
     {SEVERITY_WARN, "timing-too-short", WHEN(.holds = timing_is_tight),
      "etcd's timeouts are too short for the round-trip time: expect needless elections",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
     {SEVERITY_WARN, "timing-unknown", WHEN(.any_member = may_have_short_timeouts),
      "not checked: some members' timeouts. The defaults are too short for this round-trip time",
-     "{round-trips}; the timeouts are not on the command line of {whom}",
+     "{round-trips}; the timeouts are not on the command line of {members}",
      "Confirm that their ETCD_ variables or their configuration file set at least:\n{better-timing}"},
     {SEVERITY_WARN, "clocks-differ", WHEN(.any_member = has_clock_offset),
      "the clocks differ, so leases, tokens and certificates may expire early or late", "{clocks}",
@@ -286,7 +287,7 @@ static const struct preflight_row rows[] = {
      "the heartbeat interval and election timeout suit the round-trip time",
      "{round-trips}; the election timeout is {timing}", "Nothing"},
     {SEVERITY_NOTE, "not-measured", WHEN(.any_member = is_not_measured),
-     "not checked: the round-trip time and clock offset of some members", "{whom}",
+     "not checked: the round-trip time and clock offset of some members", "{members}",
      "Allow connections from here to their client URLs: {client-urls}"},
 };
 const struct preflight_table preflight_limit_rows = {sizeof rows / sizeof rows[0], rows};

@@ -4,25 +4,25 @@
 bool remove_member_is_ours(const struct remove_member_facts *facts, size_t index)
 {
     const struct member *member = &facts->view->list.members[index];
-    return member_id_equals(member->id, facts->ours) || member_owner_is_our_set(&facts->book, member);
+    return member_id_equals(member->id, facts->ours) || member_owner_is_our_set(&facts->owners, member);
 }
 
 /* A member that joins our set starts as a learner, and its pod records it a moment later. */
 static bool may_be_ours(const struct remove_member_facts *facts, const struct member *member)
 {
-    return member->is_learner || !member_is_started(member) || member_owner_may_be_our_set(&facts->book, member);
+    return member->is_learner || !member_is_started(member) || member_owner_may_be_our_set(&facts->owners, member);
 }
 
 /* Run at the source by mistake, --other-side would remove the target. If our set bootstrapped the cluster, it has the
  * older members. And an agent beside the other members indicates that they are meant to stay. */
 static bool may_be_newer(const struct remove_member_facts *facts, size_t index)
 {
-    return facts->has_agent[index] || facts->book.record->claim.nonce[0] != '\0';
+    return facts->has_agent[index] || facts->owners.record->claim.nonce[0] != '\0';
 }
 
 enum reason remove_member_objection(const struct remove_member_facts *facts, size_t index)
 {
-    const struct set_record *record = facts->book.record;
+    const struct set_record *record = facts->owners.record;
 
     if (record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
         return REASON_RETIRE_NO_RECORD;
@@ -43,8 +43,8 @@ enum { ENOUGH_VOTERS = 3 }; /* tolerates one failure */
 
 /* The member list, split into the members to remove and those that remain. */
 struct parts {
-    bool goes[MEMBERS_MAX]; /* by index */
-    size_t going, going_voters;
+    bool is_removed[MEMBERS_MAX]; /* by index */
+    size_t removed, removed_voters;
     size_t voters, healthy, learners; /* of the remaining members */
 };
 
@@ -54,10 +54,10 @@ static struct parts partition(const struct cluster_facts *facts, const struct me
     struct parts parts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
-        parts.goes[i] = member_id_is_among(list->members[i].id, targets, target_count);
-        if (parts.goes[i]) {
-            parts.going++;
-            parts.going_voters += list->members[i].is_learner ? 0 : 1;
+        parts.is_removed[i] = member_id_is_among(list->members[i].id, targets, target_count);
+        if (parts.is_removed[i]) {
+            parts.removed++;
+            parts.removed_voters += list->members[i].is_learner ? 0 : 1;
         } else if (list->members[i].is_learner) {
             parts.learners++;
         } else {
@@ -70,14 +70,14 @@ static struct parts partition(const struct cluster_facts *facts, const struct me
 
 /* Removing more voters than remain usually means that the new members have not joined yet. One lost disk could then
  * destroy the cluster. */
-static bool are_enough(size_t staying, size_t going) { return staying >= ENOUGH_VOTERS || staying >= going; }
+static bool are_enough(size_t remaining, size_t removed) { return remaining >= ENOUGH_VOTERS || remaining >= removed; }
 
 /* Objects if too few voters would remain, even with all of them healthy. */
 static enum reason check_remaining(const struct parts *parts)
 {
-    if (are_enough(parts->voters, parts->going_voters))
+    if (are_enough(parts->voters, parts->removed_voters))
         return REASON_UNKNOWN;
-    if (are_enough(parts->voters + parts->learners, parts->going_voters))
+    if (are_enough(parts->voters + parts->learners, parts->removed_voters))
         return REASON_RETIRE_LEARNER_FIRST;
     return parts->voters == 0 ? REASON_RETIRE_NOBODY_STAYS : REASON_RETIRE_TOO_FEW_STAY;
 }
@@ -85,10 +85,11 @@ static enum reason check_remaining(const struct parts *parts)
 /* After --leader-preference, favours our own set, because the other members may be removed next. */
 static bool leads_better(const struct cluster_facts *facts, const struct member *a, const struct member *b)
 {
-    const struct member_owners book = cluster_member_owners(facts);
+    const struct member_owners owners = cluster_member_owners(facts);
     size_t rank_a = cluster_preference_rank(facts, a), rank_b = cluster_preference_rank(facts, b);
 
-    return rank_a != rank_b ? rank_a < rank_b : member_owner_is_our_set(&book, a) && !member_owner_is_our_set(&book, b);
+    return rank_a != rank_b ? rank_a < rank_b
+                            : member_owner_is_our_set(&owners, a) && !member_owner_is_our_set(&owners, b);
 }
 
 static struct admin_decision move_leader(const struct cluster_facts *facts, const struct parts *parts)
@@ -98,7 +99,7 @@ static struct admin_decision move_leader(const struct cluster_facts *facts, cons
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        if (parts->goes[i] || member->is_learner || !facts->health.is_healthy[i] ||
+        if (parts->is_removed[i] || member->is_learner || !facts->health.is_healthy[i] ||
             !cluster_is_caught_up(facts, member->id))
             continue;
         if (next == NULL || leads_better(facts, member, next))
@@ -113,18 +114,18 @@ static struct admin_decision move_leader(const struct cluster_facts *facts, cons
 static const struct member *choose(const struct cluster_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
-    const struct member *dead = NULL, *living = NULL;
+    const struct member *dead = NULL, *healthy = NULL;
 
     for (size_t i = 0; i < list->count; i++) {
-        const struct member **first = facts->health.is_healthy[i] ? &living : &dead;
-        if (!parts->goes[i])
+        const struct member **first = facts->health.is_healthy[i] ? &healthy : &dead;
+        if (!parts->is_removed[i])
             continue;
         if (list->members[i].is_learner)
             return &list->members[i];
         if (*first == NULL)
             *first = &list->members[i];
     }
-    return dead != NULL ? dead : living;
+    return dead != NULL ? dead : healthy;
 }
 
 struct admin_decision remove_member_decide(const struct cluster_facts *facts, const struct member_id *targets,
@@ -138,7 +139,7 @@ struct admin_decision remove_member_decide(const struct cluster_facts *facts, co
     if (objection.action != ADMIN_UNKNOWN)
         return objection;
     parts = partition(facts, targets, target_count);
-    if (parts.going == 0)
+    if (parts.removed == 0)
         return admin_decided(ADMIN_DONE, REASON_RETIRE_DONE);
     reason = check_remaining(&parts);
     if (reason != REASON_UNKNOWN && reason != REASON_RETIRE_LEARNER_FIRST)
@@ -152,7 +153,7 @@ struct admin_decision remove_member_decide(const struct cluster_facts *facts, co
         leader = member_list_find(&facts->view->list, facts->leader);
         if (leader == NULL)
             return admin_decided(ADMIN_WAIT, REASON_ORDER_NO_LEADER);
-        if (parts.goes[leader - facts->view->list.members])
+        if (parts.is_removed[leader - facts->view->list.members])
             return move_leader(facts, &parts);
     }
     if (quorum_judge_removal(facts->view, &facts->health, next->id) != QUORUM_ALLOWED)

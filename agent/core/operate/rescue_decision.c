@@ -67,12 +67,12 @@ static void take_list(const struct volume_report *volumes, size_t count, const s
 static void take_volume(const struct volume_report *volume, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
-    enum volume_status fate = volume->data.applied_index > 0 ? VOLUME_HERE
-                              : volume->is_empty             ? VOLUME_LOST
-                                                             : VOLUME_UNREAD;
+    enum volume_status status = volume->data.applied_index > 0 ? VOLUME_PRESENT
+                                : volume->is_empty             ? VOLUME_LOST
+                                                               : VOLUME_UNREAD;
 
-    if (out->fates[index] != VOLUME_HERE)
-        out->fates[index] = fate;
+    if (out->statuses[index] != VOLUME_PRESENT)
+        out->statuses[index] = status;
     if (volume->data.applied_index > out->applied[index]) { /* of two copies, use the newer */
         out->applied[index] = volume->data.applied_index;
         out->revisions[index] = volume->data.revision;
@@ -99,8 +99,8 @@ static void judge_member(const struct volume_report *volumes, size_t count, stru
     if (slot == NULL)
         return;
     memcpy(member->name, slot->name, sizeof member->name);
-    if (out->fates[index] == VOLUME_SILENT && slot->is_empty)
-        out->fates[index] = VOLUME_LOST;
+    if (out->statuses[index] == VOLUME_UNRESPONSIVE && slot->is_empty)
+        out->statuses[index] = VOLUME_LOST;
 }
 
 /* The cluster of a restore that did not finish was never recorded, and so never ready: its volumes are no source. */
@@ -129,10 +129,10 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
         judge_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
 }
 
-static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status fate)
+static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status status)
 {
     for (size_t i = 0; i < facts->list.count; i++)
-        if (facts->fates[i] == fate && !facts->is_given_up[i])
+        if (facts->statuses[i] == status && !facts->is_gone[i])
             return facts->list.members[i].id;
     return (struct member_id){0};
 }
@@ -157,20 +157,20 @@ static struct member_id find_highest(const struct rescue_facts *facts)
 /* A listed learner may have been promoted since its agent last read the list, so the quorum must exist either way. */
 static bool has_quorum_of_volumes(const struct rescue_facts *facts)
 {
-    size_t voters = member_list_voter_count(&facts->list), voters_here = 0, listed_here = 0;
+    size_t voters = member_list_voter_count(&facts->list), voters_present = 0, listed_present = 0;
 
     for (size_t i = 0; i < facts->listed_count; i++) {
-        bool is_here = facts->fates[i] == VOLUME_HERE && !facts->is_given_up[i];
-        listed_here += is_here ? 1 : 0;
-        voters_here += is_here && !facts->list.members[i].is_learner ? 1 : 0;
+        bool is_present = facts->statuses[i] == VOLUME_PRESENT && !facts->is_gone[i];
+        listed_present += is_present ? 1 : 0;
+        voters_present += is_present && !facts->list.members[i].is_learner ? 1 : 0;
     }
-    return voters > 0 && voters_here >= quorum_size(voters) && listed_here >= quorum_size(facts->listed_count);
+    return voters > 0 && voters_present >= quorum_size(voters) && listed_present >= quorum_size(facts->listed_count);
 }
 
 struct admin_decision rescue_decide(const struct rescue_facts *facts)
 {
-    struct member_id unread = find_by_status(facts, VOLUME_UNREAD), silent = find_by_status(facts, VOLUME_SILENT),
-                     newest = find_highest(facts);
+    struct member_id unread = find_by_status(facts, VOLUME_UNREAD),
+                     unresponsive = find_by_status(facts, VOLUME_UNRESPONSIVE), newest = find_highest(facts);
 
     if (facts->live == LIVE_REACHABLE || facts->has_quorum)
         return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED);
@@ -182,8 +182,8 @@ struct admin_decision rescue_decide(const struct rescue_facts *facts)
         return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED);
     if (member_id_is_known(unread))
         return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_UNREAD, unread);
-    if (member_id_is_known(silent))
-        return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, silent);
+    if (member_id_is_known(unresponsive))
+        return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, unresponsive);
     if (!member_id_is_known(newest))
         return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT);
     return admin_decided_for(ADMIN_READ, REASON_RESCUE_NEWEST, newest);

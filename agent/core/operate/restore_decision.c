@@ -17,9 +17,9 @@ static bool has_quorum(const struct restore_facts *facts) { return facts->live_r
 /* Restoring a cluster that serves is a rollback by its nature. During an outage the user expects the newest data. */
 static bool accepts_newer_data(const struct restore_facts *facts) { return has_quorum(facts) || facts->allows_older; }
 
-static bool is_given_up(const struct restore_facts *facts) { return facts->local->record->state != RECORD_CLUSTER; }
+static bool is_abandoned(const struct restore_facts *facts) { return facts->local->record->state != RECORD_CLUSTER; }
 
-static bool is_us(const struct restore_facts *facts, const char *slot)
+static bool is_local(const struct restore_facts *facts, const char *slot)
 {
     return strcmp(slot, facts->local->settings.slot_name) == 0;
 }
@@ -33,7 +33,7 @@ static bool is_gone(const struct restore_facts *facts, const char *slot)
 
 static bool answers(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
 
-static bool is_silent_and_gone(const struct restore_facts *facts, const char *slot)
+static bool is_unresponsive_and_gone(const struct restore_facts *facts, const char *slot)
 {
     return is_gone(facts, slot) && !answers(&facts->members.of[restore_members_find(&facts->members, slot)]);
 }
@@ -76,7 +76,7 @@ static struct restore_decision with_claim(const struct restore_facts *facts)
 
     if (facts->mode == RESTORE_BY_JOINING)
         return refuse(REASON_RESTORE_IN_PROGRESS);
-    if (record->state == RECORD_CLAIMED && !is_us(facts, record->claim.slot) && !is_gone(facts, record->claim.slot))
+    if (record->state == RECORD_CLAIMED && !is_local(facts, record->claim.slot) && !is_gone(facts, record->claim.slot))
         return step(STEP_ELSEWHERE, REASON_RESTORE_IN_PROGRESS, record->claim.slot);
     if (set_record_restore_phase(record) != RESTORE_PHASE_BOOTSTRAPPING || !facts->has_request_file ||
         is_same == TRI_NO || facts->is_again)
@@ -108,12 +108,13 @@ static bool is_ambiguous(const struct restore_facts *facts)
 static struct restore_decision with_earlier_request(const struct restore_facts *facts)
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
-    bool is_pending = phase == RESTORE_PHASE_STOPPING && !is_silent_and_gone(facts, facts->local->record->restore.slot);
+    bool is_pending =
+        phase == RESTORE_PHASE_STOPPING && !is_unresponsive_and_gone(facts, facts->local->record->restore.slot);
     bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) &&
                        !facts->is_again && !facts->members.is_replaced_elsewhere;
     enum tri is_same = is_same_restore(facts);
 
-    if (is_given_up(facts))
+    if (is_abandoned(facts))
         return with_claim(facts);
     if (!is_pending && (!is_restored || is_same == TRI_NO))
         return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
@@ -131,15 +132,15 @@ static bool is_lost(const struct restore_facts *facts, const struct member_facts
 {
     if (answers(member) || member->presence == PRESENCE_READY)
         return false;
-    return member->is_gone ||
-           (member->presence == PRESENCE_DOWN && (member->is_empty || accepts_newer_data(facts) || is_given_up(facts)));
+    return member->is_gone || (member->presence == PRESENCE_DOWN &&
+                               (member->is_empty || accepts_newer_data(facts) || is_abandoned(facts)));
 }
 
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    if (is_given_up(facts) || (!member->is_ours && facts->mode == RESTORE_BY_JOINING))
+    if (is_abandoned(facts) || (!member->is_ours && facts->mode == RESTORE_BY_JOINING))
         return false;
     return !answers(member) && !member->is_empty && !is_lost(facts, member);
 }
@@ -156,7 +157,7 @@ static bool has_old_agent(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return member->is_ours && member->presence == PRESENCE_NO_REQUESTS && !member->is_empty && !is_given_up(facts);
+    return member->is_ours && member->presence == PRESENCE_NO_REQUESTS && !member->is_empty && !is_abandoned(facts);
 }
 
 /* Its agent answers and does not say how new its data is: not yet, or because the database is damaged. */
@@ -171,7 +172,7 @@ static bool has_not_reported(const struct restore_facts *facts, size_t index)
 static bool may_hide_newer_data(const struct restore_facts *facts, size_t index)
 {
     return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older &&
-           !is_given_up(facts);
+           !is_abandoned(facts);
 }
 
 static bool may_overlook_a_volume(const struct restore_facts *facts)
@@ -229,21 +230,21 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
     if (rescue.reason == REASON_RESCUE_NOT_NEEDED &&
         set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
         return refuse(REASON_RESTORE_IN_PROGRESS); /* the volumes of a quorum are there: --cancel starts them again */
-    if (!is_given_up(facts) &&
+    if (!is_abandoned(facts) &&
         (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
         return refuse(rescue.reason);
     for (size_t i = 0; i < facts->members.list.count; i++) {
         const struct member_facts *member = &facts->members.of[i];
         const char *slot = facts->members.list.members[i].name;
         if (member->is_ours && member->applied_index > 0 &&
-            (member->applied_index > highest || (member->applied_index == highest && is_us(facts, slot)))) {
+            (member->applied_index > highest || (member->applied_index == highest && is_local(facts, slot)))) {
             highest = member->applied_index;
             newest = slot;
         }
     }
     if (newest == NULL)
         return refuse(REASON_RESCUE_NOTHING_LEFT);
-    return step(is_us(facts, newest) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST, newest);
+    return step(is_local(facts, newest) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST, newest);
 }
 
 const struct restore_source *restore_newer_source(const struct restore_facts *facts)
@@ -310,7 +311,7 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
                                                                                                   : decision;
 }
 
-static bool is_silent_elsewhere(const struct restore_facts *facts, size_t index)
+static bool is_unresponsive_elsewhere(const struct restore_facts *facts, size_t index)
 {
     return is_at_another_site(facts, index) && restore_member_is_unknown(facts, index);
 }
@@ -330,7 +331,7 @@ struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
     if (phase == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore)) {
         if (facts->members.is_replaced_elsewhere)
             return refuse(REASON_RESTORE_TOO_LATE);
-        if (find(facts, is_silent_elsewhere) != NULL)
+        if (find(facts, is_unresponsive_elsewhere) != NULL)
             return refuse(REASON_RESTORE_UNREACHABLE);
     }
     return step(STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL);
@@ -359,7 +360,7 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
         struct restore_member *member =
             facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
         if (member != NULL)
-            member->is_lost = is_lost(facts, &facts->members.of[i]) && !is_us(facts, member->slot);
+            member->is_lost = is_lost(facts, &facts->members.of[i]) && !is_local(facts, member->slot);
     }
     if (facts->mode == RESTORE_BY_JOINING)
         return;

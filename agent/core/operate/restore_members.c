@@ -118,8 +118,8 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
 
 /* The record's slots were emptied when the cluster was given up. The earlier request still lists them, and their agents
  * tell their IDs. */
-static void add_given_up(const struct set_record *record, const struct cluster_view *view,
-                         const struct agent_answers *answers, struct restore_members *out)
+static void add_abandoned(const struct set_record *record, const struct cluster_view *view,
+                          const struct agent_answers *answers, struct restore_members *out)
 {
     struct cluster_id cluster = restore_target_cluster(record);
 
@@ -212,7 +212,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
                                       (volume->bootstraps && !set_record_has_id(record, volume->member));
     }
     if (record->state != RECORD_CLUSTER) {
-        add_given_up(record, view, answers, out);
+        add_abandoned(record, view, answers, out);
         return;
     }
     add_our_slots(record, view, list, answers, out);

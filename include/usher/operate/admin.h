@@ -17,8 +17,8 @@ struct admin_command {
     const struct world *world;
     struct usher usher;         /* its view is from the last poll of all members */
     struct cluster_facts facts; /* from that poll: the input for leadership and removal decisions */
-    size_t whom_count;          /* the members that the arguments name; an ID need not be in the member list */
-    struct member_id whom[ADMIN_ARGUMENTS_MAX];
+    size_t target_count;        /* the members that the arguments name; an ID need not be in the member list */
+    struct member_id targets[ADMIN_ARGUMENTS_MAX];
     bool was_checked;            /* all targets were resolved, and the command's check passed */
     bool is_retry;               /* this step is a retry, and is not announced again */
     char refusal[PROBLEM_BYTES]; /* etcd's or libcurl's error for the last step; "" = it succeeded */
@@ -29,14 +29,14 @@ struct admin_command {
     struct admin_decision decision; /* the last one of admin_run() */
     void *state;                    /* the running command's private state */
     bool skips_unresponsive;        /* the next poll does not wait for members that did not respond to the last one */
-    size_t known_count;             /* client URLs from the last member list */
-    char known[ENDPOINTS_MAX][URL_BYTES];
+    size_t member_url_count;        /* client URLs from the last member list */
+    char member_urls[ENDPOINTS_MAX][URL_BYTES];
     /* Prints a progress line, which has no newline. */
-    void (*say)(void *self, const char *line);
+    void (*print)(void *self, const char *line);
     /* Prints to standard output after admin_redirect_progress(); NULL before. */
     void (*print_json)(void *self, const char *line);
     /* Asks the user to confirm, and returns true for yes. NULL without a terminal. */
-    bool (*ask)(void *self, const char *question);
+    bool (*confirm)(void *self, const char *question);
     void *callback_self; /* context of the callbacks */
 };
 
@@ -68,7 +68,7 @@ void admin_poll(struct admin_command *admin);
 /* Runs the command until it is done, is refused, or reaches --timeout (if that is 0: ADMIN_PROGRESS_TIMEOUT_MS without
  * progress). With --dry-run each step is printed and assumed to succeed, and nothing is changed. On failure err has the
  * message for the user. */
-enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *kind, struct usher_error *err);
+enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *ops, struct usher_error *err);
 
 enum { ADMIN_PROGRESS_TIMEOUT_MS = 60 * 1000 };
 
@@ -89,7 +89,7 @@ struct admin_decision admin_await(struct admin_command *admin,
  * FAILED for anything else or after an interrupt. */
 enum usher_exit admin_explain(const struct admin_command *admin, const struct admin_decision *decision,
                               struct usher_error *err);
-/* Resolves an argument to a member, and adds it to admin->whom. On failure err lists the candidates. */
+/* Resolves an argument to a member, and adds it to admin->targets. On failure err lists the candidates. */
 USHER_MUST_CHECK bool admin_resolve_member(struct admin_command *admin, const char *argument, struct usher_error *err);
 
 /* Finds which of the unresponsive members are dead; a missing response alone is no proof (docs/design.md, Dead

@@ -11,7 +11,7 @@
 enum { CALLERS_MAX = 32, FINDING_TEXT_BYTES = 4096, REPORT_BYTES = 256 * 1024 };
 
 struct preflight {
-    struct admin_command order; /* polls every member; its usher has the facts that `init` would see */
+    struct admin_command admin; /* polls every member; its usher has the facts that `init` would see */
     struct preflight_facts facts;
     struct reach_facts reach; /* for --reach */
     /* The response that our listener sends; the one that was received instead. */
@@ -21,7 +21,7 @@ struct preflight {
     struct finding findings[FINDINGS_MAX];
 };
 
-/* `preflight` must be zeroed (use calloc). All other arguments are borrowed. The caller sets order.say. */
+/* `preflight` must be zeroed (use calloc). All other arguments are borrowed. The caller sets admin.print. */
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
                     const struct record_store *store_or_null);
 

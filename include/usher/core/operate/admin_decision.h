@@ -48,8 +48,8 @@ struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, 
 /* Resolves a command-line argument to a member. It may be a hex ID, a name, a client or peer URL, or the host of such a
  * URL: both sites of a migration may have an "etcd-0", but only one has "etcd-0.west.example". An ID or a URL takes
  * precedence over a name. Returns the number of matches, and writes *out_id if there is exactly one. */
-size_t admin_find_member(const struct member_list *list, const char *word, struct member_id *out_id);
-/* True if `word` is the member's name, one of its URLs, or the host of one. */
-bool admin_member_matches(const struct member *member, const char *word);
+size_t admin_find_member(const struct member_list *list, const char *argument, struct member_id *out_id);
+/* True if `argument` is the member's name, one of its URLs, or the host of one. */
+bool admin_member_matches(const struct member *member, const char *argument);
 
 #endif

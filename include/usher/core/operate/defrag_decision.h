@@ -14,20 +14,20 @@ struct defrag_progress {
     bool is_counted;
     size_t done_count;
     struct member_id done[MEMBERS_MAX]; /* defragmented or skipped */
-    struct member_id open;              /* the member whose defragmentation was requested, but not confirmed */
-    unsigned tries;                     /* attempts for `open` */
+    struct member_id unconfirmed;       /* the member whose defragmentation was requested, but not confirmed */
+    unsigned tries;                     /* attempts for `unconfirmed` */
 };
 
 struct defrag_facts {
-    const struct cluster_facts *seen; /* only view, health, cluster, leader, record and preferences are used */
-    bool drops_history;               /* compact all revisions except the last `keep` */
+    const struct cluster_facts *observed; /* only view, health, cluster, leader, record and preferences are used */
+    bool drops_history;                   /* compact all revisions except the last `keep` */
     uint64_t keep;
     const struct defrag_progress *progress;
     const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */
-    bool holds_lock;           /* taken before `seen` was polled */
+    bool holds_lock;           /* taken before `observed` was polled */
 };
 
-/* Returns the next step. The caller must record LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT in the progress, and poll
+/* Returns the next step. The caller must record SKIP, COMPACT, RECOUNT and DEFRAGMENT in the progress, and poll
  * again. The target of a WAIT is the member that it waits for. */
 struct admin_decision defrag_decide(const struct defrag_facts *facts);
 

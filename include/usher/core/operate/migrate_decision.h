@@ -10,15 +10,15 @@
 
 /* The StatefulSet of one site; -1 = unknown. */
 struct migrate_site {
-    int64_t replicas; /* its current spec.replicas */
-    int64_t whole;    /* its full size: before the migration for the source, after it for the target */
-    bool has_agent;   /* its pods remove and add their members themselves */
+    int64_t replicas;  /* its current spec.replicas */
+    int64_t full_size; /* its full size: before the migration for the source, after it for the target */
+    bool has_agent;    /* its pods remove and add their members themselves */
 };
 
 struct migrate_facts {
-    const struct cluster_facts *seen; /* view (with every member queried), health and leader */
-    const struct set_record *record;  /* of the set in which this command runs; identifies its members */
-    bool we_are_source;               /* that set is the source, as in a rollback */
+    const struct cluster_facts *observed; /* view (with every member queried), health and leader */
+    const struct set_record *record;      /* of the set in which this command runs; identifies its members */
+    bool we_are_source;                   /* that set is the source, as in a rollback */
     struct migrate_site source, target;
     /* The source's pods that are ready, or that its StatefulSet wants and will recreate, as "NAME/ADDRESS,..."; NULL =
      * unknown. The member of such a pod is never removed as dead. */

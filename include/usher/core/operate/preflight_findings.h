@@ -42,7 +42,7 @@ struct preflight_member {
     enum port_result peer; /* what responds at its peer URLs, from here */
     int64_t round_trip_ms; /* rounded up; 0 = not measured */
     int64_t clock_skew_ms; /* as in struct port_answer */
-    struct member_settings how;
+    struct member_settings settings;
     bool has_agent; /* an etcd-usher agent manages it */
 };
 

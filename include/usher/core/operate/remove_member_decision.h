@@ -10,7 +10,7 @@
 
 struct remove_member_facts {
     const struct cluster_view *view; /* must have a member list */
-    struct member_owners book;       /* of this pod's own set; its record is never NULL */
+    struct member_owners owners;     /* of this pod's own set; its record is never NULL */
     struct member_id ours;           /* this pod's own member; 0 = not known */
     bool by_site;                    /* selected by --other-side, not named individually */
     /* By index in the view's list. */

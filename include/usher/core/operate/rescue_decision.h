@@ -30,9 +30,9 @@ struct volume_report {
 };
 
 enum volume_status {
-    VOLUME_SILENT = 0, /* no agent reports on it: it may return, with newer data */
-    VOLUME_UNREAD,     /* its agent reports no applied index: not yet, never (an older release), or it is damaged */
-    VOLUME_HERE,
+    VOLUME_UNRESPONSIVE = 0, /* no agent reports on it: it may return, with newer data */
+    VOLUME_UNREAD, /* its agent reports no applied index: not yet, never (an older release), or it is damaged */
+    VOLUME_PRESENT,
     VOLUME_LOST, /* it is empty, or the set record says that its slot came up with an empty one */
 };
 
@@ -44,9 +44,9 @@ struct rescue_facts {
     /* The member list of the newest volume, followed by all other members that the record or a volume names, marked as
      * learners. */
     struct member_list list;
-    size_t listed_count;                   /* how many entries come from the newest volume */
-    enum volume_status fates[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
-    bool is_given_up[MEMBERS_MAX];         /* an operator declared that its etcd will never serve again (--gone) */
+    size_t listed_count;                      /* how many entries come from the newest volume */
+    enum volume_status statuses[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
+    bool is_gone[MEMBERS_MAX];                /* an operator declared that its etcd will never serve again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
 };
@@ -56,7 +56,7 @@ bool volume_report_replaced(const struct volume_report *volume, struct cluster_i
 /* True if, besides, the restored cluster is recorded and has a quorum. */
 bool volume_report_succeeds(const struct volume_report *volume, struct cluster_id old);
 
-/* Fills all but `live` and `is_given_up`. Data of another cluster than the record's does not count. */
+/* Fills all but `live` and `is_gone`. Data of another cluster than the record's does not count. */
 void rescue_gather(const struct volume_report *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out);
 

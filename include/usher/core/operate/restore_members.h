@@ -5,12 +5,12 @@
 #include "usher/core/operate/rescue_decision.h"
 
 enum member_presence {
-    PRESENCE_SILENT = 0,  /* nothing answers: it may be running behind a network partition */
-    PRESENCE_DOWN,        /* silent, and Kubernetes has no such pod, or has not scheduled it */
-    PRESENCE_READY,       /* silent, although Kubernetes reports its pod as ready */
-    PRESENCE_NO_REQUESTS, /* its etcd answers without an agent, or its agent does not support restore requests */
-    PRESENCE_AGENT,       /* an agent answers that will follow a request */
-    PRESENCE_STOPPED,     /* that agent has already stopped its etcd for a pending request */
+    PRESENCE_UNRESPONSIVE = 0, /* nothing answers: it may be running behind a network partition */
+    PRESENCE_DOWN,             /* silent, and Kubernetes has no such pod, or has not scheduled it */
+    PRESENCE_READY,            /* silent, although Kubernetes reports its pod as ready */
+    PRESENCE_NO_REQUESTS,      /* its etcd answers without an agent, or its agent does not support restore requests */
+    PRESENCE_AGENT,            /* an agent answers that will follow a request */
+    PRESENCE_STOPPED,          /* that agent has already stopped its etcd for a pending request */
 };
 
 struct member_facts {
