@@ -1,7 +1,5 @@
 /* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members that have no running agent, one at a
  * time. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "usher/core/operate/remove_member_decision.h"
 #include "usher/join/observe.h"
