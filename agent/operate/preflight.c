@@ -95,7 +95,7 @@ static void listen_on_peer_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->admin.settings;
     const struct world *world = preflight->admin.world;
-    const struct reachability_facts *ways = &preflight->admin.usher.facts.ways;
+    const struct reachability_facts *ways = &preflight->admin.usher.facts.reachability;
     const char *url = settings->join.peer_urls.url[0];
     struct port_answer answer = {0};
     struct usher_error err = {0};
@@ -377,7 +377,7 @@ static void collect_facts(struct preflight *preflight)
     usher->facts.reachability = (struct reachability_facts){0};
     observe_reach(usher, deadline_in_ms(REQUEST_MS));
     if (usher->view.live == LIVE_REACHABLE)
-        usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
+        usher->facts.reachability.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
     probe_peers(preflight);
     query_members(preflight);
     find_agents(preflight);

@@ -158,19 +158,19 @@ static bool any_reach_is(const enum reach *results, size_t count, enum reach rea
 
 bool join_own_url_has_reach(const struct join_facts *facts, enum reach reach)
 {
-    return any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, reach);
+    return any_reach_is(facts->reachability.ours, facts->settings.peer_urls.count, reach);
 }
 
 bool join_member_url_has_reach(const struct join_facts *facts, size_t member, enum reach reach)
 {
-    return any_reach_is(facts->ways.members[member], facts->view->list.members[member].peer_urls.count, reach);
+    return any_reach_is(facts->reachability.members[member], facts->view->list.members[member].peer_urls.count, reach);
 }
 
 /* No peer could dial our URL. Only a missing name counts: nothing should listen there yet, and the peers may have a
  * route that we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && join_own_url_has_reach(facts, REACH_NO_NAME) &&
+    return facts->reachability.is_asked && join_own_url_has_reach(facts, REACH_NO_NAME) &&
            wait_for(facts, NULL, REASON_OWN_URL_UNKNOWN, JOIN_AGAIN_MS, out);
 }
 
@@ -188,7 +188,7 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
+    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++)
         if (join_member_url_has_reach(facts, i, REACH_NO_NAME))
             return wait_for(facts, &list->members[i], REASON_NAME_UNKNOWN, JOIN_AGAIN_MS, out);
     return false;
@@ -210,7 +210,7 @@ static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_de
 {
     const struct member_list *list = &facts->view->list;
 
-    for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
+    for (size_t i = 0; facts->reachability.is_asked && i < list->count; i++)
         if (join_member_is_elsewhere(facts, i))
             return wait_for(facts, &list->members[i], REASON_MEMBER_ELSEWHERE, JOIN_AGAIN_SOON_MS, out);
     return false;

@@ -57,7 +57,7 @@ static bool our_name_is_unknown(const struct preflight_facts *facts)
 
 static bool our_url_leads_to_another(const struct preflight_facts *facts)
 {
-    return facts->join->ways.holder.is_held && preflight_matching_members(facts, has_our_peer_url) == 0;
+    return facts->join->reachability.holder.is_held && preflight_matching_members(facts, has_our_peer_url) == 0;
 }
 
 static bool our_port_is_taken(const struct preflight_facts *facts) { return facts->own_port == OWN_PORT_TAKEN; }
@@ -65,7 +65,7 @@ static bool our_port_is_taken(const struct preflight_facts *facts) { return fact
 static bool our_url_leads_elsewhere(const struct preflight_facts *facts)
 {
     return facts->own_port >= OWN_PORT_ELSEWHERE && facts->caller_count == 0 && !our_name_is_unknown(facts) &&
-           !facts->join->ways.holder.is_held;
+           !facts->join->reachability.holder.is_held;
 }
 
 static bool no_peer_connected(const struct preflight_facts *facts, struct finding *finding)
