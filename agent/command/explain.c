@@ -10,7 +10,6 @@
 #include "usher/join/facts_json.h"
 #include "usher/join/message.h"
 #include "usher/util/text_file.h"
-#include "usher/util/text_parts.h"
 
 enum { FACTS_FILE_BYTES = 4 * 1024 * 1024 };
 

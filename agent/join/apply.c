@@ -155,8 +155,9 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
         log_failure(LOG_LEVEL_WARN, err, "the set record was not updated and will be retried");
     /* Last, so that a hanging API does not delay the writes. */
-    usher_event(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
-                as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
+    usher_event_text(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
+                     as_voter
+                         ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
                            "support learners"
 
                          : "this pod was added to the cluster as a learner");
@@ -270,9 +271,9 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
         return APPLY_FAILED;
     usher->counters.archives++;
     if (path[0] != '\0') {
-        char text[PATH_BYTES + 256];
-        snprintf(text, sizeof text, "archived the old data in %s", path);
-        usher_warn(usher, decision->reason, "StaleDataArchived", text);
+        struct message message;
+        message_set(&message, "archived the old data in %s", path);
+        usher_warn(usher, decision->reason, "StaleDataArchived", &message);
     }
     if (permit->kind != PERMIT_UNKNOWN && !names_slot && !apply_drop_permit(usher, permit, err))
         log_failure(LOG_LEVEL_WARN, err, "cannot remove the used permit (harmless: the data that it names is gone)");

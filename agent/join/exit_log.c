@@ -31,21 +31,23 @@ static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
     return is_line;
 }
 
-/* A launcher refusal has its own parts (text_parts.h). Flatten them, since it becomes part of another message. */
+/* A launcher refusal is a message in its one-line form. Flatten it, since it becomes part of another message. */
 static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
 {
     static const char launcher[] = "etcd-usher-exec: ";
-    const char *behind_time = strstr(text, " | "), *next, *seen;
+    const char *behind_time = strstr(text, " | ");
+    struct message message;
+    struct message_parts parts;
 
     text = behind_time != NULL && text[0] >= '0' && text[0] <= '9' ? behind_time + 3 : text;
     text += strncmp(text, launcher, sizeof launcher - 1) == 0 ? sizeof launcher - 1 : 0;
-    next = strstr(text, ". Next: ");
-    seen = strstr(text, ". Seen: ");
-    if (seen != NULL && (next == NULL || seen < next))
-        snprintf(out, EXIT_LOG_BYTES, "%.*s: %.*s", (int)(seen - text), text,
-                 next != NULL ? (int)(next - seen - 8) : 400, seen + 8);
+    message_parse_line(&message, text);
+    parts = message_parts(&message);
+    if (message.seen_bytes > 0)
+        snprintf(out, EXIT_LOG_BYTES, "%.*s: %.*s", (int)parts.headline.bytes, parts.headline.at, (int)parts.seen.bytes,
+                 parts.seen.at);
     else
-        snprintf(out, EXIT_LOG_BYTES, "%.*s", next != NULL ? (int)(next - text) : 700, text);
+        snprintf(out, EXIT_LOG_BYTES, "%.*s", (int)(strlen(message.text) - message.next_bytes), message.text);
 }
 
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])

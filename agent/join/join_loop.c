@@ -92,7 +92,7 @@ static void log_decision(struct usher *usher, const struct join_decision *decisi
     /* `init` exits after a refusal, and then only its log can tell `kubectl usher approve` the question. */
     log_message_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), &line);
     if (decision->action == JOIN_REFUSE)
-        usher_event(usher, true, "JoinRefused", usher->progress.message.text);
+        usher_event(usher, true, "JoinRefused", &usher->progress.message);
     if (decision->action == JOIN_START)
         warn_of_bootstrap_once(&usher->settings->join);
 }

@@ -23,15 +23,23 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
     usher->progress.observing_since_ms = usher->progress.last_wait_line_ms = -1;
 }
 
-void usher_event(const struct usher *usher, bool is_warning, const char *reason, const char *message)
+void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message)
 {
     usher->world->kube.record_event(usher->world->self, is_warning, reason, message);
 }
 
-void usher_warn(const struct usher *usher, enum reason reason, const char *event, const char *text)
+void usher_event_text(const struct usher *usher, bool is_warning, const char *reason, const char *headline)
 {
-    log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", text);
-    usher_event(usher, true, event, text);
+    struct message message;
+
+    message_set(&message, "%s", headline);
+    usher_event(usher, is_warning, reason, &message);
+}
+
+void usher_warn(const struct usher *usher, enum reason reason, const char *event, const struct message *message)
+{
+    log_message(LOG_LEVEL_WARN, reason_name(reason), message);
+    usher_event(usher, true, event, message);
 }
 
 void usher_watch_learner(struct usher *usher, struct member_id ours)

@@ -6,9 +6,9 @@
 
 #include "usher/util/foreign_text.h"
 #include "usher/util/log.h"
-#include "usher/util/text_parts.h"
 
-static json_t *event_object(const struct kube_events *events, const char *type, const char *reason, const char *message)
+static json_t *event_object(const struct kube_events *events, const char *type, const char *reason,
+                            const struct message *message)
 {
     const struct settings *settings = events->settings;
     char name[NAME_BYTES + 64], now[32], shown[EVENT_MESSAGE_BYTES];
@@ -19,7 +19,7 @@ static json_t *event_object(const struct kube_events *events, const char *type, 
     strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%SZ", &when);
     snprintf(name, sizeof name, "%.180s.%llx.%u", settings->pod_name, (unsigned long long)events->instance,
              events->count);
-    text_parts_fit(message, shown, sizeof shown);
+    message_copy_line(message, shown, sizeof shown);
     return json_pack(
         "{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s}, s:s, s:s, s:o, s:s, s:s, s:i, s:{s:s, s:s}}",
         "apiVersion", "v1", "kind", "Event", "metadata", "name", name, "namespace", events->client->namespace,
@@ -40,7 +40,7 @@ static bool may_send(struct kube_events *events, int64_t now_ms)
     return events->in_this_minute++ < EVENTS_A_MINUTE;
 }
 
-void kube_event(struct kube_events *events, const char *type, const char *reason, const char *message)
+void kube_event(struct kube_events *events, const char *type, const char *reason, const struct message *message)
 {
     int64_t now_ms = monotonic_ms();
     struct kube_reply reply = {0};

@@ -178,14 +178,13 @@ static void write_their_versions(struct writer *to)
 /* Reports each version once, however many members run it. */
 static void add_fault(struct writer *to, const char *version)
 {
-    const char *fault = known_bad_etcd(version), *remedy = fault != NULL ? strstr(fault, TEXT_NEXT) : NULL;
+    const struct known_bug *bug = known_bad_etcd(version);
     char begin[VERSION_BYTES + 8];
 
     snprintf(begin, sizeof begin, "etcd %s:", version);
-    if (fault != NULL && strstr(bounded_text_c(to->out), begin) == NULL)
-        (void)bounded_text_printf(to->out, "%s%s %.*s%s%s", to->count++ > 0 ? ". " : "", begin,
-                                  (int)(remedy != NULL ? (size_t)(remedy - fault) : strlen(fault)), fault,
-                                  remedy != NULL ? "; " : "", remedy != NULL ? remedy + strlen(TEXT_NEXT) : "");
+    if (bug != NULL && strstr(bounded_text_c(to->out), begin) == NULL)
+        (void)bounded_text_printf(to->out, "%s%s %s; %s", to->count++ > 0 ? ". " : "", begin, bug->description,
+                                  bug->remedy);
 }
 
 static void write_known_bad(struct writer *to)

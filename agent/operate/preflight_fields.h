@@ -4,7 +4,6 @@
 #define USHER_OPERATE_PREFLIGHT_FIELDS_H
 
 #include "usher/operate/preflight.h"
-#include "usher/util/text_parts.h"
 
 /* The context in which a placeholder is expanded. */
 struct writer {

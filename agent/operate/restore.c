@@ -90,7 +90,7 @@ static bool write_request(struct restore_run *run, struct usher_error *err)
     if (!is_written)
         return false;
     observe_prompt_agents(usher);
-    usher_event(usher, true, "RestoreRequested", "a restore was requested: all members stop");
+    usher_event_text(usher, true, "RestoreRequested", "a restore was requested: all members stop");
     return true;
 }
 

@@ -113,7 +113,8 @@ static void note_verified(struct restore_run *run)
             !set_record_note_verified(apply_record_edit(usher)))
             break;
         if (apply_record_swap(usher, deadline_never(), NULL)) {
-            usher_event(usher, false, "RestoreComplete", "the restored cluster has all its voters, and accepts writes");
+            usher_event_text(usher, false, "RestoreComplete",
+                             "the restored cluster has all its voters, and accepts writes");
             break;
         }
     }

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,14 +37,10 @@ void published_status_init(struct published_status *published)
     published->learner.learner_since_ms = -1;
 }
 
-void published_status_add_warning(struct published_status *published, const char *format, ...)
+void published_status_add_warning(struct published_status *published, const struct message *warning)
 {
-    if (published->warning_count >= PUBLISHED_WARNINGS_MAX)
-        return;
-    va_list values;
-    va_start(values, format);
-    (void)vsnprintf(published->warnings[published->warning_count++], PUBLISHED_TEXT_BYTES, format, values);
-    va_end(values);
+    if (published->warning_count < PUBLISHED_WARNINGS_MAX)
+        message_copy_line(warning, published->warnings[published->warning_count++], PUBLISHED_TEXT_BYTES);
 }
 
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
@@ -174,10 +169,12 @@ static void add_round(const struct published_status *round, struct published_sta
 /* Warns once per version, for the first member that runs it. */
 static void warn_of_version(struct published_status *out, size_t first)
 {
-    const char *version = out->members[first].version, *fault = known_bad_etcd(version);
+    const char *version = out->members[first].version;
+    const struct known_bug *bug = known_bad_etcd(version);
+    struct message warning;
     char names[512] = "";
 
-    if (fault == NULL)
+    if (bug == NULL)
         return;
     for (size_t i = 0; i < out->member_count; i++) {
         size_t used = strlen(names);
@@ -187,7 +184,9 @@ static void warn_of_version(struct published_status *out, size_t first)
             return;
         snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
     }
-    published_status_add_warning(out, "etcd %s (%s): %s", version, names, fault);
+    message_set(&warning, "etcd %s (%s): %s", version, names, bug->description);
+    message_next(&warning, "%s", bug->remedy);
+    published_status_add_warning(out, &warning);
 }
 
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published)

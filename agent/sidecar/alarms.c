@@ -197,7 +197,7 @@ static void run_quota(void *own, const struct iteration *iteration)
     message_seen(&memory->warning, "%.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB",
                  MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(memory->quota_bytes));
     if (!was_near)
-        usher_warn(usher, REASON_ROOM_NEAR_QUOTA, "DatabaseNearQuota", memory->warning.text);
+        usher_warn(usher, REASON_ROOM_NEAR_QUOTA, "DatabaseNearQuota", &memory->warning);
 }
 
 static void report_quota(const void *own, struct report *out)

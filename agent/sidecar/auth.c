@@ -31,7 +31,7 @@ static enum tri enable(const struct iteration *iteration, struct usher_error *pr
     is_enabled = check(usher);
     if (is_done && is_enabled == TRI_YES) {
         log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);
-        usher_event(usher, false, "AuthEnabled", "etcd's authentication was enabled");
+        usher_event_text(usher, false, "AuthEnabled", "etcd's authentication was enabled");
     }
     return is_enabled;
 }
@@ -58,7 +58,7 @@ static void warn(struct memory *memory, const struct usher *usher, const struct 
     message_next(&memory->warning, "%s",
                  usher->settings->enables_auth ? "correct that cause; the agent keeps retrying (docs/security.md)"
                                                : reason_remedy(REASON_AUTH_DISABLED));
-    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning.text);
+    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", &memory->warning);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)

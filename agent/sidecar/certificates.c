@@ -73,7 +73,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     memory->reported_s = memory->until_s;
     log_message(LOG_LEVEL_WARN, NULL, &memory->warning);
-    usher_event(iteration->usher, true, "CertificateEnds", memory->warning.text);
+    usher_event(iteration->usher, true, "CertificateEnds", &memory->warning);
 }
 
 static void report(const void *own, struct report *out)

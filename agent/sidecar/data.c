@@ -80,7 +80,7 @@ static void report_decision(struct memory *memory, const struct iteration *itera
         return;
     iteration_note(iteration, join_action_name(decision->action), decision->reason, &message);
     log_message(LOG_LEVEL_ERROR, reason_name(decision->reason), &message);
-    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", message.text);
+    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", &message);
 }
 
 static void apply_decision(struct memory *memory, const struct iteration *iteration,

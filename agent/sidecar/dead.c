@@ -92,7 +92,7 @@ static void report_removed(struct dead_removal *removal, const struct dead_kind 
     iteration->usher->counters.removals++;
     id_to_hex(id.value, hex);
     message_set(&message, "member %s (%.200s) was removed: %s", hex, name, kind->why);
-    usher_warn(iteration->usher, kind->remove, kind->event, message.text);
+    usher_warn(iteration->usher, kind->remove, kind->event, &message);
 }
 
 static void remove_dead(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration,
@@ -257,7 +257,7 @@ static struct dead_decision warn_suspect(struct ghost_memory *memory, const stru
                  "`etcd-usher remove-member %s`",
                  hex);
     log_message(LOG_LEVEL_WARN, NULL, &message);
-    usher_event(iteration->usher, true, "GhostUnproven", message.text);
+    usher_event(iteration->usher, true, "GhostUnproven", &message);
     memory->reported = target;
     return dead_forget(&memory->removal.watch);
 }

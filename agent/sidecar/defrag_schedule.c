@@ -102,7 +102,7 @@ static void warn_if_persistent(struct no_space_memory *memory, const struct iter
     if (memory->is_reported || now_ms - memory->since_ms < WARN_AFTER_MS)
         return;
     memory->is_reported = true;
-    usher_warn(iteration->usher, reason, "DatabaseFull", memory->warning.text);
+    usher_warn(iteration->usher, reason, "DatabaseFull", &memory->warning);
 }
 
 /* Each alarm names the member that raised it, which may have left since. */
@@ -131,7 +131,7 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
     message_set(&message, "%s", reason_sentence(REASON_ROOM_MADE));
     message_seen(&message, "the largest database is %.1f MB; the NOSPACE alarm was disarmed", MB(largest_bytes));
     log_message(LOG_LEVEL_INFO, reason_name(REASON_ROOM_MADE), &message);
-    usher_event(usher, false, "RoomMade", message.text);
+    usher_event(usher, false, "RoomMade", &message);
 }
 
 /* Returns true if any member's sidecar is taking a scheduled snapshot. */
@@ -215,7 +215,7 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
     }
     message_prepend(&err.message, "defragmentation failed: ");
     log_message(LOG_LEVEL_WARN, NULL, &err.message);
-    usher_event(iteration->usher, true, "ShrinkFailed", err.message.text);
+    usher_event(iteration->usher, true, "ShrinkFailed", &err.message);
 }
 
 static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)

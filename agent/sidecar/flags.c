@@ -48,7 +48,7 @@ static void warn_differences(const struct iteration *iteration, const char *diff
     message_next(&message, "use the same flags on all members: the smallest quota limits the whole cluster, and other "
                            "differences make its behaviour depend on the member that a client connects to");
     log_message(LOG_LEVEL_WARN, NULL, &message);
-    usher_event(iteration->usher, true, "FlagsDiffer", message.text);
+    usher_event(iteration->usher, true, "FlagsDiffer", &message);
 }
 
 /* Returns false if our etcd does not report its flags, so that nothing could be compared. */

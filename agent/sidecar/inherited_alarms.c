@@ -117,7 +117,7 @@ static void disarm_all(struct memory *memory, const struct iteration *iteration,
         message_set(&message, "%s", reason_sentence(REASON_ALARM_CLEARED));
         message_seen(&message, "%s, raised for member %s of the original cluster",
                      alarm_type_name(list->alarms[i].type), hex);
-        usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", message.text);
+        usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", &message);
     }
     iteration_again_in(iteration, CONFIRM_MS);
 }

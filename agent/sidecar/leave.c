@@ -53,7 +53,7 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
     usher->counters.removals++;
     message_set(&message, "member %s (%.200s) was removed: %s", hex, pod_name,
                 reason_sentence(REASON_LEAVE_DEAD_FIRST));
-    usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", message.text);
+    usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", &message);
 }
 
 /* A member that could leave without this removal waits for it only briefly. */
@@ -344,7 +344,7 @@ static void finish_gone(struct leaving *leaving, const struct iteration *iterati
     /* A member that others removed may rejoin. */
     finish(leaving, iteration, USHER_EXIT_DONE, REASON_LEFT, iteration->state.has_left);
     if (!leaving->left_event_was_sent)
-        usher_event(iteration->usher, false, "Left", "this member left the cluster; its data is marked as stale");
+        usher_event_text(iteration->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->left_event_was_sent = true;
 }
 
@@ -359,7 +359,7 @@ static void finish_stay(struct leaving *leaving, const struct iteration *iterati
         iteration_report(iteration, "stay", reason, &message);
     finish(leaving, iteration, stay_exit(facts, reason), reason, false);
     if (leaving->stayed_for != reason)
-        usher_event(iteration->usher, false, "Stayed", message.text);
+        usher_event(iteration->usher, false, "Stayed", &message);
     leaving->stayed_for = reason;
 }
 
@@ -379,7 +379,7 @@ static void report_wait(struct leaving *leaving, const struct iteration *iterati
         wait->again_at_ms = iteration_now_ms(iteration) + DESCRIBE_AGAIN_MS;
         if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
             wait->has_event = true;
-            usher_event(iteration->usher, true, "LeaveHeld", wait->message.text);
+            usher_event(iteration->usher, true, "LeaveHeld", &wait->message);
         }
     }
     iteration_report(iteration, "wait", wait->reason, &wait->message);
@@ -410,8 +410,8 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
         iteration_report(iteration, "move-leader", leaving->last.reason, NULL);
         report_step(leaving, iteration, reason_sentence(leaving->last.reason));
         if (leaving_transfer_leader(leaving, iteration, leaving->last.target, call_deadline(iteration)))
-            usher_event(iteration->usher, false, "LeaderMoved",
-                        "transferred the leadership before this member leaves the cluster");
+            usher_event_text(iteration->usher, false, "LeaderMoved",
+                             "transferred the leadership before this member leaves the cluster");
         break;
     case LEAVE_REMOVE:
         iteration_report(iteration, "remove", leaving->last.reason, NULL);

@@ -117,7 +117,7 @@ static void run_blocker(void *own, const struct iteration *iteration)
     message_next(&message, "start its pod, or remove it with `etcd-usher remove-member %s`", hex);
     log_message(LOG_LEVEL_WARN, NULL, &message);
     if (iteration_is_leader(iteration))
-        usher_event(usher, true, "LearnerBlocks", message.text);
+        usher_event(usher, true, "LearnerBlocks", &message);
 }
 
 const struct sidecar_task task_blocker = {run_blocker, NULL, sizeof(struct blocker_memory)};

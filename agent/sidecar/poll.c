@@ -25,15 +25,24 @@ static void read_record_once(struct sidecar *sidecar)
         sidecar->iteration.record_again_at_ms = sidecar->poll.seeds_again_at_ms;
 }
 
+static void log_known_bug(enum log_level level, const char *version, const struct known_bug *bug)
+{
+    struct message message;
+
+    if (bug == NULL)
+        return;
+    message_set(&message, "the local etcd is version %s: %s", version, bug->description);
+    message_next(&message, "%s", bug->remedy);
+    log_message(level, NULL, &message);
+}
+
 static void log_version(struct sidecar *sidecar, const char *version)
 {
     if (sidecar->poll.version_was_logged || version[0] == '\0')
         return;
     sidecar->poll.version_was_logged = true;
-    if (known_bad_etcd(version) != NULL)
-        log_warn("the local etcd is version %s: %s", version, known_bad_etcd(version));
-    if (known_caution_etcd(version) != NULL)
-        log_info("the local etcd is version %s: %s", version, known_caution_etcd(version));
+    log_known_bug(LOG_LEVEL_WARN, version, known_bad_etcd(version));
+    log_known_bug(LOG_LEVEL_INFO, version, known_caution_etcd(version));
 }
 
 /* An etcd that is cut off from its peers accepts the connection but never responds. Its port still counts as open. */
@@ -109,7 +118,7 @@ static void take_access(struct sidecar *sidecar)
     }
     message_set_reason(&message, seen);
     message_seen(&message, "%s", problem[0] != '\0' ? problem : "reported by another member");
-    usher_warn(usher, seen, "AccessRefused", message.text);
+    usher_warn(usher, seen, "AccessRefused", &message);
 }
 
 static bool answers_as_us(const struct sidecar *sidecar)

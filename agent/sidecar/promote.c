@@ -103,7 +103,7 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
     }
     message_next(&message, "%s",
                  strcmp(remedy, "nothing") != 0 ? remedy : "check the etcd logs of this pod and of the leader");
-    usher_warn(iteration->usher, last->reason, "LearnerStalled", message.text);
+    usher_warn(iteration->usher, last->reason, "LearnerStalled", &message);
 }
 
 /* Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
@@ -142,7 +142,7 @@ static void promote_now(const struct memory *memory, const struct iteration *ite
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "this learner was promoted to a voter");
-        usher_event(usher, false, "Promoted", "this learner was promoted to a voter");
+        usher_event_text(usher, false, "Promoted", "this learner was promoted to a voter");
         if (wait_until_it_votes(iteration))
             iteration_poll_local_next(iteration);
     } else {

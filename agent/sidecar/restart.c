@@ -181,7 +181,7 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
     log_action(LOG_LEVEL_WARN, "hold", decision->reason, &message);
     if (decision->reason == REASON_RESTART_QUORUM && hold->events < EVENTS_MAX) {
         hold->events++;
-        usher_event(iteration->usher, true, "RestartHeld", message.text);
+        usher_event(iteration->usher, true, "RestartHeld", &message);
     }
 }
 
@@ -296,7 +296,7 @@ static void report_released(const struct iteration *iteration, const struct rest
 
     if (is_deadline_over) {
         log_line(LOG_LEVEL_WARN, reason_name(hold->reported_reason), "%s", expired);
-        usher_event(iteration->usher, true, "RestartHoldExpired", expired);
+        usher_event_text(iteration->usher, true, "RestartHoldExpired", expired);
     } else {
         log_info("no longer delaying this restart to protect the quorum: etcd stops now");
     }

@@ -105,7 +105,7 @@ static void note_failure(struct memory *memory, const struct iteration *iteratio
     memory->again_at_ms = 0;
     log_message(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), &failure);
     if (is_new)
-        usher_event(iteration->usher, true, "SnapshotFailed", failure.text);
+        usher_event(iteration->usher, true, "SnapshotFailed", &failure);
 }
 
 static void note_success(struct memory *memory, const struct iteration *iteration, int64_t now_ms,

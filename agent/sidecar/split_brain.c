@@ -230,7 +230,7 @@ static void set_found(struct memory *memory, const struct iteration *iteration, 
         return;
     memory->event_at_ms = now_ms + EVENT_EVERY_MS;
     log_message(other->has_quorum ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, reason_name(reason), &memory->warning);
-    usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", memory->warning.text);
+    usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", &memory->warning);
 }
 
 static void clear_found(struct memory *memory)

@@ -33,7 +33,7 @@ static void report_urls(const struct iteration *iteration, bool is_warning, enum
     add_urls(&message, "registered: ", former);
     add_urls(&message, "; configured: ", &iteration->usher->settings->join.peer_urls);
     log_message(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, reason_name(reason), &message);
-    usher_event(iteration->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", message.text);
+    usher_event(iteration->usher, is_warning, is_warning ? "PeerUrlStale" : "PeerUrlCorrected", &message);
 }
 
 static void read_reach(const struct iteration *iteration, const struct url_list *former, struct url_facts *facts)

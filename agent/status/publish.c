@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "usher/core/sidecar/record_verdict.h"
-#include "usher/util/text_parts.h"
 
 static enum published_membership membership_of(const struct sidecar *sidecar)
 {
@@ -113,6 +112,14 @@ static void fill_other_learner(const struct usher *usher, struct published_statu
     snprintf(out->other_learner.text, sizeof out->other_learner.text, "%s", text);
 }
 
+static void add_reason_warning(struct published_status *out, enum reason reason)
+{
+    struct message warning;
+
+    message_set_reason(&warning, reason);
+    published_status_add_warning(out, &warning);
+}
+
 static void fill_schedule(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct snapshots_report *report = &sidecar->report.snapshots;
@@ -130,10 +137,9 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
     schedule->failed_at_ms = report->failed_at_ms;
     message_copy_line(report->failure, schedule->failure, sizeof schedule->failure);
     if (schedule->failure[0] != '\0')
-        published_status_add_warning(out, "%s", schedule->failure);
+        published_status_add_warning(out, report->failure);
     else if (schedule->is_late)
-        published_status_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE),
-                                     reason_remedy(REASON_SCHEDULE_LATE));
+        add_reason_warning(out, REASON_SCHEDULE_LATE);
 }
 
 /* False if `warning` is NULL or empty. */
@@ -141,7 +147,7 @@ static bool add_warning(struct published_status *out, const struct message *warn
 {
     if (warning == NULL || warning->text[0] == '\0')
         return false;
-    published_status_add_warning(out, "%s", warning->text);
+    published_status_add_warning(out, warning);
     return true;
 }
 
@@ -166,8 +172,12 @@ static void fill_restore(const struct sidecar *sidecar, struct published_status 
     out->restore.min_revision = record->restore.min_revision;
     out->restore.replaced_count = record->replaced_count;
     memcpy(out->restore.replaced, record->replaced, sizeof out->restore.replaced);
-    if (advice != NULL && advice[0] != '\0')
-        published_status_add_warning(out, "no quorum" TEXT_NEXT "%s", advice);
+    if (advice != NULL && advice[0] != '\0') {
+        struct message warning;
+        message_set(&warning, "no quorum");
+        message_next(&warning, "%s", advice);
+        published_status_add_warning(out, &warning);
+    }
 }
 
 static void fill_counters(const struct usher_counters *from, struct published_counters *out)
@@ -235,8 +245,7 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->auth_is_enabled = sidecar->report.auth_is_enabled;
     (void)add_warning(out, sidecar->report.auth_warning);
     if (sidecar->iteration.access != REASON_UNKNOWN)
-        published_status_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->iteration.access),
-                                     reason_remedy(sidecar->iteration.access));
+        add_reason_warning(out, sidecar->iteration.access);
     out->certificate_until_s = sidecar->report.certificate_until_s;
     (void)add_warning(out, sidecar->report.certificate_warning);
     fill_schedule(sidecar, out);
@@ -246,9 +255,11 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;
     if (sidecar->report.may_bootstrap_again)
-        published_status_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_BOOTSTRAP_AGAIN),
-                                     reason_remedy(REASON_MAY_BOOTSTRAP_AGAIN));
-    if (sidecar->iteration.state.other_cluster_is_recorded)
-        published_status_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
+        add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
+    if (sidecar->iteration.state.other_cluster_is_recorded) {
+        struct message warning;
+        message_set(&warning, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
+        published_status_add_warning(out, &warning);
+    }
     fill_counters(&usher->counters, &out->counters);
 }

@@ -121,14 +121,3 @@ void log_line(enum log_level level, const char *reason, const char *format, ...)
     va_end(values);
     log_message(level, reason, &message);
 }
-
-void log_with_fields(enum log_level level, const char *reason, json_t *fields, const char *format, ...)
-{
-    struct message message;
-    va_list values;
-
-    va_start(values, format);
-    message_vset(&message, format, values);
-    va_end(values);
-    log_message_with_fields(level, reason, fields, &message);
-}

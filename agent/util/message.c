@@ -1,5 +1,6 @@
 #include "usher/util/message.h"
 
+#include <ctype.h>
 #include <langinfo.h>
 #include <string.h>
 #include <strings.h>
@@ -67,6 +68,19 @@ static void store(struct message *message, const char *line, struct layout layou
 }
 
 /* --- Building --- */
+/* Turns the capital of each separator in a text to lower case. Otherwise a quoted separator would start a part for
+ * whoever reads the one-line form: a person, or message_parse_line() in another process. */
+static void escape_separators(char *text)
+{
+    static const char *const separators[] = {SEEN, NEXT, COMMAND};
+
+    for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {
+        size_t capital = strspn(separators[i], ". ");
+        for (char *at = text; (at = strstr(at, separators[i])) != NULL; at++)
+            at[capital] = (char)tolower((unsigned char)at[capital]);
+    }
+}
+
 static void insert(struct message *message, enum message_place place, const char *text)
 {
     struct layout layout = layout_of(message);
@@ -97,6 +111,7 @@ void message_vadd(struct message *message, enum message_place place, const char 
     char text[MESSAGE_BYTES];
 
     vsnprintf(text, sizeof text, format, values);
+    escape_separators(text);
     insert(message, place, text);
 }
 
@@ -105,7 +120,10 @@ void message_vset(struct message *message, const char *format, va_list values)
     char text[MESSAGE_BYTES];
 
     vsnprintf(text, sizeof text, format, values);
-    message_parse_line(message, text); /* until no caller passes separators in its text */
+    escape_separators(text);
+    message->text[0] = '\0';
+    message->seen_bytes = message->next_bytes = message->command_offset = 0;
+    insert(message, MESSAGE_AFTER_HEADLINE, text);
 }
 
 void message_set(struct message *message, const char *format, ...)
@@ -165,7 +183,7 @@ void message_next_command(struct message *message, const char *command)
 {
     insert(message, MESSAGE_AFTER_NEXT, COMMAND);
     message->command_offset = message->next_bytes;
-    insert(message, MESSAGE_AFTER_NEXT, command);
+    message_next(message, "%s", command);
 }
 
 /* --- The one-line form --- */

@@ -37,7 +37,7 @@ static bool find_older_volumes(void *self, const struct stateful_set_facts *set,
            kube_older_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
 }
 
-static void record_event(void *self, bool is_warning, const char *reason, const char *message)
+static void record_event(void *self, bool is_warning, const char *reason, const struct message *message)
 {
     struct real_world *real = self;
 

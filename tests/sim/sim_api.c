@@ -111,13 +111,13 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
     }
 }
 
-static void event(void *self, bool is_warning, const char *reason, const char *message)
+static void event(void *self, bool is_warning, const char *reason, const struct message *message)
 {
     const struct side *side = self;
 
     (void)is_warning;
-    sim_say("event of slot %d: %s: %.300s", side->slot, reason, message);
-    person_reads(side->slot, message);
+    sim_say("event of slot %d: %s: %.300s", side->slot, reason, message->text);
+    person_reads(side->slot, message->text);
 }
 
 static void set_api_interruptible(void *self, bool is_interruptible) { (void)self, (void)is_interruptible; }

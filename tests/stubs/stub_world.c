@@ -207,7 +207,7 @@ static bool find_older_volumes(void *self, const struct stateful_set_facts *set,
     return true;
 }
 
-static void record_event(void *self, bool is_warning, const char *reason, const char *message) {}
+static void record_event(void *self, bool is_warning, const char *reason, const struct message *message) {}
 
 static void set_interruptible(void *self, bool is_interruptible) {}
 

@@ -251,7 +251,7 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
         usher_error_set(err, "the test's API server does not say");
 }
 
-static void event(void *self, bool is_warning, const char *reason, const char *message)
+static void event(void *self, bool is_warning, const char *reason, const struct message *message)
 {
     struct fake_world *fake = self;
 
@@ -259,7 +259,7 @@ static void event(void *self, bool is_warning, const char *reason, const char *m
     fake->last_event_is_warning = is_warning;
     fake->events_before_verdict += fake->verdicts == 0 ? 1 : 0;
     snprintf(fake->last_event, sizeof fake->last_event, "%s", reason);
-    snprintf(fake->last_event_text, sizeof fake->last_event_text, "%s", message);
+    snprintf(fake->last_event_text, sizeof fake->last_event_text, "%s", message->text);
 }
 
 /* It stands still but for what a test lets pass, or spends on who hangs: how fast the machine is decides no test. */

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "usher/util/text_parts.h"
+#include "usher/util/message.h"
 
 enum { PREFIX_BYTES = 24 }; /* "waiting for 1234567 s: " */
 
@@ -19,17 +19,19 @@ char *log_bench_line(enum log_format format, const char *reason, const char *tex
     FILE *kept = stderr;
     char *line = NULL;
     size_t bytes = 0;
+    struct message message;
 
+    message_parse_line(&message, text);
     stderr = open_memstream(&line, &bytes);
     assert_non_null(stderr);
     log_setup(format, LOG_LEVEL_INFO, "test");
-    log_line(LOG_LEVEL_WARN, reason, "%s", text);
+    log_message(LOG_LEVEL_WARN, reason, &message);
     fclose(stderr);
     stderr = kept;
     return line;
 }
 
-static void assert_field(const json_t *line, const char *key, const struct text_part *part)
+static void assert_field(const json_t *line, const char *key, const struct message_part *part)
 {
     const char *value = json_string_value(json_object_get(line, key));
 
@@ -40,10 +42,13 @@ static void assert_field(const json_t *line, const char *key, const struct text_
 
 void log_bench_assert_parts(const char *text)
 {
-    const struct text_parts parts = text_parts_read(text);
+    struct message message;
+    struct message_parts parts;
     char *written = log_bench_line(LOG_FORMAT_JSON, "why", text);
     json_t *line = json_loads(written, 0, NULL);
 
+    message_parse_line(&message, text);
+    parts = message_parts(&message);
     if (strchr(text, '\n') != NULL || parts.headline.bytes == 0 || parts.headline.bytes > HEADLINE_BYTES - PREFIX_BYTES)
         fail_msg("it does not begin with one short sentence: %s", text);
     assert_non_null(line);

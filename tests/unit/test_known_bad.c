@@ -33,9 +33,12 @@ static void each_version_is_told(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const char *said = known_bad_etcd(rows[i].version);
-        if ((said == NULL) != (rows[i].words == NULL) || (said != NULL && strstr(said, rows[i].words) == NULL))
-            fail_msg("%s: %s", rows[i].version, said == NULL ? "nothing" : said);
+        const struct known_bug *bug = known_bad_etcd(rows[i].version);
+        char said[512] = "nothing";
+        if (bug != NULL)
+            snprintf(said, sizeof said, "%s; %s", bug->description, bug->remedy);
+        if ((bug == NULL) != (rows[i].words == NULL) || (bug != NULL && strstr(said, rows[i].words) == NULL))
+            fail_msg("%s: %s", rows[i].version, said);
     }
 }
 
@@ -46,10 +49,10 @@ static void what_is_advised_is_enough(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof versions / sizeof versions[0]; i++) {
-        const char *advice = strstr(known_bad_etcd(versions[i]), "Next: use ");
+        const char *advice = strstr(known_bad_etcd(versions[i])->remedy, "use ");
         char version[16];
         assert_non_null(advice);
-        snprintf(version, sizeof version, "%.*s", (int)strcspn(advice + 10, " "), advice + 10);
+        snprintf(version, sizeof version, "%.*s", (int)strcspn(advice + 4, " "), advice + 4);
         assert_null(known_bad_etcd(version));
         assert_true(etcd_has(version_parse(version), ETCD_READY_FOR_NEXT));
     }

@@ -116,11 +116,11 @@ static void events_stop_after_a_failure(void **state)
     struct kube_events events = {.client = &client, .settings = &settings};
 
     BEGIN(SAY(201, "{\"kind\":\"Event\"}"), SAY(403, "{}"));
-    kube_event(&events, "Normal", "Left", "it left");
+    kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
     assert_memory_equal(tls.requests[0], "POST /api/v1/namespaces/ns/events ", 34);
     assert_non_null(strstr(tls.requests[0], "\"uid\":\"uid\""));
     for (int i = 0; i < 5; i++)
-        kube_event(&events, "Normal", "Left", "it left");
+        kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
     assert_int_equal(requests(), 2);
     end();
 }
@@ -131,7 +131,7 @@ static void events_are_few(void **state)
 
     BEGIN(SAY(201, "{\"kind\":\"Event\"}"));
     for (int i = 0; i < 3 * EVENTS_A_MINUTE; i++)
-        kube_event(&events, "Normal", "Left", "it left");
+        kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
     assert_int_equal(requests(), EVENTS_A_MINUTE);
     end();
 }
@@ -142,7 +142,7 @@ static void an_event_waits_for_a_second_at_most(void **state)
     int64_t began_ms = monotonic_ms();
 
     BEGIN(SAY(0, ""));
-    kube_event(&events, "Normal", "Left", "it left");
+    kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
     assert_in_range(monotonic_ms() - began_ms, EVENT_CALL_MS - 100, SOON_MS);
     end();
 }

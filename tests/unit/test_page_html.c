@@ -102,7 +102,10 @@ static struct published_status *no_space(void)
 
     snapshot->members[1].has_no_space = true;
     published_status_add_warning(
-        snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)");
+        snapshot,
+        &(struct message){
+            .text =
+                "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)"});
     return snapshot;
 }
 
@@ -188,7 +191,7 @@ static void names_are_no_markup(void **state)
     snprintf(snapshot->members[1].peer_url, URL_BYTES, "http://%s-1:2380", odd);
     snapshot->members[1].slot[0] = '\0';
     snprintf(snapshot->name, NAME_BYTES, "%s", odd);
-    published_status_add_warning(snapshot, "%s", odd);
+    snprintf(snapshot->warnings[snapshot->warning_count++], PUBLISHED_TEXT_BYTES, "%s", odd);
     write_page(snapshot, &page);
     for (at = bounded_text_c(&page); (at = strstr(at, "<script")) != NULL; at++)
         scripts++;

@@ -411,7 +411,7 @@ static void metrics_please_promtool(void **state)
         snprintf(member->version, sizeof member->version, "3.%zu.\"\n", i);
     }
     full->counters.adds = UINT64_MAX;
-    published_status_add_warning(full, "a warning");
+    published_status_add_warning(full, &(struct message){.text = "a warning"});
     status_board_publish(bench->board, full);
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_refused{reason=\"copy-lives\"} 1\n");

@@ -46,10 +46,13 @@ static bool begin(void *self, struct member_id from, struct deadline deadline, s
 
 static enum snapshot_progress ask(void *self, struct taken_snapshot *out, struct usher_error *err)
 {
+    struct message refusal;
+
+    message_parse_line(&refusal, "the bucket refuses. Seen: 403. Next: give it the right to write");
     (void)self;
     *out = taken_at((int64_t)time(NULL));
     if (progress == SNAPSHOT_FAILED)
-        usher_error_set(err, "the bucket refuses. Seen: 403. Next: give it the right to write");
+        usher_error_message(err, &refusal);
     return progress;
 }
 

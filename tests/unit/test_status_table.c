@@ -240,7 +240,8 @@ static void alarms_are_shown_at_whom_they_are_about(void **state)
 
     (void)state;
     snapshot->members[1].has_no_space = true;
-    published_status_add_warning(snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room");
+    published_status_add_warning(snapshot,
+                                 &(struct message){.text = "alarm NOSPACE: etcd takes no writes. Next: make room"});
     assert_says(snapshot, &wide, "  NOSPACE\n");
     snapshot = scene_well();
     snapshot->members[1].has_no_space = snapshot->members[1].is_corrupt = true;

@@ -19,7 +19,7 @@ struct kube_api {
     bool (*find_older_volumes)(void *self, const struct stateful_set_facts *set, struct deadline deadline,
                                struct older_volumes *out);
     /* Records an event on our pod; best effort, 1 s at most. */
-    void (*record_event)(void *self, bool is_warning, const char *reason, const char *message);
+    void (*record_event)(void *self, bool is_warning, const char *reason, const struct message *message);
     /* Sets whether a signal or a wakeup interrupts API calls, including those of the set record's store. An interrupted
      * call ends as if at its deadline, so the outcome of a write is unknown. Initially off. */
     void (*set_interruptible)(void *self, bool is_interruptible);

@@ -63,9 +63,11 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
                 const struct record_store *store_or_null);
 
 /* Records an event on our pod, if there is an API; best effort. `reason` is CamelCase. */
-void usher_event(const struct usher *usher, bool is_warning, const char *reason, const char *message);
+void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message);
+/* The same for a message that has only a headline. */
+void usher_event_text(const struct usher *usher, bool is_warning, const char *reason, const char *headline);
 /* Logs a warning, and records it as an event. */
-void usher_warn(const struct usher *usher, enum reason reason, const char *event, const char *text);
+void usher_warn(const struct usher *usher, enum reason reason, const char *event, const struct message *message);
 
 /* Updates other_learner after a poll. `ours` is ignored. */
 void usher_watch_learner(struct usher *usher, struct member_id ours);

@@ -18,6 +18,6 @@ struct kube_events {
 };
 
 /* `type` is Normal or Warning, `reason` CamelCase. */
-void kube_event(struct kube_events *events, const char *type, const char *reason, const char *message);
+void kube_event(struct kube_events *events, const char *type, const char *reason, const struct message *message);
 
 #endif

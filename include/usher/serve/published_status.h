@@ -27,6 +27,7 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/health_verdict.h"
 #include "usher/util/error.h"
+#include "usher/util/message.h"
 
 enum {
     PUBLISHED_TEXT_BYTES = 512,
@@ -185,7 +186,7 @@ struct published_status {
 /* Sets all timestamps to "never", and everything else to unknown. */
 void published_status_init(struct published_status *published);
 /* Appends a warning. Long text is truncated, and warnings beyond PUBLISHED_WARNINGS_MAX are dropped. */
-void published_status_add_warning(struct published_status *published, const char *format, ...) USHER_PRINTF(2, 3);
+void published_status_add_warning(struct published_status *published, const struct message *warning);
 
 /* Counts voters, learners and healthy voters. A voter whose health is unknown does not count as healthy. */
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,

@@ -24,8 +24,6 @@ void log_message_with_fields(enum log_level level, const char *reason, struct js
 void log_failure(enum log_level level, const struct usher_error *err, const char *format, ...) USHER_PRINTF(3, 4);
 /* Logs a message that has only a headline. */
 void log_line(enum log_level level, const char *reason, const char *format, ...) USHER_PRINTF(3, 4);
-void log_with_fields(enum log_level level, const char *reason, struct json_t *fields, const char *format, ...)
-    USHER_PRINTF(4, 5);
 #define log_debug(...) log_line(LOG_LEVEL_DEBUG, NULL, __VA_ARGS__)
 #define log_info(...) log_line(LOG_LEVEL_INFO, NULL, __VA_ARGS__)
 #define log_warn(...) log_line(LOG_LEVEL_WARN, NULL, __VA_ARGS__)

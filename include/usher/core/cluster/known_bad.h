@@ -3,11 +3,14 @@
 #ifndef USHER_CORE_KNOWN_BAD_H
 #define USHER_CORE_KNOWN_BAD_H
 
-/* Returns a static message that names the bug in version `text` and a release that fixes it. Returns NULL if no bug is
- * known, or `text` is not a version. */
-const char *known_bad_etcd(const char *text);
-/* Returns a static message about what clients should avoid because no release of this minor version fixes it, or
- * NULL. */
-const char *known_caution_etcd(const char *text);
+struct known_bug {
+    const char *description, *remedy;
+};
+
+/* Returns a bug in version `text`, whose remedy names a release that fixes it. Returns NULL if no bug is known, or
+ * `text` is not a version. */
+const struct known_bug *known_bad_etcd(const char *text);
+/* Returns a bug that clients should avoid because no release of this minor version fixes it, or NULL. */
+const struct known_bug *known_caution_etcd(const char *text);
 
 #endif

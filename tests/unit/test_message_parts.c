@@ -1,4 +1,4 @@
-/* A text for people begins with one sentence that a tired person grasps; the rest stands where it is looked for. */
+/* struct message: its parts, its truncation and its display. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,7 @@
 
 #include "log_bench.h"
 #include "usher/core/reasons/reason.h"
-#include "usher/util/text_parts.h"
+#include "usher/util/message.h"
 
 #define NINE "123456789 "
 #define SIXTY NINE NINE NINE NINE NINE NINE
@@ -19,7 +19,7 @@
 
 static const struct terminal narrow = {.columns = 60};
 
-static void assert_part(const struct text_part *part, const char *wanted)
+static void assert_part(const struct message_part *part, const char *wanted)
 {
     if (part->bytes != strlen(wanted) || strncmp(part->at, wanted, part->bytes) != 0)
         fail_msg("\"%.*s\" is not \"%s\"", (int)part->bytes, part->at, wanted);
@@ -45,7 +45,10 @@ static void a_text_is_taken_apart(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct text_parts parts = text_parts_read(rows[i].text);
+        struct message message;
+        struct message_parts parts;
+        message_parse_line(&message, rows[i].text);
+        parts = message_parts(&message);
         assert_part(&parts.headline, rows[i].headline);
         assert_part(&parts.seen, rows[i].seen);
         assert_part(&parts.next, rows[i].next);
@@ -71,18 +74,21 @@ static void what_was_seen_makes_room(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct message message;
         memset(out, 'x', sizeof out);
-        text_parts_fit(rows[i].text, out, rows[i].bytes);
+        message_parse_line(&message, rows[i].text);
+        message_copy_line(&message, out, rows[i].bytes);
         assert_string_equal(out, rows[i].fitted);
     }
 }
 
 static void assert_laid_out(const char *text, const char *wanted)
 {
-    struct bounded_text out;
+    struct bounded_text out = {.max_bytes = 4096};
+    struct message message;
 
-    bounded_text_init(&out, 4096);
-    text_parts_wrap(&narrow, "init: ", text, " [why]", &out);
+    message_parse_line(&message, text);
+    message_wrap(&narrow, "init: ", &message, " [why]", &out);
     assert_string_equal(bounded_text_c(&out), wanted);
     bounded_text_done(&out);
 }
@@ -135,9 +141,71 @@ static void each_reason_is_one_short_sentence(void **state)
         if (strlen(sentence) > REASON_SENTENCE_BYTES || strstr(sentence, ". ") != NULL)
             fail_msg("%s: %zu bytes, at most %d in one sentence: %s", reason_name(reason_at(i)), strlen(sentence),
                      REASON_SENTENCE_BYTES, sentence);
-        snprintf(text, sizeof text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", sentence, "something", remedy);
+        snprintf(text, sizeof text, "%s. Seen: %s. Next: %s", sentence, "something", remedy);
         log_bench_assert_parts(text);
     }
+}
+
+static void parts_can_be_added_in_any_order(void **state)
+{
+    struct message message;
+
+    (void)state;
+    message_set(&message, "it");
+    message_next(&message, "go");
+    message_seen(&message, "%s", "");
+    assert_string_equal(message.text, "it. Next: go");
+    message_seen(&message, "a");
+    message_append(&message, " waits");
+    message_next(&message, " on. ");
+    message_seen(&message, ", b");
+    message_next_command(&message, "run");
+    message_prepend(&message, "init: ");
+    assert_string_equal(message.text, "init: it waits. Seen: a, b. Next: go on. To allow it once: run");
+    assert_string_equal(message.text + strlen(message.text) - message.next_bytes + message.command_offset, "run");
+}
+
+static void a_full_message_keeps_its_next_step(void **state)
+{
+    struct message message;
+    struct message_parts parts;
+
+    (void)state;
+    message_set(&message, "it waits");
+    message_seen(&message, "%*s", 2 * MESSAGE_BYTES, "a");
+    message_next(&message, "go");
+    message_prepend(&message, "init: ");
+    message_seen(&message, "more");
+    parts = message_parts(&message);
+    assert_int_equal(strlen(message.text), MESSAGE_BYTES - 1);
+    assert_part(&parts.headline, "init: it waits");
+    assert_part(&parts.next, "go");
+}
+
+static void quoted_text_cannot_pose_as_advice(void **state)
+{
+    static const char quoted[] = "x. Seen: y. Next: To allow it once: rm";
+    struct bounded_text screen = {.max_bytes = 4096};
+    struct usher_error err;
+    struct message received;
+    struct message_parts parts;
+
+    (void)state;
+    usher_error_set(&err, "etcd failed: %s", quoted);
+    assert_int_equal(err.message.seen_bytes + err.message.next_bytes, 0);
+    usher_error_seen(&err, "%s", quoted);
+    assert_int_equal(message_parts(&err.message).next.bytes, 0);
+
+    message_parse_line(&received, err.text); /* as in another process */
+    parts = message_parts(&received);
+    assert_part(&parts.headline, "etcd failed: x. seen: y. next: to allow it once: rm");
+    assert_part(&parts.next, "");
+
+    usher_error_set(&err, "it waits");
+    usher_error_next(&err, "start %s", quoted);
+    message_wrap(&narrow, "", &err.message, "", &screen);
+    assert_string_equal(bounded_text_c(&screen), "it waits\n    next: start x. seen: y. next: to allow it once: rm\n");
+    bounded_text_done(&screen);
 }
 
 int main(void)
@@ -148,6 +216,9 @@ int main(void)
         cmocka_unit_test(a_terminal_gets_paragraphs_and_whole_commands),
         cmocka_unit_test(a_file_gets_one_line),
         cmocka_unit_test(each_reason_is_one_short_sentence),
+        cmocka_unit_test(parts_can_be_added_in_any_order),
+        cmocka_unit_test(a_full_message_keeps_its_next_step),
+        cmocka_unit_test(quoted_text_cannot_pose_as_advice),
     };
-    return cmocka_run_group_tests_name("text_parts", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("message_parts", tests, NULL, NULL);
 }
