@@ -2,8 +2,7 @@
  *
  * Pages 0 and 1 are meta pages; the valid one with the higher transaction ID names the root. Every other page in use
  * starts with a header and a table of elements, and may continue into overflow pages. */
-#ifndef USHER_DISK_BOLT_FORMAT_H
-#define USHER_DISK_BOLT_FORMAT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -62,5 +61,3 @@ static inline struct bolt_element bolt_element_parse(const uint8_t at[ELEMENT_BY
 bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]),
                     const void *self, struct bolt_meta *out);
 bool bolt_meta_of_file(int fd, struct bolt_meta *out);
-
-#endif

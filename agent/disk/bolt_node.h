@@ -1,7 +1,6 @@
 /* Verifies one B+tree node (a branch or leaf page with its overflow pages) while its bytes pass through a window. A
  * node can have many megabytes, so the check keeps only its element table and resumes where the window ended. */
-#ifndef USHER_DISK_BOLT_NODE_H
-#define USHER_DISK_BOLT_NODE_H
+#pragma once
 
 #include "bolt_format.h"
 
@@ -53,5 +52,3 @@ void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64
 /* Call for each page from the node's first, until the result is not NODE_INCOMPLETE. */
 enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta,
                                      const struct bolt_window *window);
-
-#endif

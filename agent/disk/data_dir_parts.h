@@ -1,6 +1,5 @@
 /* Functions that data_dir.c shares with archives.c. */
-#ifndef USHER_DISK_DATA_DIR_PARTS_H
-#define USHER_DISK_DATA_DIR_PARTS_H
+#pragma once
 
 #include <dirent.h>
 
@@ -18,5 +17,3 @@ bool data_dir_has_separate_wal(const char *data_dir, const char *wal_dir);
 void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES]);
 /* Deletes recursively, without following symbolic links. A path that does not exist is a success. */
 USHER_MUST_CHECK bool data_dir_remove_tree(const char *path, struct usher_error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Where etcd keeps its files. `wal_dir` is etcd's --wal-dir; NULL or "" if that is not set. */
-#ifndef USHER_DISK_DATA_PATHS_H
-#define USHER_DISK_DATA_PATHS_H
+#pragma once
 
 #include <stdio.h>
 
@@ -18,5 +17,3 @@ static inline void data_path_of_database(const char *data_dir, char out[PATH_TEX
 {
     snprintf(out, PATH_TEXT_BYTES, "%s/member/snap/db", data_dir);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads protobuf fields, as far as etcd's files need it. A field is a tag (number and wire type) and a varint, which is
  * either its value or the length of the payload that follows. After a failure, the span's position is unspecified. */
-#ifndef USHER_DISK_PROTOBUF_H
-#define USHER_DISK_PROTOBUF_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -62,5 +61,3 @@ static inline bool protobuf_expect(struct span *span, unsigned number, enum wire
     *out = field.value;
     return true;
 }
-
-#endif

@@ -4,8 +4,7 @@
  * and padding. The word's low 56 bits are the record's length; if its top bit is set, bits 56 to 58 are the number of
  * padding bytes. A record is a protobuf message: type (1), CRC (2) and data (3). Each record's CRC continues from the
  * previous one. A segment begins with a CRC record, which holds the running value, and a metadata record. */
-#ifndef USHER_DISK_WAL_FORMAT_H
-#define USHER_DISK_WAL_FORMAT_H
+#pragma once
 
 #include <dirent.h>
 
@@ -49,5 +48,3 @@ int wal_segments_open(const struct wal_segments *segments, size_t index);
 void wal_segments_done(struct wal_segments *segments);
 
 bool wal_is_segment_name(const char *name);
-
-#endif

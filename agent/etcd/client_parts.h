@@ -1,6 +1,5 @@
 /* Shared by the files of the etcd client: parallel requests, auth tokens and TLS configuration. */
-#ifndef USHER_ETCD_CLIENT_PARTS_H
-#define USHER_ETCD_CLIENT_PARTS_H
+#pragma once
 
 #include <jansson.h>
 
@@ -82,5 +81,3 @@ enum reason access_of_reply(const struct http_reply *reply);
 /* Returns true if this error from a linearizable read proves a quorum: etcd checks permissions only after the quorum
  * has confirmed the read. */
 bool access_shows_quorum(enum etcd_refusal refusal);
-
-#endif

@@ -1,7 +1,6 @@
 /* State of one poll. etcd_poll.c selects the endpoints and summarizes the result; poll_replies.c sends the requests and
  * classifies each reply. */
-#ifndef USHER_ETCD_POLL_PARTS_H
-#define USHER_ETCD_POLL_PARTS_H
+#pragma once
 
 #include "usher/etcd/etcd_client.h"
 
@@ -45,5 +44,3 @@ void poll_settle(struct probe *probe, enum endpoint_state state, const char *pro
 void poll_record_status(struct endpoint_view *endpoint, const struct etcd_status *status);
 /* Handles each reply of the batch, and requests the member list after a successful range request. */
 void poll_on_reply(void *self, struct http_batch *batch, void *tag_pointer, const struct http_reply *reply);
-
-#endif

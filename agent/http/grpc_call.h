@@ -1,7 +1,6 @@
 /* gRPC framing, internal to the HTTP client. Frames a request, and converts response frames to the text that a gateway
  * would return. It does no network I/O, and does not interpret messages. */
-#ifndef USHER_HTTP_GRPC_CALL_H
-#define USHER_HTTP_GRPC_CALL_H
+#pragma once
 
 #include "usher/http/http_client.h"
 
@@ -30,5 +29,3 @@ bool grpc_is_complete(const struct grpc_reader *reader);
 
 /* Replaces `out_text` with the JSON of an error. `message` is the percent-encoded grpc-message, and may be NULL. */
 void grpc_write_error(long code, const char *message, struct bounded_text *out_text);
-
-#endif

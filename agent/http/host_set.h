@@ -1,6 +1,5 @@
 /* A set of servers, keyed by a hash of scheme, host and port. Internal to the HTTP client. */
-#ifndef USHER_HTTP_HOST_SET_H
-#define USHER_HTTP_HOST_SET_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,5 +17,3 @@ bool host_set_has(const struct host_set *set, const char *url);
 /* Does nothing if the set is full. */
 void host_set_add(struct host_set *set, const char *url);
 void host_set_drop(struct host_set *set, const char *url);
-
-#endif

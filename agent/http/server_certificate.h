@@ -1,7 +1,6 @@
 /* Records the validity periods of server certificates, because OpenSSL reports an expired certificate without its
  * dates. Internal to the HTTP client. */
-#ifndef USHER_HTTP_SERVER_CERTIFICATE_H
-#define USHER_HTTP_SERVER_CERTIFICATE_H
+#pragma once
 
 #include <openssl/ssl.h>
 
@@ -25,5 +24,3 @@ struct server_certificates {
 void server_certificate_watch(struct server_certificates *seen, SSL_CTX *context, const char *url);
 /* Returns NULL if this server has not presented a certificate. */
 const struct server_certificate *server_certificate_of(const struct server_certificates *seen, const char *url);
-
-#endif

@@ -1,8 +1,7 @@
 /* Handles certificate rotation for http_client.c. Changed files require new connections. etcd loads its CA only at
  * startup and keeps trusting the previous certificates, so the last working ones are kept, in memory only, as a
  * fallback. */
-#ifndef USHER_HTTP_TLS_MEMORY_H
-#define USHER_HTTP_TLS_MEMORY_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -43,5 +42,3 @@ bool tls_memory_files_are_unusable(const struct tls_memory *memory);
 void tls_memory_record_success(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_previous);
 USHER_MUST_CHECK bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous);
 void tls_memory_done(struct tls_memory *memory); /* cleanses the keys */
-
-#endif

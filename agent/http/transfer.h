@@ -1,6 +1,5 @@
 /* One request: its libcurl handle (transfer.c) and its response (transfer_reply.c). Internal to http_client.c. */
-#ifndef USHER_HTTP_TRANSFER_H
-#define USHER_HTTP_TRANSFER_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -46,5 +45,3 @@ bool transfer_is_connecting(const struct transfer *transfer);
 /* Describes a transfer that has ended. `problem` is the error text if libcurl has none. *reply borrows from it. */
 void transfer_describe(struct transfer *transfer, enum completion completion, const char *problem,
                        struct http_reply *reply);
-
-#endif

@@ -1,7 +1,6 @@
 /* What bounds the memory of `etcd-usher import-v2`: values go to a temporary file, names are packed, and the rest is
  * checked against the memory limit before anything is written to etcd. */
-#ifndef USHER_IMPORT_IMPORT_MEMORY_H
-#define USHER_IMPORT_IMPORT_MEMORY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -58,5 +57,3 @@ USHER_MUST_CHECK bool import_spool_refresh(struct import_spool *spool, struct us
 char *import_spool_read(const struct import_spool *spool, uint64_t offset, size_t bytes, struct usher_error *err);
 uint64_t import_spool_memory_bytes(const struct import_spool *spool); /* 0 on a disk */
 void import_spool_done(struct import_spool *spool);
-
-#endif

@@ -1,8 +1,7 @@
 /* Private to `etcd-usher import-v2`: import_v2.c (the command), import_pass.c (plans and applies one pass),
  * import_tree.c (reads the v2 API), import_transform.c (runs the user's transformer), import_v3.c
  * (the v3 side), import_keys.c (key helpers) and import_memory.c (memory limits). */
-#ifndef USHER_IMPORT_IMPORT_PARTS_H
-#define USHER_IMPORT_IMPORT_PARTS_H
+#pragma once
 
 #include <jansson.h>
 
@@ -206,5 +205,3 @@ USHER_MUST_CHECK bool import_end(const struct import *import, const char *flags,
                                  struct usher_error *err);
 /* False: another run has the claim, or has ended the import. */
 bool import_holds_claim(const struct import *import);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts one ETCD_* variable to a field of etcd's config file. Private to plan.c. */
-#ifndef USHER_JOIN_CONFIG_SETTINGS_H
-#define USHER_JOIN_CONFIG_SETTINGS_H
+#pragma once
 
 #include <jansson.h>
 
@@ -17,5 +16,3 @@ enum config_field {
  * will read the file; zeroed = unknown. */
 USHER_MUST_CHECK enum config_field config_put(json_t *root, const char *variable, const char *value,
                                               struct etcd_version etcd, struct usher_error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Maps the members of a struct to the keys of an object in facts.json. One table serves writing and reading. */
-#ifndef USHER_JOIN_FACTS_FIELDS_H
-#define USHER_JOIN_FACTS_FIELDS_H
+#pragma once
 
 #include <jansson.h>
 #include <stddef.h>
@@ -62,5 +61,3 @@ unsigned field_read_enum(struct field_reader *reader, const char *key, const jso
 json_t *field_get_object(struct field_reader *reader, const json_t *object, const char *key);
 const json_t *field_get_list(struct field_reader *reader, const json_t *object, const char *key, size_t max,
                              const char *of);
-
-#endif

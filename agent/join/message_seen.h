@@ -1,6 +1,5 @@
 /* Builds the evidence of a join message: what was seen on the volume, in the set record and at the endpoints. */
-#ifndef AGENT_JOIN_MESSAGE_SEEN_H
-#define AGENT_JOIN_MESSAGE_SEEN_H
+#pragma once
 
 #include "usher/join/message.h"
 
@@ -8,5 +7,3 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
                       const struct message_details *details);
 /* Appends `before` and the ID as etcdctl prints it; nothing if the ID is 0. */
 void message_add_hex(struct bounded_text *text, const char *before, uint64_t id);
-
-#endif

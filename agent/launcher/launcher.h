@@ -4,8 +4,7 @@
  * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_binary.c reports etcd's
  * version and limits. trial.c runs the trial start. exit_log.c saves etcd's last error. supervise.c stays as etcd's
  * parent (in a pod, and with --leave-first). stop_socket.c lets the agent stop etcd. util.c has helpers. */
-#ifndef USHER_LAUNCHER_LAUNCHER_H
-#define USHER_LAUNCHER_LAUNCHER_H
+#pragma once
 
 #include <signal.h>
 #include <stdbool.h>
@@ -148,5 +147,3 @@ long long now_ms(void);
 /* Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
  * rest. */
 long long read_digits(const char *text, const char **out_end_or_null);
-
-#endif

@@ -5,8 +5,7 @@
  * The lock is a lease with a fixed ID, which adds no key and expires if its holder dies. During a NOSPACE or CORRUPT
  * alarm etcd grants no lease, and the lock is a role without permissions instead. A run takes one of the two, and then
  * checks that no other run holds either. */
-#ifndef USHER_OPERATE_MAINTENANCE_LOCK_H
-#define USHER_OPERATE_MAINTENANCE_LOCK_H
+#pragma once
 
 #include "usher/operate/admin.h"
 
@@ -29,5 +28,3 @@ bool maintenance_lock_acquire(struct maintenance_lock *lock, struct admin_comman
 bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin);
 /* Best effort: a lock that stays behind expires. */
 void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin);
-
-#endif

@@ -1,7 +1,6 @@
 /* Shared by the files that expand the {placeholders} in the tables of findings: preflight_fields.c (members and URLs)
  * and preflight_limits.c (sizes, times and flags). */
-#ifndef USHER_OPERATE_PREFLIGHT_FIELDS_H
-#define USHER_OPERATE_PREFLIGHT_FIELDS_H
+#pragma once
 
 #include "usher/operate/preflight.h"
 
@@ -30,5 +29,3 @@ void preflight_add_item(struct writer *to, const char *text); /* appends a list 
 
 /* Iterates over the members that the finding is about. Start with *at = 0. Returns NULL at the end. */
 const struct member *preflight_next_member(const struct writer *to, size_t *at);
-
-#endif

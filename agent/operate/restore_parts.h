@@ -1,8 +1,7 @@
 /* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/operate/restore_decision.h decides,
  * restore_observe.c collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a
  * request, and restore_report.c prints. */
-#ifndef USHER_OPERATE_RESTORE_PARTS_H
-#define USHER_OPERATE_RESTORE_PARTS_H
+#pragma once
 
 #include "usher/core/operate/restore_decision.h"
 #include "usher/join/restore.h"
@@ -63,5 +62,3 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
  * else copied to err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,
                                const struct message *message, enum usher_exit exit, struct usher_error *err);
-
-#endif

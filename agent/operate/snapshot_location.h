@@ -1,6 +1,5 @@
 /* The parts of `snapshot` and `restore` that read a backup location. */
-#ifndef USHER_OPERATE_SNAPSHOT_LOCATION_H
-#define USHER_OPERATE_SNAPSHOT_LOCATION_H
+#pragma once
 
 #include "usher/operate/admin.h"
 #include "usher/store/store.h"
@@ -19,5 +18,3 @@ struct store_limits snapshot_limits(const struct admin_command *admin, struct de
 
 /* Formats a size as "12.3 MB", and returns `out`. */
 const char *snapshot_size_text(uint64_t bytes, char out[32]);
-
-#endif

@@ -1,8 +1,7 @@
 /* Where `etcd-usher snapshot` writes: a file, standard output, or a backup location. The database is verified as it
  * passes. Its trailing checksum is held back until snapshot_target_commit(), so not even a reader of standard output
  * gets a rejected snapshot that looks complete. */
-#ifndef USHER_OPERATE_SNAPSHOT_TARGET_H
-#define USHER_OPERATE_SNAPSHOT_TARGET_H
+#pragma once
 
 #include "usher/disk/bolt_stream.h"
 #include "usher/store/store.h"
@@ -49,5 +48,3 @@ void snapshot_target_clear_progress(const struct snapshot_target *target);
 bool snapshot_target_is_series(const struct snapshot_target *target);
 /* Returns the target's name for messages: the file, the object, or "standard output". */
 const char *snapshot_target_text(const struct snapshot_target *target);
-
-#endif

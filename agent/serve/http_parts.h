@@ -1,7 +1,6 @@
 /* Internals of the HTTP server: http_server.c manages connections and timeouts, and http_answers.c handles the paths.
  * Everything runs on the server thread. */
-#ifndef AGENT_SERVE_HTTP_PARTS_H
-#define AGENT_SERVE_HTTP_PARTS_H
+#pragma once
 
 #include <microhttpd.h>
 
@@ -52,5 +51,3 @@ enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Co
                                        const char *allowed);
 /* Creates the reusable response for a successful probe. The caller owns it. Returns NULL if out of memory. */
 struct MHD_Response *http_ok_response(void);
-
-#endif

@@ -1,8 +1,7 @@
 /* Groups members into sites. A cluster spans several sites during a migration, or permanently across Kubernetes
  * clusters. Members are in the same site if they share our set record, or if their addresses differ only in the ordinal
  * (docs/design.md, Terms: of our set). Used by the status display and metrics_text.c. */
-#ifndef USHER_SERVE_SITES_H
-#define USHER_SERVE_SITES_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -27,5 +26,3 @@ void sites_find(const struct site_member *members, size_t count, struct sites *o
 /* Returns the site that holds a quorum of the voters, but not all of them: losing it stops all writes. Returns
  * sites->count if there is none. */
 size_t sites_find_majority(const struct sites *sites);
-
-#endif

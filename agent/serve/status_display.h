@@ -1,7 +1,6 @@
 /* The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
  * colours, built from the status document. Private to the files that implement those two. */
-#ifndef USHER_SERVE_STATUS_DISPLAY_H
-#define USHER_SERVE_STATUS_DISPLAY_H
+#pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -96,5 +95,3 @@ void summary_printf(const struct summary_sink *sink, const char *label, enum ton
 /* Parts of display_summarize(): the sites, and unreachable members (status_topology.c). */
 void display_summarize_sites(const struct display *display, const json_t *status, const struct summary_sink *sink);
 void display_summarize_network(const struct display *display, const struct summary_sink *sink);
-
-#endif

@@ -1,7 +1,6 @@
 /* Private to settings/: the table's row type, and the parsers of single values. A parser's error text says what is
  * allowed. */
-#ifndef USHER_SETTINGS_SETTINGS_PARSE_H
-#define USHER_SETTINGS_SETTINGS_PARSE_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -110,5 +109,3 @@ void settings_check(enum settings_command command, const struct settings *settin
                     struct usher_error *problems);
 /* Appends one line to `problems`, and sets its exit code to USHER_EXIT_USAGE. */
 void settings_problem(struct usher_error *problems, const char *format, ...) USHER_PRINTF(2, 3);
-
-#endif

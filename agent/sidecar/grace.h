@@ -1,7 +1,6 @@
 /* Time limits for our pod's termination. The preStop hook and the stop signal that follows it share one deadline,
  * because the kubelet's grace period starts with the hook. */
-#ifndef AGENT_SIDECAR_GRACE_H
-#define AGENT_SIDECAR_GRACE_H
+#pragma once
 
 #include "usher/sidecar/iteration.h"
 
@@ -26,5 +25,3 @@ bool grace_stop_is_over(const struct iteration *iteration, int64_t now_ms);
 
 /* Returns the part of the kubelet's grace period that a leave may use. etcd needs the rest to stop. */
 int64_t grace_for_leaving_ms(int64_t grace_ms);
-
-#endif

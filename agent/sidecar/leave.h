@@ -1,6 +1,5 @@
 /* The state of the leave task, shared by leave.c, proof.c, restart.c and wait_text.c. */
-#ifndef AGENT_SIDECAR_LEAVE_H
-#define AGENT_SIDECAR_LEAVE_H
+#pragma once
 
 #include "usher/core/sidecar/restart_decision.h"
 #include "usher/sidecar/iteration.h"
@@ -118,5 +117,3 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
                       const struct restart_facts *facts, const struct restart_decision *decision, struct message *out);
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
                     struct message *out);
-
-#endif

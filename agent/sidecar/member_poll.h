@@ -1,7 +1,6 @@
 /* One round of requests about a member: its own status, and the other members' status and peer metrics about it. The
  * requests run concurrently, so distant members cost only one round trip. */
-#ifndef AGENT_SIDECAR_MEMBER_POLL_H
-#define AGENT_SIDECAR_MEMBER_POLL_H
+#pragma once
 
 #include "usher/core/cluster/reach.h"
 #include "usher/core/net/tcp_callers.h"
@@ -91,5 +90,3 @@ void reached_describe(const struct reached *reached, const struct iteration *ite
                       struct message *out);
 /* Lists the voters that cannot reach the member, as "etcd-0 (http://etcd-0:2379), etcd-1 (...)"; "" if none. */
 void reached_name_denied(const struct reached *reached, const struct iteration *iteration, char out[DENIED_BYTES]);
-
-#endif

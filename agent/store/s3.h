@@ -1,6 +1,5 @@
 /* Reads, writes and lists snapshots in an S3 bucket. Every function retries transient failures. */
-#ifndef USHER_STORE_S3_H
-#define USHER_STORE_S3_H
+#pragma once
 
 #include "s3_call.h"
 #include "store_parts.h"
@@ -72,5 +71,3 @@ USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object
                               struct folder_item *out, struct usher_error *err);
 USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_location *from, const struct store_limits *limits,
                               struct snapshot_reader *to, struct usher_error *err);
-
-#endif

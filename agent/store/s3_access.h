@@ -1,6 +1,5 @@
 /* The URL of an S3 bucket, and the credentials that sign requests to it. */
-#ifndef USHER_STORE_S3_ACCESS_H
-#define USHER_STORE_S3_ACCESS_H
+#pragma once
 
 #include "s3_identity.h"
 #include "usher/store/store.h"
@@ -44,5 +43,3 @@ USHER_MUST_CHECK bool s3_renew(struct s3_access *access, int64_t backoff_ms, con
                                struct usher_error *err);
 /* The object store has rejected the credentials as expired: the next s3_renew() must replace them. */
 void s3_renew_expire(struct s3_access *access);
-
-#endif

@@ -1,7 +1,6 @@
 /* One signed request to an S3 server. Request and response bodies are streamed, so nothing of a snapshot is kept here.
  * Each request has its own connection, so that libcurl never resends one by itself. */
-#ifndef USHER_STORE_S3_CALL_H
-#define USHER_STORE_S3_CALL_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -114,5 +113,3 @@ bool s3_may_have_stored(const struct s3_call *call);
  * the wait. */
 bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
                    const struct store_limits *limits);
-
-#endif

@@ -1,7 +1,6 @@
 /* Temporary credentials for the identity of this pod or machine: which service issues them, and what it responds.
  * Nothing declared here does any I/O; s3_renew() sends the requests. */
-#ifndef USHER_STORE_S3_IDENTITY_H
-#define USHER_STORE_S3_IDENTITY_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -50,5 +49,3 @@ void s3_identity_parse_refusal(long status, const char *body, const char *sent_t
 /* How long to use credentials before renewing them: until 15 minutes before they expire, but for at least half of their
  * lifetime. */
 int64_t s3_identity_renew_after_ms(int64_t lifetime_ms);
-
-#endif

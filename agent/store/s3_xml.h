@@ -1,7 +1,6 @@
 /* Reads elements from S3's XML responses. The elements that are needed have no attributes, and never contain one of the
  * same name. */
-#ifndef USHER_STORE_S3_XML_H
-#define USHER_STORE_S3_XML_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,5 +12,3 @@ bool s3_element(const char *xml, const char *name, char *out, size_t out_bytes);
 /* Copies the content of the next element `name` unchanged, so that its children can be searched without running into
  * the following element, and moves *at behind it. Returns false if there is no such element. */
 bool s3_next_element(const char **at, const char *name, char *out, size_t out_bytes);
-
-#endif

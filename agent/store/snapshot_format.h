@@ -1,7 +1,6 @@
 /* Detects a file's format from its first bytes. File names are not used, because every backup tool has its own
  * scheme. */
-#ifndef USHER_STORE_SNAPSHOT_FORMAT_H
-#define USHER_STORE_SNAPSHOT_FORMAT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -45,5 +44,3 @@ void bare_database_add(struct bare_database *file, const void *piece, size_t byt
 /* After the last piece, returns true for a bbolt file that has only complete pages, contains every page in use, and did
  * not come from etcd's Snapshot call. */
 bool bare_database_detected(const struct bare_database *file);
-
-#endif

@@ -1,8 +1,7 @@
 /* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves
  * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only if everything was
  * verified. */
-#ifndef USHER_STORE_SNAPSHOT_READER_H
-#define USHER_STORE_SNAPSHOT_READER_H
+#pragma once
 
 #include "snapshot_format.h"
 #include "unpack.h"
@@ -38,5 +37,3 @@ USHER_MUST_CHECK bool snapshot_reader_verify(struct snapshot_reader *reader, str
 /* Commits the verified file by renaming it to `path`. */
 USHER_MUST_CHECK bool snapshot_reader_commit(struct snapshot_reader *reader, struct usher_error *err);
 void snapshot_reader_done(struct snapshot_reader *reader);
-
-#endif

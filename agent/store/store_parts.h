@@ -1,6 +1,5 @@
 /* Internal declarations shared by the files in agent/store. */
-#ifndef USHER_STORE_STORE_PARTS_H
-#define USHER_STORE_STORE_PARTS_H
+#pragma once
 
 #include "snapshot_reader.h"
 
@@ -76,5 +75,3 @@ USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits,
                                       struct usher_error *err);
 USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct snapshot_reader *to,
                                       struct usher_error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Extracts the database from a stream that may be compressed (gzip, zlib) or a zip archive. Any other stream that is
  * not a known foreign format passes through unchanged. Memory is constant, and the input is read once, from front to
  * back. */
-#ifndef USHER_STORE_UNPACK_H
-#define USHER_STORE_UNPACK_H
+#pragma once
 
 #include "usher/store/store.h"
 
@@ -22,5 +21,3 @@ USHER_MUST_CHECK bool unpack_end(struct unpack *unpack, struct usher_error *err)
 /* Why the input was rejected; REASON_UNKNOWN if it was not, or if the sink or the limits caused the failure. */
 enum reason unpack_failure(const struct unpack *unpack);
 void unpack_free(struct unpack *unpack); /* NULL is allowed */
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs an admin command for the sidecar as a child process, `etcd-usher COMMAND`, so that the sidecar's loop never
  * blocks on it. */
-#ifndef USHER_WORLD_ADMIN_PROCESS_H
-#define USHER_WORLD_ADMIN_PROCESS_H
+#pragma once
 
 #include "usher/core/cluster/ids.h"
 #include "usher/settings/settings.h"
@@ -24,5 +23,3 @@ enum tri admin_process_poll(struct admin_process *process_or_null, struct usher_
 void admin_process_stop(struct admin_process *process_or_null);
 
 void admin_process_free(struct admin_process *process); /* waits for the child to exit; accepts NULL */
-
-#endif

@@ -1,6 +1,5 @@
 /* The implementations of the I/O interfaces. In all of them, `self` is struct real_world. */
-#ifndef AGENT_WORLD_CALLS_H
-#define AGENT_WORLD_CALLS_H
+#pragma once
 
 #include "usher/world/real_world.h"
 
@@ -17,5 +16,3 @@ static inline struct etcd_client *client_of(void *self) { return &((struct real_
  * record needs one. */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
-
-#endif

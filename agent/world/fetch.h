@@ -1,7 +1,6 @@
 /* Downloads the snapshot to bootstrap from. That may take minutes, so it runs on its own thread while the caller's loop
  * continues. */
-#ifndef USHER_WORLD_FETCH_H
-#define USHER_WORLD_FETCH_H
+#pragma once
 
 #include "usher/io/world.h"
 #include "usher/settings/settings.h"
@@ -14,5 +13,3 @@ enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *s
 
 /* Cancels an unfinished download, and waits for the thread. */
 void fetch_free(struct fetch *fetch);
-
-#endif

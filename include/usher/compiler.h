@@ -1,6 +1,5 @@
 /* Compiler attributes. Each header that uses one includes this file. */
-#ifndef USHER_COMPILER_H
-#define USHER_COMPILER_H
+#pragma once
 
 /* The caller must check the result: an ignored failure can lose data. */
 #define USHER_MUST_CHECK __attribute__((warn_unused_result))
@@ -11,5 +10,3 @@
 /* Calls `function` when the variable goes out of scope. Each type that owns resources provides its own
  * `x_cleanup(struct x **)` or `x_done(struct x *)` for this purpose. */
 #define USHER_CLEANUP(function) __attribute__((cleanup(function)))
-
-#endif

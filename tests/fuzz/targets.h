@@ -1,8 +1,7 @@
 /* What reads bytes that others control, each as a function over any bytes: it must come back, touch nothing outside,
  * and keep what its header promises. `make fuzz` feeds every target with its corpus and mutations of it, under the
  * address and undefined-behaviour sanitizers. */
-#ifndef TESTS_FUZZ_TARGETS_H
-#define TESTS_FUZZ_TARGETS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,5 +22,3 @@ void fuzz_require(bool holds, const char *promise);
 bool fuzz_is_untouched(const void *object, size_t size);
 bool fuzz_is_terminated(const char *text, size_t size);
 enum { FUZZ_UNTOUCHED = 0xa5 };
-
-#endif

@@ -1,6 +1,5 @@
 /* What must hold for a join decision in a scene. */
-#ifndef USHER_TESTS_JOIN_RULES_H
-#define USHER_TESTS_JOIN_RULES_H
+#pragma once
 
 #include "scene.h"
 
@@ -25,5 +24,3 @@ bool scene_shows_life(const struct scene *scene);    /* of our entry, by a gauge
 bool scene_asks_where_to(const struct scene *scene); /* the set moved away, and this volume knows nothing of it */
 /* What a message may offer: a printed command is a decision. */
 void join_rules_advice(const struct scene *scene, const struct join_decision *decision);
-
-#endif

@@ -1,7 +1,6 @@
 /* The named checks. Each counts how often it had something to say; a rule that never had is a failure, too: it would
  * hold by itself. */
-#ifndef USHER_TESTS_RULES_H
-#define USHER_TESTS_RULES_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -111,5 +110,3 @@ void model_quorum(bool is_quick);
 void model_promote(bool is_quick);
 void model_leave(bool is_quick);
 void model_calls(void);
-
-#endif

@@ -1,8 +1,7 @@
 /* A scene is one small world as a row of small numbers (dimensions), and the facts that an usher would gather in it.
  * The rules read the numbers, the decision reads the facts: so the two can disagree. Facts are mutated in place; the
  * big arrays are never copied. */
-#ifndef USHER_TESTS_SCENE_H
-#define USHER_TESTS_SCENE_H
+#pragma once
 
 #include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/quorum.h"
@@ -178,5 +177,3 @@ bool scene_has_quorum(const struct scene *scene);
 static inline bool kind_is_learner(enum kind kind) { return kind >= LEARNER_UP && kind <= LEARNER_UNSTARTED; }
 static inline bool kind_is_up(enum kind kind) { return kind == VOTER_UP || kind == LEARNER_UP; }
 static inline bool kind_is_started(enum kind kind) { return kind != VOTER_UNSTARTED && kind != LEARNER_UNSTARTED; }
-
-#endif

@@ -5,8 +5,7 @@
  * naming and retention. Modelled here: etcd, etcdutl, the launcher, the plugin, Kubernetes, and the HTTP between
  * agents. A write counts as existing once a database or a snapshot has it; one that is only in a WAL does not
  * (docs/disaster-recovery.md, Rescue the newest volume). */
-#ifndef TESTS_SIM_RESTORE_H
-#define TESTS_SIM_RESTORE_H
+#pragma once
 
 #include "sim.h"
 #include "usher/core/cluster/record_restore.h"
@@ -131,5 +130,3 @@ void restore_rules_record_written(const struct side *side, const struct set_reco
                                   const struct set_record *after);
 void restore_rules_command_began(struct pod_command *command);
 void restore_rules_command_exited(const struct pod_command *command);
-
-#endif

@@ -1,6 +1,5 @@
 /* Default I/O functions for the simulator and the unit tests, which replace those that they need. */
-#ifndef TESTS_STUBS_STUB_WORLD_H
-#define TESTS_STUBS_STUB_WORLD_H
+#pragma once
 
 #include "usher/io/world.h"
 
@@ -8,5 +7,3 @@
  * because an unknown result would block a bootstrap: other agents are absent, and no volume is older than ours. The
  * caller must set `clock`. */
 struct world stub_world(void *self);
-
-#endif

@@ -1,6 +1,5 @@
 /* A small database as bbolt writes it: two pages that say where it begins, its root, and the pages of one bucket. */
-#ifndef TESTS_UNIT_BOLT_BENCH_H
-#define TESTS_UNIT_BOLT_BENCH_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -18,5 +17,3 @@ void bolt_give_bucket(uint8_t *pages, const char *name, const char *key, uint64_
 void bolt_give_text(uint8_t *pages, const char *name, const char *key, const char *text);
 /* Beside what scratch_lay_member() laid: this member has applied raft's log up to `index`. */
 void bolt_lay_applied(const char *data_dir, uint64_t index);
-
-#endif

@@ -1,7 +1,6 @@
 /* Snapshots of a cluster as a sidecar publishes them, for whatever shows them to people. Each is the caller's, to be
  * changed and freed. */
-#ifndef TESTS_UNIT_CLUSTER_SCENE_H
-#define TESTS_UNIT_CLUSTER_SCENE_H
+#pragma once
 
 #include "usher/serve/published_status.h"
 
@@ -13,5 +12,3 @@ struct published_status *scene_well(void);    /* etcd-0, ours, leads etcd-1 and 
 struct published_member *scene_add(struct published_status *snapshot, const char *name, enum tri is_healthy);
 /* All that are healthy reach each other; what does not answer is reached by nobody. */
 void scene_connect(struct published_status *snapshot);
-
-#endif

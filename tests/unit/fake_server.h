@@ -1,7 +1,6 @@
 /* A server of raw sockets for tests: a thread for each connection runs the test's own handler, which may do to the wire
  * what it likes. */
-#ifndef TESTS_UNIT_FAKE_SERVER_H
-#define TESTS_UNIT_FAKE_SERVER_H
+#pragma once
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -52,5 +51,3 @@ enum { BLACK_HOLE_FILLERS = 8 };
 int fake_black_hole(char url[64], int out_fillers[BLACK_HOLE_FILLERS]);
 /* A port of 127.0.0.1 on which nobody listens. */
 int fake_refusing_port(void);
-
-#endif

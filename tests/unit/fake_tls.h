@@ -1,7 +1,6 @@
 /* An https server of raw answers for tests, upon fake_server.h: certificates of its own, and one answer a request, in
  * the order of `replies` (the last one again and again). */
-#ifndef TESTS_UNIT_FAKE_TLS_H
-#define TESTS_UNIT_FAKE_TLS_H
+#pragma once
 
 #include <openssl/ssl.h>
 
@@ -32,5 +31,3 @@ void fake_tls_start(struct fake_tls *tls, const char *ca_file, const char *addre
 void fake_tls_write_client(const char *certificate_file, const char *key_file);
 void fake_tls_stop(struct fake_tls *tls);
 unsigned fake_tls_port(const struct fake_tls *tls);
-
-#endif

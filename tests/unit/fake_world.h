@@ -1,7 +1,6 @@
 /* A world of a test's own for a sidecar or an init: answers what the test wrote down, and counts who was asked. Its
  * clock stands still but for `jumped_ms` and fake_world_let_pass(). The list is that of `view`. */
-#ifndef TESTS_UNIT_FAKE_WORLD_H
-#define TESTS_UNIT_FAKE_WORLD_H
+#pragma once
 
 #include "../stubs/stub_world.h"
 #include "usher/sidecar/sidecar.h"
@@ -60,5 +59,3 @@ bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how);
 void *fake_world_memory(const struct sidecar_task *task);
 
 enum { FAKE_CLUSTER = 0xc1 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The HTTP client in a test's hands: one request or a batch of them, what became of each, and the servers that such
  * tests ask. */
-#ifndef TESTS_UNIT_HTTP_BENCH_H
-#define TESTS_UNIT_HTTP_BENCH_H
+#pragma once
 
 #include "fake_server.h"
 #include "usher/http/http_client.h"
@@ -34,5 +33,3 @@ void answer_each(struct fake_server *server, int connection);
 void say_after_request(struct fake_server *server, int connection);
 void say_and_reset(struct fake_server *server, int connection);
 void say_and_stay(struct fake_server *server, int connection);
-
-#endif

@@ -1,6 +1,5 @@
 /* A pod and its cluster for the tests of the join decision: facts that a test bends where its row differs. */
-#ifndef USHER_TESTS_JOIN_BENCH_H
-#define USHER_TESTS_JOIN_BENCH_H
+#pragma once
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -147,5 +146,3 @@ static inline void bench_permit(struct bench *bench, const char *text)
 {
     permit_list_parse(&bench->facts.file_permits, text, PERMIT_FROM_FILE);
 }
-
-#endif

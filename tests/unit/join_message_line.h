@@ -1,6 +1,5 @@
 /* The join's messages as one line, for assertions on their text. */
-#ifndef TESTS_JOIN_MESSAGE_LINE_H
-#define TESTS_JOIN_MESSAGE_LINE_H
+#pragma once
 
 #include "usher/join/message.h"
 #include "usher/join/wait_details.h"
@@ -22,5 +21,3 @@ static inline void unavailable_voters_line(const struct usher *agent, const char
     wait_details_describe_unavailable(agent, address, &message);
     snprintf(out, out_bytes, "%s", message_parts(&message).seen.at);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A row of the join table as a test: how the facts differ from a fresh pod beside a healthy cluster, and the one action
  * with its reason. */
-#ifndef USHER_TESTS_JOIN_ROW_H
-#define USHER_TESTS_JOIN_ROW_H
+#pragma once
 
 #include "join_bench.h"
 
@@ -34,5 +33,3 @@ static inline void each_row_decides(void **state)
                      decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
     free(bench);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* The Kubernetes API's client in a test's hands: a service account's folder, a TLS server of the test's own
  * (fake_tls.h), one call. */
-#ifndef TESTS_UNIT_KUBE_BENCH_H
-#define TESTS_UNIT_KUBE_BENCH_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,5 +57,3 @@ struct asked {
 struct asked ask(const char *method, const char *path, const char *body, int limit_ms);
 struct asked get(void);
 int requests(void);
-
-#endif

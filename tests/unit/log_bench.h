@@ -1,6 +1,5 @@
 /* What becomes of a text for people in the log. */
-#ifndef USHER_TESTS_LOG_BENCH_H
-#define USHER_TESTS_LOG_BENCH_H
+#pragma once
 
 #include <jansson.h>
 
@@ -15,5 +14,3 @@ void log_bench_assert_parts(const char *text);
 void log_bench_begin(void);
 unsigned log_bench_count(const char *words);
 void log_bench_end(void);
-
-#endif

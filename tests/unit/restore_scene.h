@@ -1,7 +1,6 @@
 /* A set of three members for the tests of the restore decisions. We are pod-0, and a sound snapshot is staged on our
  * volume. */
-#ifndef USHER_TESTS_RESTORE_SCENE_H
-#define USHER_TESTS_RESTORE_SCENE_H
+#pragma once
 
 #include "join_bench.h"
 #include "usher/core/cluster/record_restore.h"
@@ -81,5 +80,3 @@ static inline void scene_restored(struct bench *bench, unsigned voters)
     }
     bench->facts.wal = (struct wal_facts){.state = WAL_IDS, .cluster = bench->view.cluster, .member.value = 0xb0};
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A folder of its own for a test, gone afterwards; and the few file operations that tests of files need. Each fails the
  * test on error. */
-#ifndef USHER_TESTS_UNIT_SCRATCH_H
-#define USHER_TESTS_UNIT_SCRATCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,5 +24,3 @@ const char *scratch_only(const char *directory, const char *prefix);
 
 /* The data of a real member: the first bytes of its WAL, by etcd 3.7, and a database. */
 void scratch_lay_member(const char *data_dir);
-
-#endif

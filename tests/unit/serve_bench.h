@@ -1,7 +1,6 @@
 /* A serving thread on a free port of 127.0.0.0/8 with a board, a leave request and a control socket of its own, and
  * what a client needs. The test plays the loop. */
-#ifndef USHER_TESTS_UNIT_SERVE_BENCH_H
-#define USHER_TESTS_UNIT_SERVE_BENCH_H
+#pragma once
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -48,5 +47,3 @@ bool raw_read(int fd, char *out, size_t out_bytes, const char *until);
 
 /* Until somebody asked to leave; the strongest way he asked. */
 enum leave_asked serve_bench_await_asked(struct serve_bench *bench);
-
-#endif

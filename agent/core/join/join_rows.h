@@ -1,7 +1,6 @@
 /* Declarations shared by the files of the join decision. A function with an `out` parameter returns true if it has
  * stored a decision there. */
-#ifndef USHER_CORE_JOIN_ROWS_H
-#define USHER_CORE_JOIN_ROWS_H
+#pragma once
 
 #include "usher/core/join/join_decision.h"
 
@@ -85,5 +84,3 @@ bool join_object_to_start(const struct join_facts *facts, struct join_decision *
 
 /* Returns why our etcd would exit on its own WAL, or REASON_UNKNOWN if no problem was seen. */
 enum reason join_log_problem(const struct join_facts *facts);
-
-#endif

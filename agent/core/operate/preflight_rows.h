@@ -1,6 +1,5 @@
 /* The row type of the preflight tables, and the predicates that several tables share. */
-#ifndef USHER_CORE_PREFLIGHT_ROWS_H
-#define USHER_CORE_PREFLIGHT_ROWS_H
+#pragma once
 
 #include "usher/core/operate/preflight_findings.h"
 
@@ -43,5 +42,3 @@ uint32_t preflight_matching_members(const struct preflight_facts *facts, preflig
 bool preflight_member_responds(const struct preflight_facts *facts, size_t member);
 /* True if a server responds at the member's peer URLs, in any way. */
 bool preflight_peer_url_responds(const struct preflight_facts *facts, size_t member);
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for all commands: reading the settings, hardening the process, and reporting the final error. */
-#ifndef USHER_COMMAND_COMMON_H
-#define USHER_COMMAND_COMMON_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -20,5 +19,3 @@ void command_harden(void);
  * shows it). Returns `exit`. */
 enum usher_exit command_end(const char *name, enum usher_exit exit, const struct usher_error *err);
 enum usher_exit command_out_of_memory(const char *name); /* command_end() for that error */
-
-#endif

@@ -1,7 +1,6 @@
 /* The table of commands, and the --help that is printed from it. The man page, the completions and docs/reference/ are
  * derived from that output. */
-#ifndef USHER_COMMAND_HELP_H
-#define USHER_COMMAND_HELP_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -27,5 +26,3 @@ void help_print_overview(FILE *to);
 void help_print_command(FILE *to, const struct command *command);
 /* Prints the usage of this command to standard error. Returns USHER_EXIT_USAGE. */
 enum usher_exit help_usage_error(const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* 64-bit FNV-1a. It detects accidental changes only. bbolt uses it for the checksum of its meta pages. */
-#ifndef USHER_CORE_FNV1A_H
-#define USHER_CORE_FNV1A_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ static inline uint64_t fnv1a(uint64_t hash, const void *data, size_t length_byte
         hash = fnv1a_mix(hash, bytes[i]);
     return hash;
 }
-
-#endif

@@ -2,8 +2,7 @@
  * usher-archive-TIME-WHY-MEMBER in the data directory. With a separate WAL directory it has a second half of the same
  * name next to that directory; both count as one archive. `wal_dir` is "" or NULL when the WAL is inside the data
  * directory. */
-#ifndef USHER_DISK_ARCHIVES_H
-#define USHER_DISK_ARCHIVES_H
+#pragma once
 
 #include <limits.h>
 #include <stddef.h>
@@ -38,5 +37,3 @@ struct archive_usage archive_list_usage(const struct archive_list *list);
 /* Deletes both halves. After a failure the archive is still listed, so the call can be repeated. */
 USHER_MUST_CHECK bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive,
                                      struct usher_error *err);
-
-#endif

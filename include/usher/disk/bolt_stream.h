@@ -8,8 +8,7 @@
  *
  * Memory: one byte per page (256 KiB per GiB), and four bytes per reference to a page that has not arrived yet (16 MiB
  * at most). */
-#ifndef USHER_DISK_BOLT_STREAM_H
-#define USHER_DISK_BOLT_STREAM_H
+#pragma once
 
 #include <stddef.h>
 
@@ -33,5 +32,3 @@ USHER_MUST_CHECK enum data_health bolt_stream_end(struct bolt_stream *stream, st
 
 /* NULL is allowed. */
 void bolt_stream_free(struct bolt_stream *stream);
-
-#endif

@@ -1,7 +1,6 @@
 /* Inspects the data directory, archives its data on the same volume, and prunes archives. Member data that has a WAL is
  * never deleted in place without a permit. */
-#ifndef USHER_DISK_DATA_DIR_H
-#define USHER_DISK_DATA_DIR_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/util/error.h"
@@ -40,5 +39,3 @@ USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *
  * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
  * without member/, that WAL is deleted too, so the volume is empty again. */
 USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err);
-
-#endif

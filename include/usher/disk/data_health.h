@@ -1,7 +1,6 @@
 /* Reads etcd's data on disk. Verifies it as etcd does at startup (the WAL's checksum chain, and the database pages
  * reachable from the root), and extracts facts from the database. */
-#ifndef USHER_DISK_DATA_HEALTH_H
-#define USHER_DISK_DATA_HEALTH_H
+#pragma once
 
 #include "usher/core/cluster/data_health.h"
 #include "usher/core/cluster/ids.h"
@@ -51,5 +50,3 @@ enum tri data_file_has_auth(const char *path);
 
 /* Reads the cluster version, such as "3.6.0", from the database or snapshot at `path`; "" if it is unknown. */
 void data_cluster_version(const char *path, char out[VERSION_BYTES]);
-
-#endif

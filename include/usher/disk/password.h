@@ -1,6 +1,5 @@
 /* The password of the agent's etcd user. */
-#ifndef USHER_DISK_PASSWORD_H
-#define USHER_DISK_PASSWORD_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -12,5 +11,3 @@ USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, char ou
  * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt computation, about 60
  * ms. */
 enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path);
-
-#endif

@@ -1,6 +1,5 @@
 /* Verifies an etcd snapshot's checksum incrementally. The last 32 bytes are the SHA-256 of all bytes before them. */
-#ifndef USHER_DISK_SNAPSHOT_CHECKSUM_H
-#define USHER_DISK_SNAPSHOT_CHECKSUM_H
+#pragma once
 
 #include <openssl/evp.h>
 
@@ -22,5 +21,3 @@ USHER_MUST_CHECK bool snapshot_checksum_add(struct snapshot_checksum *sum, const
 /* Call once, after the last chunk. Returns true if the checksum matches. */
 USHER_MUST_CHECK bool snapshot_checksum_matches(struct snapshot_checksum *sum);
 void snapshot_checksum_done(struct snapshot_checksum *sum);
-
-#endif

@@ -1,6 +1,5 @@
 /* Snapshot files on the data volume, while a restore is checked and carried out. */
-#ifndef USHER_DISK_SNAPSHOT_FILE_H
-#define USHER_DISK_SNAPSHOT_FILE_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/settings/settings.h"
@@ -23,5 +22,3 @@ void snapshot_file_discard_staged(const char *data_dir, const char *keep_id);
  * WAL. Also returns true if the free space is unknown; the restore itself then reports a shortage. */
 USHER_MUST_CHECK bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes,
                                                   struct usher_error *err);
-
-#endif

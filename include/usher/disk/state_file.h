@@ -1,7 +1,6 @@
 /* The member state file, usher.json, in the data directory (docs/design.md, Files). It is versioned JSON, written
  * completely and durably each time (mode 0640). */
-#ifndef USHER_DISK_STATE_FILE_H
-#define USHER_DISK_STATE_FILE_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/util/error.h"
@@ -38,5 +37,3 @@ USHER_MUST_CHECK bool state_file_preserve(const char *data_dir, char *out_kept, 
                                           struct usher_error *err);
 /* Also returns false, and writes nothing, if a member ID lacks its cluster ID. */
 USHER_MUST_CHECK bool state_file_write(const char *data_dir, const struct state_file *file, struct usher_error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Copies the database on a volume into the format of `etcdctl snapshot save`, without a running etcd. */
-#ifndef USHER_DISK_VOLUME_COPY_H
-#define USHER_DISK_VOLUME_COPY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ struct volume_sink {
  * without delivering the checksum, if the database is corrupt or changed during the copy. */
 USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct volume_sink *sink, struct deadline deadline,
                                   struct usher_error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Scans the WAL for v2 API requests, which make newer versions of etcd exit when they replay them. */
-#ifndef USHER_DISK_WAL_COMPAT_H
-#define USHER_DISK_WAL_COMPAT_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/util/deadline.h"
@@ -8,5 +7,3 @@
 /* Reads only entries after the last snapshot, as etcd does at startup. Returns WAL_COMPAT_UNKNOWN if they could not all
  * be read in time. `wal_dir` may be NULL or "". */
 enum wal_compat wal_compat_read(const char *data_dir, const char *wal_dir, struct deadline deadline);
-
-#endif

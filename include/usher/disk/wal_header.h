@@ -1,6 +1,5 @@
 /* Reads the member and cluster IDs from the first two records of the WAL (etcd 3.4 to 3.7 share the format). */
-#ifndef USHER_DISK_WAL_HEADER_H
-#define USHER_DISK_WAL_HEADER_H
+#pragma once
 
 #include "usher/core/cluster/ids.h"
 #include "usher/core/join/join_facts.h"
@@ -30,5 +29,3 @@ bool wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_p
 enum tri wal_etcd_holds_lock(const char *data_dir);
 /* Returns true while the launcher is restoring a snapshot into this directory, which may take minutes. */
 bool wal_is_being_restored(const char *data_dir);
-
-#endif

@@ -1,6 +1,5 @@
 /* Queries /status of the agents that run beside other members: whether one exists, and the state of its volume. */
-#ifndef USHER_ETCD_AGENT_PORT_H
-#define USHER_ETCD_AGENT_PORT_H
+#pragma once
 
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/operate/rescue_decision.h"
@@ -27,5 +26,3 @@ void etcd_neighbours(struct etcd_client *client, const char *const *client_urls,
 /* Implements identify_agent() of struct world. */
 void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
                          struct deadline deadline, struct agent_identity *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds out whether etcd's authentication is enabled, and enables it. etcd 3.4 has no AuthStatus call, and later
  * versions require the role root for it. */
-#ifndef USHER_ETCD_AUTH_STATE_H
-#define USHER_ETCD_AUTH_STATE_H
+#pragma once
 
 #include "usher/etcd/etcd_client.h"
 
@@ -17,5 +16,3 @@ USHER_MUST_CHECK bool etcd_auth_enable(struct etcd_client *client, const char *a
 /* Recovers from requests that hang because their token is from another cluster. If etcd rejects an anonymous request in
  * time, the next login goes to that address. */
 void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline);
-
-#endif

@@ -1,7 +1,6 @@
 /* The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
  * makes no decisions, and is not thread-safe. */
-#ifndef USHER_ETCD_ETCD_CLIENT_H
-#define USHER_ETCD_ETCD_CLIENT_H
+#pragma once
 
 #include "usher/http/http_client.h"
 #include "usher/io/world.h"
@@ -123,5 +122,3 @@ struct http_request etcd_client_request(struct etcd_client *client, const char *
 /* Sends a request whose path and body the caller supplies. */
 void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                             struct deadline deadline, struct plain_response *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Parses and builds the messages of etcd's JSON gateway; no network I/O. 64-bit IDs are decimal strings, and etcd omits
  * zero and empty fields. A response with any anomaly (a wrong type, a duplicate ID, too many members, a space in a URL)
  * is rejected entirely, because a partial member list is worse than none. */
-#ifndef USHER_ETCD_ETCD_WIRE_H
-#define USHER_ETCD_ETCD_WIRE_H
+#pragma once
 
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/io/world.h"
@@ -74,5 +73,3 @@ bool etcd_wire_read_quota(const char *text, size_t bytes, int64_t *out_bytes);
 
 /* Parses the peer metrics about `target` from Prometheus text. */
 void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_id target, struct peer_metrics *out);
-
-#endif

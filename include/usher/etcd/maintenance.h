@@ -1,6 +1,5 @@
 /* Maintenance calls: snapshot, key hash, compaction and defragmentation. See struct world. */
-#ifndef USHER_ETCD_MAINTENANCE_H
-#define USHER_ETCD_MAINTENANCE_H
+#pragma once
 
 #include "usher/etcd/etcd_client.h"
 
@@ -25,5 +24,3 @@ void etcd_client_compact(struct etcd_client *client, const char *address, uint64
                          struct etcd_answer *out);
 void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
                             struct etcd_answer *out);
-
-#endif

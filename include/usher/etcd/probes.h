@@ -1,8 +1,7 @@
 /* Read-only probes of a member, apart from its status: what listens on a port, its round-trip time, clock offset and
  * certificate, the flags that it was started with, the cluster version, and v2 keys. Only the last sends an auth token.
  */
-#ifndef USHER_ETCD_PROBES_H
-#define USHER_ETCD_PROBES_H
+#pragma once
 
 #include "usher/etcd/etcd_client.h"
 
@@ -35,5 +34,3 @@ enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *address
  * cluster, a load balancer without backends, or a rejected certificate. */
 bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
                         struct deadline deadline);
-
-#endif

@@ -1,8 +1,7 @@
 /* Converts between protobuf messages and the JSON of etcd's gateway: 64-bit numbers are strings, bytes are base64,
  * enums are names, field names follow the .proto file, and zero or empty fields are omitted. Uses protobuf-c's
  * descriptors; no network I/O. */
-#ifndef USHER_ETCD_PROTOBUF_JSON_H
-#define USHER_ETCD_PROTOBUF_JSON_H
+#pragma once
 
 #include <protobuf-c/protobuf-c.h>
 
@@ -18,5 +17,3 @@ USHER_MUST_CHECK bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, c
                                        struct bounded_text *out_json);
 
 enum { PROTOBUF_MEMORY_BYTES = 4 * 1024 * 1024 };
-
-#endif

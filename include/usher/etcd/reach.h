@@ -1,6 +1,5 @@
 /* The addresses and the TCP reachability of client and peer URLs, independent of the protocol. */
-#ifndef USHER_ETCD_REACH_H
-#define USHER_ETCD_REACH_H
+#pragma once
 
 #include <stddef.h>
 
@@ -21,5 +20,3 @@ void etcd_reach(const char *const *urls, size_t count, struct deadline deadline,
 /* Resolves all URLs in parallel. An entry has no address if its URL has no port, or DNS returned none in time. */
 void etcd_resolve_urls(const char *const *urls, size_t count, struct deadline deadline,
                        struct resolved_url *out_addresses);
-
-#endif

@@ -1,8 +1,7 @@
 /* Resolves dns:NAME:PORT and srv:DOMAIN to client URLs within a deadline. getaddrinfo and res_query have no timeout, so
  * each lookup runs in its own thread, which is abandoned at the deadline. Start all lookups before finishing any, so
  * that they share one deadline. */
-#ifndef USHER_ETCD_RESOLVE_H
-#define USHER_ETCD_RESOLVE_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/util/deadline.h"
@@ -32,5 +31,3 @@ struct resolve_job *resolve_start(const char *text, bool uses_tls);
  * message and *out is untouched. */
 USHER_MUST_CHECK enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline deadline,
                                                      struct resolved *out, struct usher_error *err);
-
-#endif

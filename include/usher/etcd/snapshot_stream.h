@@ -1,8 +1,7 @@
 /* Decodes the snapshot stream of etcd's gateway into the file that `etcdctl snapshot save` writes. Each line is a JSON
  * object with a base64 chunk of the database. The last 32 bytes are the SHA-256 of the rest; they stay in the file,
  * where a restore expects them. Holds one line in memory at a time; no network I/O. */
-#ifndef USHER_ETCD_SNAPSHOT_STREAM_H
-#define USHER_ETCD_SNAPSHOT_STREAM_H
+#pragma once
 
 #include "usher/disk/snapshot_checksum.h"
 #include "usher/io/world.h"
@@ -27,5 +26,3 @@ USHER_MUST_CHECK bool snapshot_stream_add(struct snapshot_stream *stream, const 
 /* Ends the stream. Returns true if the snapshot is complete and its checksum matches. */
 USHER_MUST_CHECK bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err);
 void snapshot_stream_done(struct snapshot_stream *stream);
-
-#endif

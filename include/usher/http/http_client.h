@@ -1,8 +1,7 @@
 /* The HTTP client, based on libcurl. It runs requests in parallel under one monotonic deadline, with keep-alive and a
  * body size limit, and without redirects or proxies. It distinguishes "not sent" from "sent, outcome unknown". Use one
  * client per thread. */
-#ifndef USHER_HTTP_HTTP_CLIENT_H
-#define USHER_HTTP_HTTP_CLIENT_H
+#pragma once
 
 #include <stddef.h>
 
@@ -146,5 +145,3 @@ bool http_batch_run(struct http_batch *batch, bool can_be_interrupted);
  * started meanwhile. It must end before http_client_free(): call http_batch_end_by() with an expired deadline, then
  * step once more. */
 bool http_batch_step(struct http_batch *batch, struct deadline until);
-
-#endif

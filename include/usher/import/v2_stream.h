@@ -1,7 +1,6 @@
 /* Splits the response to a recursive GET of the v2 API into its nodes while it arrives, so that only one node is in
  * memory at a time. It only finds where each JSON object begins and ends; jansson parses the objects. */
-#ifndef USHER_IMPORT_V2_STREAM_H
-#define USHER_IMPORT_V2_STREAM_H
+#pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -39,5 +38,3 @@ void v2_stream_free(struct v2_stream *stream); /* accepts NULL */
  * is COMPLETE. */
 bool v2_stream_add(struct v2_stream *stream, const char *piece, size_t bytes);
 enum v2_stream_state v2_stream_state(const struct v2_stream *stream);
-
-#endif

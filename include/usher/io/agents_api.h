@@ -1,6 +1,5 @@
 /* Queries to the agents next to other members. */
-#ifndef USHER_IO_AGENTS_API_H
-#define USHER_IO_AGENTS_API_H
+#pragma once
 
 #include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
@@ -40,5 +39,3 @@ struct agents_api {
     void (*read_terminations)(void *self, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX]);
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* Time, randomness and stop requests. */
-#ifndef USHER_IO_CLOCK_API_H
-#define USHER_IO_CLOCK_API_H
+#pragma once
 
 #include "usher/util/deadline.h"
 
@@ -11,5 +10,3 @@ struct clock_api {
     bool (*wait)(void *self, struct deadline deadline);
     bool (*is_stopping)(void *self);
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads of the cluster state, and membership changes. */
-#ifndef USHER_IO_ETCD_API_H
-#define USHER_IO_ETCD_API_H
+#pragma once
 
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/cluster_view.h"
@@ -100,5 +99,3 @@ struct etcd_api {
     /* Proposes a no-op raft entry (an alarm list request to a voter), to unblock whatever waits for the next entry. */
     void (*propose_noop)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
 };
-
-#endif

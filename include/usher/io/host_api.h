@@ -1,6 +1,5 @@
 /* Child processes and data on this machine. */
-#ifndef USHER_IO_HOST_API_H
-#define USHER_IO_HOST_API_H
+#pragma once
 
 #include "usher/core/cluster/data_health.h"
 #include "usher/core/cluster/member_settings.h"
@@ -44,5 +43,3 @@ struct host_api {
      * `out` zeroed; what is unknown stays zeroed. */
     void (*read_etcd_flags)(void *self, struct deadline deadline, struct etcd_flags *out);
 };
-
-#endif

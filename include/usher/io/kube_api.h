@@ -1,6 +1,5 @@
 /* The Kubernetes API. Without one (see `has_kubernetes` in struct world), reads fail and events are dropped. */
-#ifndef USHER_IO_KUBE_API_H
-#define USHER_IO_KUBE_API_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/join/join_facts.h"
@@ -24,5 +23,3 @@ struct kube_api {
      * call ends as if at its deadline, so the outcome of a write is unknown. Initially off. */
     void (*set_interruptible)(void *self, bool is_interruptible);
 };
-
-#endif

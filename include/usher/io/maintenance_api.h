@@ -1,6 +1,5 @@
 /* etcd's maintenance and authentication requests, and raw requests. */
-#ifndef USHER_IO_MAINTENANCE_API_H
-#define USHER_IO_MAINTENANCE_API_H
+#pragma once
 
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/etcd_answer.h"
@@ -64,5 +63,3 @@ struct maintenance_api {
     /* Later calls to this address use a token from the etcd there, if that requires one. */
     void (*renew_token)(void *self, const char *address, struct deadline deadline);
 };
-
-#endif

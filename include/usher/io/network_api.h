@@ -1,6 +1,5 @@
 /* Probes of names, ports and certificates. */
-#ifndef USHER_IO_NETWORK_API_H
-#define USHER_IO_NETWORK_API_H
+#pragma once
 
 #include "usher/core/cluster/certificate_times.h"
 #include "usher/core/cluster/port_answer.h"
@@ -44,5 +43,3 @@ struct network_api {
     /* Returns the distinct addresses that have sent a request to that port since the last call. */
     size_t (*held_port_clients)(void *self, char (*out_addresses)[RESOLVED_ADDRESS_BYTES], size_t max);
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* Storage interface of the set record: a file on machines, a ConfigMap in Kubernetes. */
-#ifndef USHER_IO_RECORD_STORE_H
-#define USHER_IO_RECORD_STORE_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/join/bootstrap_facts.h"
@@ -24,5 +23,3 @@ struct record_store {
     bool (*readers)(void *self, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
                     struct usher_error *err);
 };
-
-#endif

@@ -4,8 +4,7 @@
  *
  * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Use a world from one
  * thread only. */
-#ifndef USHER_IO_WORLD_H
-#define USHER_IO_WORLD_H
+#pragma once
 
 #include "usher/disk/data_dir.h"
 #include "usher/disk/state_file.h"
@@ -31,5 +30,3 @@ struct world {
 };
 
 static inline int64_t world_now_ms(const struct world *world) { return world->clock.now_ms(world->self); }
-
-#endif

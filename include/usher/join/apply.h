@@ -1,7 +1,6 @@
 /* Applies one join decision. Each action is idempotent: after a crash at any point, the next observation leads to the
  * right next step. After a call with an unknown outcome, the caller must observe again before anything else (I8). */
-#ifndef USHER_JOIN_APPLY_H
-#define USHER_JOIN_APPLY_H
+#pragma once
 
 #include "usher/core/join/plan.h"
 #include "usher/join/usher.h"
@@ -75,5 +74,3 @@ USHER_MUST_CHECK bool apply_drop_permit(struct usher *usher, const struct permit
 /* Writes a plan that keeps etcd from starting. `state` must not be START. */
 USHER_MUST_CHECK bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
                                  struct usher_error *err);
-
-#endif

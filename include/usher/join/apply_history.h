@@ -1,6 +1,5 @@
 /* The results of this process's membership changes. agent/join/apply.c writes them; other modules only read. */
-#ifndef USHER_JOIN_APPLY_HISTORY_H
-#define USHER_JOIN_APPLY_HISTORY_H
+#pragma once
 
 #include "usher/core/cluster/ids.h"
 #include "usher/util/message.h"
@@ -18,5 +17,3 @@ struct apply_history {
     struct message unavailable; /* describes the unavailable voters; empty = not checked yet */
     int64_t unavailable_checked_at_ms;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* Queries members for their own status. A member may have several client URLs, such as an internal and an external one,
  * and some may be unreachable or lead to another member. So all are queried in parallel, and a response counts only if
  * it has the member's ID. */
-#ifndef USHER_JOIN_ASK_MEMBERS_H
-#define USHER_JOIN_ASK_MEMBERS_H
+#pragma once
 
 #include "usher/io/world.h"
 
@@ -14,5 +13,3 @@ struct member_answers {
 
 void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
                  struct deadline deadline, struct member_answers *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the peer metrics that show whether a member is dead (core/sidecar/peer_connectivity.h evaluates them). */
-#ifndef USHER_JOIN_CONNECTIVITY_WATCH_H
-#define USHER_JOIN_CONNECTIVITY_WATCH_H
+#pragma once
 
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/io/world.h"
@@ -10,5 +9,3 @@
 enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch, const struct world *world,
                                                const struct cluster_view *view, struct member_id target,
                                                struct deadline deadline);
-
-#endif

@@ -1,7 +1,6 @@
 /* Stops or restarts the etcd that the launcher started, from another container (agent/launcher/stop_socket.c has the
  * other end). */
-#ifndef USHER_JOIN_ETCD_STOP_H
-#define USHER_JOIN_ETCD_STOP_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -19,5 +18,3 @@ bool etcd_restart_is_possible(const char *plan_dir);
 /* Asks that launcher to send etcd SIGTERM and to start it again with the same arguments; the container keeps running.
  * False if none listens. */
 bool etcd_restart_request(const char *plan_dir);
-
-#endif

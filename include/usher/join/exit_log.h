@@ -1,7 +1,6 @@
 /* Reads etcd's last error, which the launcher saves in the plan directory (core/join/plan.h). It is only quoted in
  * messages; no decision depends on it. */
-#ifndef USHER_JOIN_EXIT_LOG_H
-#define USHER_JOIN_EXIT_LOG_H
+#pragma once
 
 #include "usher/settings/settings.h"
 
@@ -15,5 +14,3 @@ void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES]);
 /* Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
  * captured afresh. */
 void exit_log_clear(const struct settings *settings);
-
-#endif

@@ -1,8 +1,7 @@
 /* Serializes the inputs of a join decision as JSON. They are saved as facts.json in the plan directory at each
  * decision, and read back by `etcd-usher explain`. A fact that is missing from the JSON is unknown. The file holds
  * addresses, IDs and names, but no secrets. */
-#ifndef USHER_JOIN_FACTS_JSON_H
-#define USHER_JOIN_FACTS_JSON_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/util/bounded_text.h"
@@ -21,5 +20,3 @@ struct facts_storage {
  * used. */
 USHER_MUST_CHECK bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage,
                                       struct join_facts *out, struct usher_error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The join loop: observe, decide, apply, publish and wait, until etcd may start or is refused. Used by init and
  * `sidecar --with-init`. The sidecar also runs single iterations while etcd has never started. */
-#ifndef USHER_JOIN_JOIN_LOOP_H
-#define USHER_JOIN_JOIN_LOOP_H
+#pragma once
 
 #include "usher/join/usher.h"
 
@@ -25,5 +24,3 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
 void join_end_wait(struct usher *usher);
 /* Call this before applying a decision that the loop did not make, so that its plan does not get the last message. */
 void join_clear_message(struct usher *usher);
-
-#endif

@@ -1,6 +1,5 @@
 /* The join loop's last decision and current wait. agent/join/join_loop.c writes them; other modules only read. */
-#ifndef USHER_JOIN_JOIN_PROGRESS_H
-#define USHER_JOIN_JOIN_PROGRESS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,5 +16,3 @@ struct join_progress {
     enum reason last_logged;     /* the last decision that was logged; UNKNOWN after a wait */
     bool last_logged_had_permit; /* that message named a permit that would help */
 };
-
-#endif

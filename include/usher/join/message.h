@@ -1,7 +1,6 @@
 /* Builds the message for a join decision: what was seen, what it means, what to do next, and the exact command for a
  * permit where one would help. */
-#ifndef USHER_JOIN_MESSAGE_H
-#define USHER_JOIN_MESSAGE_H
+#pragma once
 
 #include "usher/core/join/join_decision.h"
 #include "usher/settings/settings.h"
@@ -26,5 +25,3 @@ void message_for_join(const struct join_facts *facts, const struct join_decision
 bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES]);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view);
-
-#endif

@@ -1,8 +1,7 @@
 /* Collects the facts for the join decision from the disk, the plan directory, the set record and etcd. It decides
  * nothing, and what cannot be read stays unknown. Polling etcd is limited to LOOK_MS, or to POLL_WITH_DATA_MS if there
  * is data without the left mark (I10). */
-#ifndef USHER_JOIN_OBSERVE_H
-#define USHER_JOIN_OBSERVE_H
+#pragma once
 
 #include "usher/core/sidecar/quorum.h"
 #include "usher/join/usher.h"
@@ -91,5 +90,3 @@ struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *
  * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_CACHED_MS. With data it
  * sends no requests. */
 void observe_member_versions(struct usher *usher);
-
-#endif

@@ -1,6 +1,5 @@
 /* What agent/join/observe*.c keeps besides the facts. Other modules only read it. */
-#ifndef USHER_JOIN_OBSERVE_STATE_H
-#define USHER_JOIN_OBSERVE_STATE_H
+#pragma once
 
 #include "usher/core/join/bootstrap_facts.h"
 #include "usher/join/connectivity_watch.h"
@@ -48,5 +47,3 @@ struct observe_state {
     char reader[READER_BYTES];                 /* our ID among the set record's readers; "" = not registered */
     char restore_status[RESTORE_STATUS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
 };
-
-#endif

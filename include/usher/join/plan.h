@@ -1,8 +1,7 @@
 /* Renders the start plan into the files of --plan-dir: `launch` (for the launcher), `etcd.env`, `plan.json` (for
  * operators), and with --render-config `etcd.json`. Each is replaced atomically, with mode 0640. `launch` is written
  * last, because the launcher acts on it. */
-#ifndef USHER_JOIN_PLAN_H
-#define USHER_JOIN_PLAN_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/core/join/plan.h"
@@ -59,5 +58,3 @@ USHER_MUST_CHECK bool plan_write_etcd_config(const struct settings *settings, co
  * failure err names each offending variable, and err->exit is USAGE. */
 USHER_MUST_CHECK bool plan_check_etcd_config(const struct settings *settings, char *const environment[],
                                              struct usher_error *err);
-
-#endif

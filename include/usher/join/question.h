@@ -1,8 +1,7 @@
 /* A pod's request for approval: a decision that a permit would unblock. It is published for `kubectl usher approve`, as
  * one JSON object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201") and
  * "config_map" (null unless the set record is a ConfigMap). */
-#ifndef USHER_JOIN_QUESTION_H
-#define USHER_JOIN_QUESTION_H
+#pragma once
 
 #include <jansson.h>
 
@@ -22,5 +21,3 @@ USHER_MUST_CHECK enum text_file_state question_read(const struct settings *setti
                                                     struct usher_error *err);
 
 enum { QUESTION_FILE_BYTES = 16 * 1024 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The facts, steps and messages of a restore that the join loop, the sidecar and `etcd-usher restore` share
  * (docs/design.md, Restore). */
-#ifndef USHER_JOIN_RESTORE_H
-#define USHER_JOIN_RESTORE_H
+#pragma once
 
 #include "usher/core/operate/restore_sources.h"
 #include "usher/join/usher.h"
@@ -56,5 +55,3 @@ const char *restore_advice(struct usher *usher);
 /* The same, and logs it once a minute; `line_at_ms` starts at 0, and is kept between calls. "" during a restore, and
  * while the outage is short enough to be a restart or an election. */
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* The state that one agent keeps between iterations. Only the loop's thread accesses it. */
-#ifndef USHER_JOIN_USHER_H
-#define USHER_JOIN_USHER_H
+#pragma once
 
 #include "usher/core/join/join_decision.h"
 #include "usher/disk/state_file.h"
@@ -88,5 +87,3 @@ const char *usher_name_of(const struct usher *usher, const struct member *member
 const char *usher_address_of(const struct usher *usher, struct member_id id);
 /* Returns the address of a serving voter other than `except`, preferably the leader; NULL if none responded. */
 const char *usher_some_voter(const struct usher *usher, struct member_id except);
-
-#endif

@@ -1,6 +1,5 @@
 /* Describes what a join waits for, with the IDs, slots, URLs and numbers that a reason's fixed text lacks. */
-#ifndef USHER_JOIN_WAIT_DETAILS_H
-#define USHER_JOIN_WAIT_DETAILS_H
+#pragma once
 
 #include "usher/join/usher.h"
 
@@ -13,5 +12,3 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
 /* After etcd at `address` has refused a member add with "unhealthy cluster": describes the unavailable voters and the
  * remedies. Queries the voters, which may take a second or two. */
 void wait_details_describe_unavailable(const struct usher *usher, const char *address, struct message *out);
-
-#endif

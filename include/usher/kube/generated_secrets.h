@@ -2,8 +2,7 @@
  *
  * The CA and the password are created once, and never replaced. A certificate is issued again when pki_renewal_cause()
  * says so. */
-#ifndef USHER_KUBE_GENERATED_SECRETS_H
-#define USHER_KUBE_GENERATED_SECRETS_H
+#pragma once
 
 #include "usher/kube/kube_client.h"
 
@@ -11,5 +10,3 @@
  * USHER_EXIT_REFUSED if going on would lock the members out of their cluster. */
 USHER_MUST_CHECK bool generated_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings,
                                                struct usher_error *err);
-
-#endif

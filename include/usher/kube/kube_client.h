@@ -2,8 +2,7 @@
  * and token in the service account directory. The token is read for each request, because the kubelet rotates it behind
  * a symbolic link (KEP-1205); a 401 is retried once. It uses no watch or list, and never resourceVersion=0, so every
  * GET is current. */
-#ifndef USHER_KUBE_KUBE_CLIENT_H
-#define USHER_KUBE_KUBE_CLIENT_H
+#pragma once
 
 #include <jansson.h>
 
@@ -54,5 +53,3 @@ USHER_MUST_CHECK bool kube_get(struct kube_client *client, const char *group, co
 
 /* Exposed for tests. Returns true if this body of a 404 is a Status that names the object at `path`. */
 bool kube_status_is_not_found(const json_t *body, const char *path);
-
-#endif

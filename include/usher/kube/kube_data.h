@@ -1,6 +1,5 @@
 /* Reads and writes a Secret or ConfigMap in the agent's namespace, as keys with text values. */
-#ifndef USHER_KUBE_KUBE_DATA_H
-#define USHER_KUBE_KUBE_DATA_H
+#pragma once
 
 #include "usher/kube/kube_client.h"
 
@@ -27,5 +26,3 @@ USHER_MUST_CHECK bool kube_data_put(struct kube_data *data, const char *key, con
 
 /* Creates the object, or replaces the version that was read. Fails if it was created or changed meanwhile. */
 USHER_MUST_CHECK bool kube_data_write(struct kube_client *client, struct kube_data *data, struct usher_error *err);
-
-#endif

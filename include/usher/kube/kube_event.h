@@ -1,7 +1,6 @@
 /* Creates Kubernetes events on the agent's pod (kubectl describe pod). Best effort: one POST with a timeout of one
  * second, at most EVENTS_A_MINUTE per minute, and none for a minute after a failure. */
-#ifndef USHER_KUBE_KUBE_EVENT_H
-#define USHER_KUBE_KUBE_EVENT_H
+#pragma once
 
 #include "usher/kube/kube_client.h"
 
@@ -19,5 +18,3 @@ struct kube_events {
 
 /* `type` is Normal or Warning, `reason` CamelCase. */
 void kube_event(struct kube_events *events, const char *type, const char *reason, const struct message *message);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads Pods, StatefulSets and PersistentVolumeClaims into the facts that decisions use. A malformed object is
  * API_UNKNOWN, because a partial object proves nothing. */
-#ifndef USHER_KUBE_KUBE_OBJECTS_H
-#define USHER_KUBE_KUBE_OBJECTS_H
+#pragma once
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/sidecar/leave_decision.h"
@@ -36,5 +35,3 @@ void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal
                         struct pod_facts *out);
 void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out);
 void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *out);
-
-#endif

@@ -2,8 +2,7 @@
  * data keys are listed in docs/design.md, Files. `cluster-id` and `permit` are plain text, so that users can patch
  * them; the others are JSON. The cluster ID is also in the annotation etcd-usher.io/cluster-id, so it survives if the
  * data is cleared. The chart creates the ConfigMap: a missing one is an error, never an empty record. */
-#ifndef USHER_KUBE_KUBE_RECORD_H
-#define USHER_KUBE_KUBE_RECORD_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/kube/kube_client.h"
@@ -28,5 +27,3 @@ USHER_MUST_CHECK bool kube_record_swap(struct kube_record *store, const struct s
 USHER_MUST_CHECK bool kube_record_from_json(const json_t *config_map, struct set_record *out, struct usher_error *err);
 USHER_MUST_CHECK bool kube_record_onto_json(const struct set_record *record, json_t *config_map,
                                             struct usher_error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* The framework for admin commands, which act on the whole cluster from any host that can reach it. A command polls the
  * members, decides one step, executes it, and polls again. Each command has a file in agent/operate/; the decisions are
  * in core/operate/. */
-#ifndef USHER_OPERATE_ADMIN_H
-#define USHER_OPERATE_ADMIN_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -142,5 +141,3 @@ extern const struct admin_ops admin_restore_ops;         /* `etcd-usher restore 
 extern const struct admin_ops admin_verify_ops;          /* `etcd-usher verify` */
 extern const struct admin_ops admin_import_v2_ops;       /* `etcd-usher import-v2` */
 extern const struct admin_ops admin_defrag_ops;          /* `etcd-usher defrag` */
-
-#endif

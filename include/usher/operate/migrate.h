@@ -5,8 +5,7 @@
  * the single argument `network` it prints the disconnected members instead. With --output=json each line is one object
  * with the fields step, number, member (or null), reason and message, followed by voters, healthy_voters and
  * fault_tolerance, which are null without a quorum. Callers decide by step and reason; message is only for display. */
-#ifndef USHER_OPERATE_MIGRATE_H
-#define USHER_OPERATE_MIGRATE_H
+#pragma once
 
 #include "usher/core/operate/migrate_decision.h"
 #include "usher/operate/admin.h"
@@ -22,5 +21,3 @@ enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *er
  * plan. */
 bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts,
                       const struct migrate_decision *decision);
-
-#endif

@@ -1,8 +1,7 @@
 /* `etcd-usher preflight`: inspects both sites of a migration and reports what would fail, without changing anything.
  * The tables in core/operate/preflight_*.c define the findings and their severity; this module collects the facts and
  * prints the report. */
-#ifndef USHER_OPERATE_PREFLIGHT_H
-#define USHER_OPERATE_PREFLIGHT_H
+#pragma once
 
 #include "usher/core/operate/preflight_findings.h"
 #include "usher/operate/admin.h"
@@ -39,5 +38,3 @@ void preflight_fill(const struct preflight *preflight, const struct finding *fin
  * variant writes an array. */
 void preflight_report(const struct preflight *preflight, struct bounded_text *out);
 USHER_MUST_CHECK bool preflight_report_json(const struct preflight *preflight, struct bounded_text *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Stores the set record in a file that all members share (`--set-record=file:PATH`). A write locks, compares and
  * renames. On a hung network mount a call may exceed its deadline. */
-#ifndef USHER_RECORD_RECORD_FILE_H
-#define USHER_RECORD_RECORD_FILE_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/join/bootstrap_facts.h"
@@ -24,5 +23,3 @@ USHER_MUST_CHECK bool record_file_swap(const char *path, const struct set_record
  * receives all registered IDs, including `ours`, one per line and newest last. When full, the oldest are dropped. */
 USHER_MUST_CHECK bool record_file_readers(const char *path, const char *ours, struct deadline deadline,
                                           char out_ids[READERS_BYTES], struct usher_error *err);
-
-#endif

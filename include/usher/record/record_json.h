@@ -1,8 +1,7 @@
 /* The set record as JSON (docs/design.md, Files): {"claim":{"slot","nonce","time"}, "cluster-id":"hex",
  * "slots":{"name":"hex"}, "endpoints":[...], "forgotten":["hex"], "permit":"text", "snapshot":{...}
  * (taken_snapshot_json.h)}. */
-#ifndef USHER_RECORD_RECORD_JSON_H
-#define USHER_RECORD_RECORD_JSON_H
+#pragma once
 
 #include <jansson.h>
 
@@ -22,5 +21,3 @@ USHER_MUST_CHECK bool record_json_write(const struct set_record *record, const c
 /* Marks the slots in `names`, the array `left` or `empty`. An unknown slot is added for `empty`, and ignored for
  * `left`. Returns false if a name is not a string. */
 bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record);
-
-#endif

@@ -1,6 +1,5 @@
 /* The restore request as JSON: the set record's key `restore` (docs/design.md, Files). */
-#ifndef USHER_RECORD_RESTORE_REQUEST_JSON_H
-#define USHER_RECORD_RESTORE_REQUEST_JSON_H
+#pragma once
 
 #include <jansson.h>
 
@@ -12,5 +11,3 @@
 USHER_MUST_CHECK bool restore_request_read(const json_t *object, struct restore_request *out);
 /* A new reference, or NULL if memory is short or a text is not UTF-8. */
 json_t *restore_request_new(const struct restore_request *request);
-
-#endif

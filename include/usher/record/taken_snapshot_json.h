@@ -1,7 +1,6 @@
 /* A completed snapshot as JSON, used by `etcd-usher snapshot --output=json`, the set record's key `snapshot`, and
  * /status: {"place", "time", "revision", "bytes", "sha256", "member"}, and "cluster-id" if it is known. */
-#ifndef USHER_RECORD_TAKEN_SNAPSHOT_JSON_H
-#define USHER_RECORD_TAKEN_SNAPSHOT_JSON_H
+#pragma once
 
 #include <jansson.h>
 
@@ -11,5 +10,3 @@
 bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out);
 /* Returns a new reference, or NULL if memory is short or the location is not UTF-8. */
 json_t *taken_snapshot_new(const struct taken_snapshot *snapshot);
-
-#endif

@@ -1,7 +1,6 @@
 /* Server and client of the control socket (control_protocol.h). The server has no thread of its own: the caller polls
  * its descriptors and runs it (serve.h). */
-#ifndef USHER_SERVE_CONTROL_H
-#define USHER_SERVE_CONTROL_H
+#pragma once
 
 #include <poll.h>
 #include <stddef.h>
@@ -49,5 +48,3 @@ USHER_MUST_CHECK bool control_ask(const char *plan_dir, const char *line, struct
                                   control_on_progress on_progress_or_null, void *progress_self,
                                   struct control_verdict *out_verdict, struct bounded_text *out_text_or_null,
                                   struct usher_error *err);
-
-#endif

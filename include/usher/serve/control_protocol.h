@@ -17,8 +17,7 @@
  * Responses contain no control characters. An unknown request is answered with `done 2 unknown <text>`.
  *
  * This header must stay self-contained: the launcher, which links only libc, includes it too. */
-#ifndef USHER_SERVE_CONTROL_PROTOCOL_H
-#define USHER_SERVE_CONTROL_PROTOCOL_H
+#pragma once
 
 #define CONTROL_SOCKET_NAME "control.sock"
 #define CONTROL_LEAVE_ADMIN "leave asked"
@@ -32,5 +31,3 @@ enum {
     CONTROL_ANSWER_BYTES = 256 * 1024,     /* the longest line: the status */
     CONTROL_LEAVE_ANSWER_BYTES = 2 * 1024, /* the longest line for anything but the status */
 };
-
-#endif

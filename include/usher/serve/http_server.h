@@ -9,8 +9,7 @@
  * a second would renew an idle timeout forever.
  *
  * A waiting /prestop request is exempt from both, and has its own limit of HTTP_PRESTOPS_MAX. */
-#ifndef USHER_SERVE_HTTP_SERVER_H
-#define USHER_SERVE_HTTP_SERVER_H
+#pragma once
 
 #include "usher/serve/leave_request.h"
 #include "usher/serve/metrics_text.h"
@@ -37,5 +36,3 @@ int http_server_fd(const struct http_server *server);      /* when readable, cal
 int http_server_wait_ms(struct http_server *server);       /* timeout until the next run; -1 = none */
 void http_server_run(struct http_server *server);          /* handles input and timeouts */
 void http_server_notify_leave(struct http_server *server); /* resumes /prestop requests that have a result */
-
-#endif

@@ -9,8 +9,7 @@
  *
  * A final result (the member has left) answers all later requests without a new evaluation. A STAY never does, because
  * the pod may be terminating by then. */
-#ifndef USHER_SERVE_LEAVE_REQUEST_H
-#define USHER_SERVE_LEAVE_REQUEST_H
+#pragma once
 
 #include <stdint.h>
 
@@ -54,5 +53,3 @@ bool leave_request_pending(struct leave_request *request, enum leave_asked *out_
 void leave_request_report(struct leave_request *request, const char *text);
 void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,
                         bool is_final);
-
-#endif

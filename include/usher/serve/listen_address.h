@@ -1,7 +1,6 @@
 /* The --listen address for probes and metrics: ":2383" (all IPv6 and IPv4 addresses), "127.0.0.1:2383" or
  * "[::1]:2383". */
-#ifndef USHER_SERVE_LISTEN_ADDRESS_H
-#define USHER_SERVE_LISTEN_ADDRESS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,5 +26,3 @@ int listen_address_bind(const struct listen_address *address);
  * the address and the system error. */
 USHER_MUST_CHECK bool listen_address_open(const struct listen_address *address, int *out_socket, uint16_t *out_port,
                                           struct usher_error *err);
-
-#endif

@@ -2,8 +2,7 @@
  * the prefix etcd_usher_ and use base units, and counters end in _total. Labels have fixed sets of values (reasons,
  * verbs, outcomes, states), except for versions and the ID of one other learner. None holds an address or free text, so
  * the number of series is bounded. */
-#ifndef USHER_SERVE_METRICS_TEXT_H
-#define USHER_SERVE_METRICS_TEXT_H
+#pragma once
 
 #include "usher/serve/published_status.h"
 #include "usher/util/bounded_text.h"
@@ -17,5 +16,3 @@ struct http_counters {
 /* Appends the metrics to `out_text`. Returns false if that exceeds its maximum size, or if out of memory. */
 USHER_MUST_CHECK bool metrics_text_write(const struct published_status *published, const struct http_counters *http,
                                          const char *version, int64_t now_ms, struct bounded_text *out_text);
-
-#endif

@@ -1,7 +1,6 @@
 /* A temporary listener on the port of a future etcd, with which `etcd-usher preflight` lets the other site test
  * reachability. Every HTTP request gets the same response, and has no effect. */
-#ifndef USHER_SERVE_PORT_HOLDER_H
-#define USHER_SERVE_PORT_HOLDER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,5 +22,3 @@ size_t port_holder_callers(struct port_holder *holder, char (*out_addresses)[RES
 /* Listens on the port for at most `wait_ms`, without responding, and returns whether a client connected. Returns
  * UNKNOWN if the port cannot be bound. */
 enum tri port_holder_await_connection(const char *url, const struct resolved_url *resolved, int wait_ms);
-
-#endif

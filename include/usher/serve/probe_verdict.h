@@ -1,6 +1,5 @@
 /* Probe results, computed from the last published status at the time of the request. */
-#ifndef USHER_SERVE_PROBE_VERDICT_H
-#define USHER_SERVE_PROBE_VERDICT_H
+#pragma once
 
 #include "usher/serve/published_status.h"
 #include "usher/util/bounded_text.h"
@@ -20,5 +19,3 @@ bool probe_part(const struct published_status *published, enum probe probe, unsi
  * or "[-]name failed: why", followed by "readyz check passed" or "readyz check failed". */
 void probe_text(const struct published_status *published, enum probe probe, uint32_t failed_parts, bool is_verbose,
                 struct bounded_text *out_text);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * Times are monotonic milliseconds (deadline.h); -1 = never. A zeroed status means that nothing is known, and is
  * neither live nor ready. Text is truncated to the size of its field. */
-#ifndef USHER_SERVE_PUBLISHED_STATUS_H
-#define USHER_SERVE_PUBLISHED_STATUS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -222,5 +221,3 @@ int status_board_round_fd(const struct status_board *board);
 /* Stores the result of a round: a status that was read before it, with details added to its members. For ROUND_KEPT_MS,
  * reads merge those details into the latest status. */
 void status_board_store_round(struct status_board *board, const struct published_status *round);
-
-#endif

@@ -1,7 +1,6 @@
 /* The server thread, which runs the HTTP server (http_server.h) and the control socket (control.h) in one poll() loop.
  * It shares only the published status and the leave request with the main loop. */
-#ifndef USHER_SERVE_SERVE_H
-#define USHER_SERVE_SERVE_H
+#pragma once
 
 #include "usher/serve/control.h"
 #include "usher/serve/http_server.h"
@@ -24,5 +23,3 @@ USHER_MUST_CHECK bool serve_start(const struct serve_parts *parts, struct serve 
 uint16_t serve_port(const struct serve *serve); /* the HTTP port; 0 = none */
 /* Answers waiting callers, stops the thread, and closes everything. Accepts NULL. */
 void serve_stop(struct serve *serve);
-
-#endif

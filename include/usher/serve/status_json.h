@@ -1,7 +1,6 @@
 /* GET /status and `etcd-usher status`: the published status as JSON. IDs are hex strings, as in etcdctl, and unknown
  * values are null. */
-#ifndef USHER_SERVE_STATUS_JSON_H
-#define USHER_SERVE_STATUS_JSON_H
+#pragma once
 
 #include <jansson.h>
 
@@ -15,5 +14,3 @@ json_t *status_json_new(const struct published_status *published, const char *ve
  * Returns false if out of memory, or if the text exceeds its maximum size. */
 USHER_MUST_CHECK bool status_json_write(const struct published_status *published, const char *version, int64_t now_ms,
                                         bool is_pretty, struct bounded_text *out_text, struct usher_error *err);
-
-#endif

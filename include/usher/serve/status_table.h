@@ -1,8 +1,7 @@
 /* The text output of `etcd-usher status`: a table of members, the fault tolerance, what this pod waits for, and the
  * next step. It is built from the JSON document (status_json.h), so the two cannot disagree, and it works for another
  * pod's status too. */
-#ifndef USHER_SERVE_STATUS_TABLE_H
-#define USHER_SERVE_STATUS_TABLE_H
+#pragma once
 
 #include <jansson.h>
 
@@ -16,5 +15,3 @@ enum { TABLE_COLUMNS = 100 }; /* if the terminal's width is unknown */
  * `out` exceeds its maximum size. */
 USHER_MUST_CHECK bool status_table_write(const json_t *status, const struct terminal *terminal,
                                          struct bounded_text *out);
-
-#endif

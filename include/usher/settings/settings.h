@@ -3,8 +3,7 @@
  * A flag overrides the environment, which overrides the default. Each flag has a variable (--peer-url is
  * USHER_PEER_URL), and etcd's and etcdctl's own variables are accepted too. All invalid settings are reported together,
  * each with its source, its value and the allowed values. */
-#ifndef USHER_SETTINGS_SETTINGS_H
-#define USHER_SETTINGS_SETTINGS_H
+#pragma once
 
 #include <stdint.h>
 #include <stdio.h>
@@ -187,5 +186,3 @@ void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
 /* Parses 250ms, 5s, 2m or 1h; only 0 needs no unit. */
 USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err);
-
-#endif

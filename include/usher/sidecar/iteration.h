@@ -1,7 +1,6 @@
 /* What one iteration of the sidecar's loop observed. Tasks get it read-only: it is written by the poll
  * (agent/sidecar/poll.c), the loop, and the functions of task.h. */
-#ifndef USHER_SIDECAR_ITERATION_H
-#define USHER_SIDECAR_ITERATION_H
+#pragma once
 
 #include "usher/core/join/plan.h"
 #include "usher/core/sidecar/leave_decision.h"
@@ -120,5 +119,3 @@ bool iteration_is_leader(const struct iteration *iteration);
 /* Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
  * of etcd may then be updated from that list. */
 bool iteration_is_listed(const struct iteration *iteration);
-
-#endif

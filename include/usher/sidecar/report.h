@@ -1,7 +1,6 @@
 /* What the sidecar's tasks expose in status pages, probes and metrics. Each task fills its own fields after every
  * iteration. */
-#ifndef USHER_SIDECAR_REPORT_H
-#define USHER_SIDECAR_REPORT_H
+#pragma once
 
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/archive_usage.h"
@@ -70,5 +69,3 @@ struct report {
     enum reason leave;          /* reason of the last leave decision */
     struct pod_termination end; /* our pod's termination */
 };
-
-#endif

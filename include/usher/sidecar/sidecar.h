@@ -1,8 +1,7 @@
 /* The sidecar's main loop: poll, run the tasks, publish the status, wait. It runs on one thread. The HTTP server and
  * the control socket see only the published status, and submit leave requests through `struct leave_channel`. See
  * task.h for tasks, and iteration.h for their input. */
-#ifndef USHER_SIDECAR_SIDECAR_H
-#define USHER_SIDECAR_SIDECAR_H
+#pragma once
 
 #include "usher/sidecar/task.h"
 
@@ -77,5 +76,3 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
 void sidecar_poll(struct sidecar *sidecar);
 /* Reads our member's identity from the volume, without any network request. */
 void sidecar_read_identity(struct sidecar *sidecar);
-
-#endif

@@ -6,8 +6,7 @@
  * address), and accesses usher.json and the set record through `iteration->usher`. It reports a problem with log_warn()
  * and, as a Kubernetes event, with usher_event(), once per occurrence. The functions below report decisions and control
  * the loop. */
-#ifndef USHER_SIDECAR_TASK_H
-#define USHER_SIDECAR_TASK_H
+#pragma once
 
 #include "usher/sidecar/iteration.h"
 #include "usher/sidecar/report.h"
@@ -68,5 +67,3 @@ void iteration_answer_leave(const struct iteration *iteration, enum usher_exit e
                             const struct message *message, bool is_final);
 /* Sets the time limit for a leave, and for the sidecar's exit after a stop signal. */
 void iteration_limit_leave(const struct iteration *iteration, int64_t limit_ms);
-
-#endif

@@ -2,8 +2,7 @@
  * Each etcd's metrics, which need no token, give its health, progress and peer connections. Each sidecar's /status
  * gives its client connections and learner progress. Polling has its own thread, so that an unresponsive member delays
  * neither probes nor the main loop. The results are only displayed; no decision uses them. */
-#ifndef USHER_STATUS_CLUSTER_POLL_H
-#define USHER_STATUS_CLUSTER_POLL_H
+#pragma once
 
 #include "usher/serve/published_status.h"
 #include "usher/settings/settings.h"
@@ -15,5 +14,3 @@ struct cluster_poll;
 USHER_MUST_CHECK bool cluster_poll_start(const struct settings *settings, struct status_board *board,
                                          struct cluster_poll **out_poller, struct usher_error *err);
 void cluster_poll_stop(struct cluster_poll *poller); /* accepts NULL */
-
-#endif

@@ -1,6 +1,5 @@
 /* Copies the main loop's state into the published status, which the HTTP server and the control socket read. */
-#ifndef USHER_STATUS_PUBLISH_H
-#define USHER_STATUS_PUBLISH_H
+#pragma once
 
 #include "usher/serve/published_status.h"
 #include "usher/sidecar/sidecar.h"
@@ -18,5 +17,3 @@ void publish_note_status(struct published_status *out, const char *address, cons
 void publish_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
                      struct published_status *out);
 void publish_ports(const struct settings *settings, struct published_status *out);
-
-#endif

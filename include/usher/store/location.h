@@ -1,8 +1,7 @@
 /* Parses and formats backup locations and snapshot names. A location is s3://BUCKET/PREFIX or file:DIR, and names
  * either a folder of snapshots or a single snapshot. A path that ends in .db is a single snapshot. Any other path is a
  * folder when writing, and may be either when reading. */
-#ifndef USHER_STORE_LOCATION_H
-#define USHER_STORE_LOCATION_H
+#pragma once
 
 #include "usher/core/operate/snapshot_series.h"
 #include "usher/util/error.h"
@@ -37,5 +36,3 @@ uint64_t snapshot_time_now(void); /* the wall-clock time, in the format of struc
 /* Convert between Unix time and the UTC digits of struct snapshot_name. 0 = unknown in both. */
 uint64_t snapshot_time_from_unix(int64_t time_s);
 int64_t snapshot_time_to_unix(uint64_t digits);
-
-#endif

@@ -1,6 +1,5 @@
 /* The result of reading a snapshot, as the one JSON line of `snapshot --check`, `snapshot --list` and `receive`. */
-#ifndef USHER_STORE_RESULT_JSON_H
-#define USHER_STORE_RESULT_JSON_H
+#pragma once
 
 #include <stdio.h>
 
@@ -17,5 +16,3 @@ USHER_MUST_CHECK bool store_print_result(FILE *to, const char *location, const s
                                          const char *space_warning, struct usher_error *err);
 /* Prints {"ok", "place", "reason", "message"}. Best effort: the exit code reports the failure too. */
 void store_print_failure(FILE *to, const char *location, enum reason reason, const char *message);
-
-#endif

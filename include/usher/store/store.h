@@ -4,8 +4,7 @@
  * accepts an etcd snapshot or a bare member/snap/db, either of them plain, gzip or zip, and verifies the checksum and
  * the database's structure. Transient S3 errors are retried with back-off. Every call fails at its deadline,
  * after STORE_SILENCE_MS without progress (retried once for S3), or when `is_over` cancels it. Not thread-safe. */
-#ifndef USHER_STORE_STORE_H
-#define USHER_STORE_STORE_H
+#pragma once
 
 #include "usher/core/operate/snapshot_series.h"
 #include "usher/core/reasons/reason.h"
@@ -114,5 +113,3 @@ struct store_entry {
  * highest revision. The caller releases everything with one free(*out_entries). An incomplete listing is an error. */
 USHER_MUST_CHECK bool store_list(struct store *store, const struct store_limits *limits,
                                  struct store_entry **out_entries, size_t *out_count, struct usher_error *err);
-
-#endif

@@ -3,8 +3,7 @@
  * Until then the new file has no name (O_TMPFILE), so not even SIGKILL leaves a partial file. On file systems without
  * unnamed files (NFS), it is created beside `path` as ATOMIC_FILE_TEMP_PREFIX plus six letters. That file is removed on
  * every normal exit; after a SIGKILL, the next atomic_file_begin() in that directory removes it. */
-#ifndef USHER_UTIL_ATOMIC_FILE_H
-#define USHER_UTIL_ATOMIC_FILE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ void atomic_file_close(struct atomic_file *file);
 
 /* An etcd on the same file system needs this much for its next WAL segment, and exits without it. */
 enum { ATOMIC_FILE_SPARE_BYTES = 64 * 1024 * 1024 };
-
-#endif

@@ -1,7 +1,6 @@
 /* A growable buffer with a maximum size that is fixed at initialization, so that a hostile or broken peer cannot
  * exhaust the sidecar's memory. It is always zero-terminated, and binary-safe through `length_bytes`. */
-#ifndef USHER_UTIL_BOUNDED_TEXT_H
-#define USHER_UTIL_BOUNDED_TEXT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,5 +25,3 @@ bool bounded_text_printf(struct bounded_text *text, const char *format, ...) USH
 /* Appends to the string in a fixed buffer, and truncates like snprintf(). `separator` comes first, unless the string is
  * empty. */
 void text_append(char *text, size_t text_bytes, const char *separator, const char *format, ...) USHER_PRINTF(4, 5);
-
-#endif

@@ -1,6 +1,5 @@
 /* Inspects a certificate that etcd will present: its validity period, host names and key usage. */
-#ifndef USHER_UTIL_CERTIFICATE_H
-#define USHER_UTIL_CERTIFICATE_H
+#pragma once
 
 #include <openssl/types.h>
 
@@ -22,5 +21,3 @@ void certificate_write_time(int64_t time_s, char out[32]);
 /* Reads the first certificate of a PEM file. `host` is the name or address (IPv6 without brackets) to check it for, or
  * "" for no check. On failure the state in `out` is UNREADABLE, with a description of the problem. */
 void certificate_read(const char *path, const char *host, struct certificate_facts *out);
-
-#endif

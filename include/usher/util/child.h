@@ -1,7 +1,6 @@
 /* Runs a child process and captures its output. The child is terminated when the thread that started it exits, and
  * inherits no other file descriptors. Only child_done() blocks. */
-#ifndef USHER_UTIL_CHILD_H
-#define USHER_UTIL_CHILD_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -43,5 +42,3 @@ bool child_succeeded(const struct child *child); /* it exited normally with stat
 void child_terminate(struct child *child);
 /* Terminates the child and waits for it, with SIGKILL after CHILD_KILL_AFTER_MS. Safe on a zeroed or exited child. */
 void child_done(struct child *child);
-
-#endif

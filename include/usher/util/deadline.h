@@ -1,6 +1,5 @@
 /* Monotonic time in milliseconds, and the deadline type that is passed to blocking calls. */
-#ifndef USHER_UTIL_DEADLINE_H
-#define USHER_UTIL_DEADLINE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,5 +15,3 @@ struct deadline deadline_earlier(struct deadline a, struct deadline b);
 /* 0 once expired; at most INT32_MAX, the limit of poll() and libcurl. */
 int64_t deadline_left_ms(struct deadline deadline);
 bool deadline_is_over(struct deadline deadline);
-
-#endif

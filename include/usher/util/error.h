@@ -1,6 +1,5 @@
 /* The error type. The caller owns it, nothing is allocated, and each layer may add context. */
-#ifndef USHER_UTIL_ERROR_H
-#define USHER_UTIL_ERROR_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -41,5 +40,3 @@ bool usher_error_next(struct usher_error *err, const char *format, ...) USHER_PR
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* As usher_error_set, with ": strerror(number)" after it. */
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...) USHER_PRINTF(3, 4);
-
-#endif

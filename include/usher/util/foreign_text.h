@@ -1,6 +1,5 @@
 /* Converts untrusted text (from etcd, a proxy, or a file path) to a JSON string. */
-#ifndef USHER_UTIL_FOREIGN_TEXT_H
-#define USHER_UTIL_FOREIGN_TEXT_H
+#pragma once
 
 #include <jansson.h>
 
@@ -11,5 +10,3 @@
 json_t *foreign_text(const char *text);
 /* The same for a part of a message. */
 json_t *foreign_text_part(struct message_part part);
-
-#endif

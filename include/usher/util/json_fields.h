@@ -1,5 +1,4 @@
-#ifndef USHER_UTIL_JSON_FIELDS_H
-#define USHER_UTIL_JSON_FIELDS_H
+#pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -13,5 +12,3 @@ bool json_read_text(const json_t *object, const char *key, char *out, size_t out
 
 /* Likewise for a member or cluster ID in hex. */
 bool json_read_id(const json_t *object, const char *key, uint64_t *out);
-
-#endif

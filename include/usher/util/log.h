@@ -1,7 +1,6 @@
 /* Logs to standard error, as text or as JSON lines, and preserves errno. Only the upper layers log. Callers must not
  * pass secrets: no credentials, and no URLs with user info. */
-#ifndef USHER_UTIL_LOG_H
-#define USHER_UTIL_LOG_H
+#pragma once
 
 #include "usher/compiler.h"
 #include "usher/util/error.h"
@@ -28,5 +27,3 @@ void log_line(enum log_level level, const char *reason, const char *format, ...)
 #define log_info(...) log_line(LOG_LEVEL_INFO, NULL, __VA_ARGS__)
 #define log_warn(...) log_line(LOG_LEVEL_WARN, NULL, __VA_ARGS__)
 #define log_error(...) log_line(LOG_LEVEL_ERROR, NULL, __VA_ARGS__)
-
-#endif

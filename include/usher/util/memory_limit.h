@@ -1,6 +1,5 @@
 /* How much memory this process may use. */
-#ifndef USHER_UTIL_MEMORY_LIMIT_H
-#define USHER_UTIL_MEMORY_LIMIT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,5 +15,3 @@ USHER_MUST_CHECK bool memory_limit_read(const char *root, uint64_t *out_bytes, s
 /* Finds the path of the memory cgroup in the text of /proc/self/cgroup. It starts with a slash. False if there is none.
  */
 bool memory_cgroup_parse(const char *text, char out_path[MEMORY_CGROUP_BYTES], bool *out_is_v1);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * Nothing is allocated, and a zeroed message is empty. If the text does not fit, the evidence is truncated first, to
  * preserve the headline and the next step. */
-#ifndef USHER_UTIL_MESSAGE_H
-#define USHER_UTIL_MESSAGE_H
+#pragma once
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -81,5 +80,3 @@ void message_wrap(const struct terminal *terminal, const char *before, const str
 /* Prints a message as message_wrap() formats it if `to` is a terminal, else as one line. Text with several lines (a
  * list of invalid settings) is printed unchanged. */
 void message_print(FILE *to, const char *before, const struct message *message, const char *after);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (core/net/tcp_clients.h,
  * tcp_callers.h). */
-#ifndef USHER_UTIL_NET_CLIENTS_H
-#define USHER_UTIL_NET_CLIENTS_H
+#pragma once
 
 #include "usher/core/net/tcp_callers.h"
 
@@ -26,5 +25,3 @@ struct net_clients_cache { /* zeroed = empty */
  * NET_CLIENTS_CACHE_MS. Use it where any remote client can trigger a read. */
 void net_clients_refresh(struct net_clients_cache *cache, const char *net_dir, const struct tcp_ports *ports,
                          int64_t now_ms);
-
-#endif

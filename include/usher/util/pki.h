@@ -1,6 +1,5 @@
 /* A minimal certificate authority for one etcd cluster: P-256 keys and X.509 certificates, as PEM text. */
-#ifndef USHER_UTIL_PKI_H
-#define USHER_UTIL_PKI_H
+#pragma once
 
 #include "usher/util/error.h"
 
@@ -31,5 +30,3 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
 
 /* Is the first certificate of `certificate` among those of `bundle`? */
 bool pki_bundle_contains(const char *bundle, const char *certificate);
-
-#endif

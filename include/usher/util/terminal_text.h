@@ -1,7 +1,6 @@
 /* Prepares untrusted text (names, URLs, etcd's messages) for a terminal: removes control characters, and measures,
  * shortens and wraps the result. */
-#ifndef USHER_UTIL_TERMINAL_TEXT_H
-#define USHER_UTIL_TERMINAL_TEXT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,5 +25,3 @@ void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t 
  * and further lines are indented to it. A word longer than a line is broken. Text in backticks is a command, and is
  * never broken, so that it can be copied. */
 void terminal_text_wrap(const struct terminal *terminal, const char *clean, size_t indent, struct bounded_text *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Small files: reads with a size limit, and atomic writes (temporary file, fsync, rename, fsync of the directory). */
-#ifndef USHER_UTIL_TEXT_FILE_H
-#define USHER_UTIL_TEXT_FILE_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -27,5 +26,3 @@ USHER_MUST_CHECK bool text_file_write_all(int fd, const char *text, size_t lengt
 USHER_MUST_CHECK int text_file_open_directory_of(const char *path);
 /* Creates `path` plus a suffix of six random letters, with mode 0600. Returns its descriptor, or -1 with err set. */
 USHER_MUST_CHECK int text_file_make_temporary(const char *path, char temporary[4096], struct usher_error *err);
-
-#endif

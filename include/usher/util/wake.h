@@ -1,7 +1,6 @@
 /* Turns signals and wakeups from other threads into events that the main loop polls, with one signalfd and one eventfd.
  * SIGTERM and SIGINT request a stop, SIGHUP (reload) only wakes the loop, and SIGPIPE is ignored. */
-#ifndef USHER_UTIL_WAKE_H
-#define USHER_UTIL_WAKE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -19,5 +18,3 @@ bool wake_take_poke(struct wake *wake);   /* returns and clears the flag that wa
 bool wake_wait(struct wake *wake, struct deadline deadline);
 /* Returns a descriptor for another poll set (curl_multi_poll). It is readable when an event has arrived. */
 int wake_fd(const struct wake *wake);
-
-#endif

@@ -1,7 +1,6 @@
 /* etcd's alarms. An alarm is cluster-wide state in the database: it outlives the member that it names, and it is part
  * of every snapshot. While any alarm is active, the whole cluster refuses writes. */
-#ifndef USHER_CORE_ALARMS_H
-#define USHER_CORE_ALARMS_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 
@@ -29,5 +28,3 @@ bool alarm_list_has(const struct alarm_list *list, enum alarm_type type, struct 
  * new member IDs, so an inherited alarm names none of them. etcd raises an alarm without an ID only after it has
  * compared several members. False if `members` is empty. */
 bool alarm_is_inherited(struct alarm alarm, const struct member_list *members);
-
-#endif

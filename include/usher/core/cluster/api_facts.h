@@ -1,7 +1,6 @@
 /* The fields of our pod and its StatefulSet that decisions need, as read from the Kubernetes API. A zeroed struct means
  * that the API was not queried. */
-#ifndef USHER_CORE_API_FACTS_H
-#define USHER_CORE_API_FACTS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -59,5 +58,3 @@ struct older_volumes {
     size_t count;
     int64_t ordinals[MEMBERS_MAX];
 };
-
-#endif

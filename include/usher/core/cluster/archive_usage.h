@@ -1,6 +1,5 @@
 /* The disk space that archives of old data take on this member's volumes. */
-#ifndef USHER_CORE_ARCHIVE_USAGE_H
-#define USHER_CORE_ARCHIVE_USAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -10,5 +9,3 @@ struct archive_usage {
     uint64_t count, bytes;                   /* all archives */
     uint64_t replaced_count, replaced_bytes; /* the subset that a restore replaced, which is deleted only on request */
 };
-
-#endif

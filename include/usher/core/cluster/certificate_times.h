@@ -1,6 +1,5 @@
 /* A certificate's validity period, and when to warn about its expiry. */
-#ifndef USHER_CORE_CERTIFICATE_TIMES_H
-#define USHER_CORE_CERTIFICATE_TIMES_H
+#pragma once
 
 #include <stdint.h>
 
@@ -14,5 +13,3 @@ enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };
 /* Returns the time by which the certificate should have been renewed: two weeks before it expires, or a tenth of its
  * lifetime before, if that is shorter. Returns 0 if the times are unknown. */
 int64_t certificate_warn_from_s(const struct certificate_times *times);
-
-#endif

@@ -1,7 +1,6 @@
 /* The cluster state that one poll of etcd's endpoints observed. join/observe.c fills it in, and the decisions read it.
  * The poll skips our own address, loopback addresses and addresses that do not resolve. */
-#ifndef USHER_CORE_CLUSTER_VIEW_H
-#define USHER_CORE_CLUSTER_VIEW_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/reach.h"
@@ -109,5 +108,3 @@ bool cluster_view_has_unresolved_name(const struct cluster_view *view);
 /* Returns reason_remedy(reason), unless no endpoint responds and a configured host name does not exist. The advice is
  * then about DNS, since the members' health is not the cause. */
 const char *cluster_view_remedy(const struct cluster_view *view, enum reason reason);
-
-#endif

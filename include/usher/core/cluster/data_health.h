@@ -1,12 +1,9 @@
 /* Whether etcd's data is intact. This is determined by reading the data as etcd does (disk/data_health.c), and never
  * inferred from etcd exiting. */
-#ifndef USHER_CORE_DATA_HEALTH_H
-#define USHER_CORE_DATA_HEALTH_H
+#pragma once
 
 enum data_health {
     DATA_HEALTH_UNKNOWN = 0, /* not fully read: timeout, no permission, I/O error, or in use by etcd */
     DATA_INTACT,             /* every WAL record and every database page is valid */
     DATA_DAMAGED,            /* etcd exits on this data at every start */
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* The result of a mutating etcd call: member add, promote, remove or update, or a leadership transfer. */
-#ifndef USHER_CORE_ETCD_ANSWER_H
-#define USHER_CORE_ETCD_ANSWER_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 
@@ -52,5 +51,3 @@ struct etcd_answer {
     struct member_id added;      /* member add: the new ID */
     char message[PROBLEM_BYTES]; /* the error text from etcd or libcurl */
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* The etcd flags that affect other members or a join, parsed from a command line and from ETCD_* variables. */
-#ifndef USHER_CORE_ETCD_FLAGS_H
-#define USHER_CORE_ETCD_FLAGS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -63,5 +62,3 @@ bool etcd_variable_overrides_plan(const char *variable);
 bool etcd_config_is_planned(const char *path, const char *plan_dir);
 /* Returns true if both values are known and differ. */
 bool etcd_flags_differ(const struct etcd_flags *a, const struct etcd_flags *b, enum etcd_flag flag);
-
-#endif

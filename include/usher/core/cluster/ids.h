@@ -1,8 +1,7 @@
 /* Member and cluster IDs. A member is identified by (cluster ID, member ID), never by name: two clusters often use the
  * same pod names, and a re-added member keeps its name and URL but gets a new ID. 0 means unknown; etcd also uses 0 for
  * "no leader". The IDs are distinct struct types, so that one cannot be passed for the other. */
-#ifndef USHER_CORE_IDS_H
-#define USHER_CORE_IDS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,5 +58,3 @@ void id_to_hex(uint64_t value, char out_text[ID_TEXT_BYTES]);
 /* Parses 1 to 16 hex digits in either case; leading zeros are optional. Returns false and leaves *out_value unchanged
  * for any other text, and for 0. */
 bool id_from_hex(const char *text, uint64_t *out_value);
-
-#endif

@@ -1,6 +1,5 @@
 /* One member's hash of all its keys at a revision (etcd's HashKV). */
-#ifndef USHER_CORE_KEY_HASH_H
-#define USHER_CORE_KEY_HASH_H
+#pragma once
 
 #include <stdint.h>
 
@@ -16,5 +15,3 @@ struct key_hash {
     uint32_t hash;
     uint64_t compacted; /* the compact revision: hashes are comparable only if it is equal */
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* etcd releases with known data or membership bugs, according to etcd's changelogs. The agent warns once in its log,
  * and in /status. It refuses nothing because of them, since availability matters more. */
-#ifndef USHER_CORE_KNOWN_BAD_H
-#define USHER_CORE_KNOWN_BAD_H
+#pragma once
 
 struct known_bug {
     const char *description, *remedy;
@@ -12,5 +11,3 @@ struct known_bug {
 const struct known_bug *known_bad_etcd(const char *text);
 /* Returns a bug that clients should avoid because no release of this minor version fixes it, or NULL. */
 const struct known_bug *known_caution_etcd(const char *text);
-
-#endif

@@ -1,8 +1,7 @@
 /* A summary of the data on a member's volume, used to choose a volume after a quorum loss
  * (core/operate/rescue_decision.h). The agent publishes it in /status once its etcd has had no quorum for
  * LAST_DATA_AFTER_MS, so that an election does not count as a quorum loss. Zeroed = not reported. */
-#ifndef USHER_CORE_LAST_DATA_H
-#define USHER_CORE_LAST_DATA_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 
@@ -20,5 +19,3 @@ struct last_data {
     size_t member_count;    /* the cluster's members, as stored on this volume */
     struct last_member members[MEMBERS_MAX];
 };
-
-#endif

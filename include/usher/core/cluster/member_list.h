@@ -1,8 +1,7 @@
 /* etcd's member list, as a fixed-size value. The parser rejects a list that does not fit instead of truncating it: a
  * missing member makes a joining etcd exit with "member count is unequal", and can make a running member look
  * absent. */
-#ifndef USHER_CORE_MEMBER_LIST_H
-#define USHER_CORE_MEMBER_LIST_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,5 +58,3 @@ bool url_list_overlaps(const struct url_list *a, const struct url_list *b);
 
 size_t member_list_voter_count(const struct member_list *list);
 size_t member_list_learner_count(const struct member_list *list);
-
-#endif

@@ -1,6 +1,5 @@
 /* What a member's etcd reports in addition to its status, for the checks before a join. */
-#ifndef USHER_CORE_MEMBER_SETTINGS_H
-#define USHER_CORE_MEMBER_SETTINGS_H
+#pragma once
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/cluster/member_list.h"
@@ -22,5 +21,3 @@ struct member_settings {
     bool is_bitnami;
     struct member_round_trips ways;
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* The range of etcd versions that the members have reported (see struct member). */
-#ifndef USHER_CORE_MEMBER_VERSIONS_H
-#define USHER_CORE_MEMBER_VERSIONS_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/version.h"
@@ -21,5 +20,3 @@ enum versions_reported member_versions(const struct cluster_view *view, struct v
 const struct member *member_versions_find(const struct cluster_view *view, struct etcd_version version);
 /* Formats the range for the start plan as "LOWEST,HIGHEST", such as "3.4.23,3.5.36"; "" if it is unknown. */
 void member_versions_text(const struct cluster_view *view, char out[VERSIONS_BYTES]);
-
-#endif

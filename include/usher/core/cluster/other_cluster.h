@@ -1,7 +1,6 @@
 /* Another etcd cluster that answers at an address of ours. Is it the other half of a split brain, or an unrelated etcd
  * that got a reused pod IP? */
-#ifndef USHER_CORE_OTHER_CLUSTER_H
-#define USHER_CORE_OTHER_CLUSTER_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 
@@ -41,5 +40,3 @@ struct former_clusters former_clusters_of(const struct set_record *record);
 /* True if one of the two clusters replaced the other, or the other one has taken the place of one of our members or
  * endpoints. */
 bool other_cluster_is_related(const struct other_cluster_facts *facts);
-
-#endif

@@ -1,7 +1,6 @@
 /* What an agent reports to the other members' agents in /status: that its pod is terminating, which their Kubernetes
  * API may not know, and that its site should have the leader. Zeroed = it reports neither. */
-#ifndef USHER_CORE_POD_END_H
-#define USHER_CORE_POD_END_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,5 +19,3 @@ struct termination_report {
     struct pod_termination end;
     bool wants_to_lead; /* --leader-side=ours */
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The result of an HTTP probe of a URL. The listener may be etcd's peer or client port, or a preflight that occupies
  * the port of a future etcd. */
-#ifndef USHER_CORE_PORT_ANSWER_H
-#define USHER_CORE_PORT_ANSWER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -24,5 +23,3 @@ struct port_answer {
         clock_skew_ms; /* the remote clock is ahead by at least this much (negative: behind); 0 = no skew detected */
     char text[PROBLEM_BYTES]; /* the greeting, or the network error */
 };
-
-#endif

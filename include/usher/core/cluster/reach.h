@@ -1,6 +1,5 @@
 /* The result of a connection attempt. Only REACH_REFUSED and REACH_NO_NAME prove that no server is there. */
-#ifndef USHER_CORE_REACH_H
-#define USHER_CORE_REACH_H
+#pragma once
 
 enum reach {
     REACH_UNKNOWN = 0, /* not tried, no response from DNS, or a local error */
@@ -9,5 +8,3 @@ enum reach {
     REACH_SILENT,      /* no response: a network partition, a firewall, or a host that is down */
     REACH_ACCEPTS,     /* the connection was accepted */
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The phase of the set record's restore request, and the pure edits that advance it. Each edit returns whether it
  * changed the record. The caller writes the result by compare-and-swap, so a request takes effect only once. */
-#ifndef USHER_CORE_RECORD_RESTORE_H
-#define USHER_CORE_RECORD_RESTORE_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 
@@ -64,5 +63,3 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
 bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump);
 /* JOINING: marks the request as verified. */
 bool set_record_note_verified(struct set_record *record);
-
-#endif

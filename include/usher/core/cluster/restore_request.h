@@ -1,8 +1,7 @@
 /* A restore request: the key `restore` of the set record (docs/design.md, Restore). `etcd-usher restore` writes it
  * after its checks, and the agents carry it out. It names the cluster that it replaces, so it can be carried out only
  * once. Afterwards it stays as a receipt. */
-#ifndef USHER_CORE_RESTORE_REQUEST_H
-#define USHER_CORE_RESTORE_REQUEST_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/taken_snapshot.h"
@@ -55,5 +54,3 @@ struct restore_member *restore_request_add(struct restore_request *request, cons
 uint64_t restore_request_highest_stopped(const struct restore_request *request);
 /* True if the set bootstraps no cluster of its own, and joins the one that another site restored. */
 bool restore_request_joins(const struct restore_request *request);
-
-#endif

@@ -1,7 +1,6 @@
 /* Retry delays for etcd calls, with jitter and a cap. The result is a single delay: the caller waits for events until
  * it expires, so an event can end the wait early. */
-#ifndef USHER_CORE_RETRY_SCHEDULE_H
-#define USHER_CORE_RETRY_SCHEDULE_H
+#pragma once
 
 #include "usher/core/cluster/etcd_answer.h"
 
@@ -20,5 +19,3 @@ enum retry_class retry_class_of(const struct etcd_answer *answer);
 /* Returns a positive delay. `attempts` counts the consecutive rejections so far, starting at 0. The result depends only
  * on the arguments. */
 int64_t retry_delay_ms(enum retry_class class, unsigned attempts, uint64_t random);
-
-#endif

@@ -1,8 +1,7 @@
 /* The set record: the state that a StatefulSet, or a group of machines, keeps outside its volumes (docs/design.md,
  * Files). This is a value with pure edits. A store (a file or a ConfigMap) reads it, and writes the edited value by
  * compare-and-swap. Entries are overwritten, not deleted. A slot is the name of a pod or machine. */
-#ifndef USHER_CORE_SET_RECORD_H
-#define USHER_CORE_SET_RECORD_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/restore_request.h"
@@ -105,5 +104,3 @@ bool set_record_note_migrated(struct set_record *record);
 bool set_record_note_empty(struct set_record *record, const char *slot_name);
 bool set_record_note_snapshot(struct set_record *record, const struct taken_snapshot *snapshot);
 bool set_record_drop_permit(struct set_record *record, const struct permit *permit);
-
-#endif

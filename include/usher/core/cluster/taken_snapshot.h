@@ -1,7 +1,6 @@
 /* A snapshot that was stored completely, as described in the set record, /status and `etcd-usher snapshot
  * --output=json`. Zeroed = none. */
-#ifndef USHER_CORE_TAKEN_SNAPSHOT_H
-#define USHER_CORE_TAKEN_SNAPSHOT_H
+#pragma once
 
 #include "usher/core/cluster/ids.h"
 
@@ -16,5 +15,3 @@ struct taken_snapshot {
     char sha256[SHA256_TEXT_BYTES];
     char place[LOCATION_TEXT_BYTES];
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* Parsing of etcd versions, and the rules for which versions may run in one cluster. Pure; the launcher uses it too. */
-#ifndef USHER_CORE_VERSION_H
-#define USHER_CORE_VERSION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -65,5 +64,3 @@ enum version_conflict version_judge_join(struct etcd_version ours, const struct 
 /* Checks whether a member with data may start as version `ours`. Only harm to other members counts: an etcd that is too
  * old for its data exits by itself. */
 enum version_conflict version_judge_start(struct etcd_version ours, const struct version_range *members);
-
-#endif

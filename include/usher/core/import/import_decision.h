@@ -1,8 +1,7 @@
 /* Decides what `etcd-usher import-v2` does in v3 for one v2 key. The import stores a progress record beside each key
  * that it copies. The records distinguish its keys from those of other clients, and let it resume after an
  * interruption. */
-#ifndef USHER_CORE_IMPORT_DECISION_H
-#define USHER_CORE_IMPORT_DECISION_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 
@@ -36,5 +35,3 @@ bool import_is_mass_deletion(size_t deletions, size_t imported);
  * unresponsive, or more than one Raft entry behind *index. The first call, with *index 0, sets it to the highest index
  * of any member. The target is fixed because, under writes, no two members ever report the same index. */
 struct admin_decision import_decide_start(const struct cluster_view *view, uint64_t *index);
-
-#endif

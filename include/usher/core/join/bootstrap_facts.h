@@ -1,8 +1,7 @@
 /* What an agent with an empty volume learns from the other agents before it bootstraps a cluster (docs/design.md,
  * Bootstrap). join/observe_bootstrap.c collects it only if all other checks allow the bootstrap. Zeroed = no agent was
  * queried. */
-#ifndef USHER_CORE_BOOTSTRAP_FACTS_H
-#define USHER_CORE_BOOTSTRAP_FACTS_H
+#pragma once
 
 #include "usher/core/cluster/ids.h"
 #include "usher/core/cluster/member_list.h"
@@ -51,5 +50,3 @@ struct bootstrap_facts {
      * both, or we read different set records. */
     char rival[URL_BYTES];
 };
-
-#endif

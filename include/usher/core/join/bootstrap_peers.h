@@ -1,7 +1,6 @@
 /* Evaluates the other agents' reports while our volume is empty and no etcd responds (docs/design.md, Bootstrap). The
  * array of reports has the same indexes as the view's endpoints. */
-#ifndef USHER_CORE_BOOTSTRAP_PEERS_H
-#define USHER_CORE_BOOTSTRAP_PEERS_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 
@@ -20,5 +19,3 @@ struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, 
  * ordinal in *out_ordinal. */
 bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, const struct peer_agent *agents_or_null,
                                              const struct older_volumes *older, int64_t *out_ordinal);
-
-#endif

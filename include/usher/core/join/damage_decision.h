@@ -1,7 +1,6 @@
 /* Decides what to do when etcd fails to start: whether its data is the cause, and whether the cluster can do without
  * the member. Damaged data is treated like a lost volume. Pure. */
-#ifndef USHER_CORE_DAMAGE_DECISION_H
-#define USHER_CORE_DAMAGE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/data_health.h"
 #include "usher/core/join/join_decision.h"
@@ -11,5 +10,3 @@
  * lost volume. JOIN_WAIT and JOIN_REFUSE change nothing, and etcd may keep retrying. JOIN_UNKNOWN means that there is
  * nothing to report. */
 struct join_decision damage_decide(const struct join_facts *facts, enum data_health health);
-
-#endif

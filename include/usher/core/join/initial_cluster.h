@@ -1,8 +1,7 @@
 /* Renders etcd's --initial-cluster: every member, every peer URL, learners and unstarted ones too. Our own key is our
  * name; every other key is made from the hex member ID, because etcd compares only count and URLs, a member that has
  * not published has no name, and two clusters often use the same pod names. */
-#ifndef USHER_CORE_INITIAL_CLUSTER_H
-#define USHER_CORE_INITIAL_CLUSTER_H
+#pragma once
 
 #include "usher/compiler.h"
 #include "usher/core/cluster/member_list.h"
@@ -15,5 +14,3 @@ USHER_MUST_CHECK bool initial_cluster_render(const struct member_list *list, str
 /* Renders the value for the bootstrap member, which lists only itself. */
 USHER_MUST_CHECK bool initial_cluster_render_alone(const char *our_name, const struct url_list *peer_urls,
                                                    char *out_text, size_t out_bytes);
-
-#endif

@@ -3,8 +3,7 @@
  * again and calls again, so no decision relies on facts from before the last change.
  *
  * Pure: the same facts give the same decision. Zeroed facts give JOIN_WAIT. */
-#ifndef USHER_CORE_JOIN_DECISION_H
-#define USHER_CORE_JOIN_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/version.h"
 #include "usher/core/join/join_facts.h"
@@ -128,5 +127,3 @@ enum {
     JOIN_TRIED_AGAIN_MS = 10, /* the next poll itself waits for the trial start to finish */
     JOIN_AGAIN_MS = 1000
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The input of the join decision (docs/design.md, Join). join/observe.c builds it, and decisions never modify it. A
  * zeroed struct means that everything is unknown, and leads to WAIT. Pointers are borrowed; NULL means not read. */
-#ifndef USHER_CORE_JOIN_FACTS_H
-#define USHER_CORE_JOIN_FACTS_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/cluster_view.h"
@@ -198,5 +197,3 @@ struct join_facts {
     struct reachability_facts reachability;
     struct join_settings settings;
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* Detects a permanent quorum loss: too many voters have lost their volumes. Their pods run, and have marked their slots
  * as `empty` in the set record. Pure. */
-#ifndef USHER_CORE_LOST_QUORUM_H
-#define USHER_CORE_LOST_QUORUM_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 
@@ -10,5 +9,3 @@
  * record names a cluster, *out_lost receives the number of lost voters. */
 bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
                     size_t voter_count, size_t *out_lost);
-
-#endif

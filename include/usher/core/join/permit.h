@@ -1,8 +1,7 @@
 /* A permit is an operator's one-time approval of one unsafe step, and names its target (docs/design.md, Permits).
  * Permits are read from the set record's key `permit` and from the file `usher-permit` on the data volume, separated by
  * commas or line breaks. */
-#ifndef USHER_CORE_PERMIT_H
-#define USHER_CORE_PERMIT_H
+#pragma once
 
 #include <stddef.h>
 
@@ -42,5 +41,3 @@ void permit_list_parse(struct permit_list *list, const char *text, enum permit_s
  * none. */
 const struct permit *permit_find(const struct permit_list *list, enum permit_kind kind, uint64_t id, const char *name);
 const char *permit_kind_name(enum permit_kind kind); /* "archive" ... */
-
-#endif

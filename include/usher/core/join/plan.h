@@ -1,7 +1,6 @@
 /* The start plan (docs/design.md, Files): how etcd is to be started, or why it is held back. join/plan.c renders it
  * into the files of --plan-dir; the launcher reads only `launch`. */
-#ifndef USHER_CORE_PLAN_H
-#define USHER_CORE_PLAN_H
+#pragma once
 
 #include "usher/core/cluster/member_versions.h"
 
@@ -57,5 +56,3 @@ struct plan {
 
 /* "start", "hold", "removed", "refused"; "unknown" for anything else. */
 const char *plan_state_name(enum plan_state state);
-
-#endif

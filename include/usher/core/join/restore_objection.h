@@ -1,8 +1,7 @@
 /* Checks whether this member can bootstrap a cluster from the snapshot on its volume. Pure. `etcd-usher restore` calls
  * it before any member stops, and the join decision again before the old cluster is abandoned, so both apply the same
  * rules. */
-#ifndef USHER_CORE_RESTORE_OBJECTION_H
-#define USHER_CORE_RESTORE_OBJECTION_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 
@@ -30,5 +29,3 @@ int64_t restore_needed_bytes(const struct join_facts *facts);
 /* The value for etcdutl's --bump-revision: at least `configured`, and enough to reach `min_revision`. 0 if `configured`
  * is 0. */
 uint64_t restore_revision_bump(const struct snapshot_file *snapshot, uint64_t min_revision, uint64_t configured);
-
-#endif

@@ -1,7 +1,6 @@
 /* The files and sockets through which the launcher and the agent communicate, in addition to the start plan (plan.h).
  * They are in the plan directory or on the data volume. */
-#ifndef USHER_CORE_TRIAL_PROTOCOL_H
-#define USHER_CORE_TRIAL_PROTOCOL_H
+#pragma once
 
 /* Before a member is added, its etcd gets a trial start. A plan with one of these reasons asks the waiting launcher to
  * run etcd briefly in isolation, and to repeat that while it fails. The launcher writes the result to ETCD_TRIAL_FILE
@@ -36,5 +35,3 @@
 /* The output of etcd's restore tool; as a suffix of a separate WAL directory, the restored WAL. */
 #define RESTORE_FOLDER ".usher-restore"
 #define RESTORE_DONE ".usher-restored" /* the same after the tool has succeeded; from here it is moved into place */
-
-#endif

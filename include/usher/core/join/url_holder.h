@@ -2,8 +2,7 @@
  * URLs. If its URL resolves to another member, it runs with that member's ID, and publishes itself under it as soon as
  * it hears from a leader. Every etcd that applies that Raft entry exits with "failed to update; member unknown", and
  * again at each restart. So the agent neither registers such a URL nor starts etcd with it. */
-#ifndef USHER_CORE_URL_HOLDER_H
-#define USHER_CORE_URL_HOLDER_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 
@@ -40,5 +39,3 @@ struct members_here url_find_here(const struct url_list *urls, const struct memb
  * of `urls`, followed by one for each peer URL of the list, in order. */
 struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
                                   const struct resolved_url *resolved, struct member_id except);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides whether `etcd-usher secrets` creates, renews, keeps or refuses one Secret (docs/design.md, Generated
  * Secrets). It refuses whatever would lock running members out. */
-#ifndef USHER_CORE_SECRET_DECISION_H
-#define USHER_CORE_SECRET_DECISION_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -31,5 +30,3 @@ enum secret_action {
 };
 
 enum secret_action secret_decide(const struct secret_facts *facts);
-
-#endif

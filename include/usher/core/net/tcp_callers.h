@@ -1,7 +1,6 @@
 /* Tracks the connections to one local port, and their age, from /proc/net/tcp and tcp6, which a pod's containers share.
  * Only connections that a process has accepted count. */
-#ifndef USHER_CORE_TCP_CALLERS_H
-#define USHER_CORE_TCP_CALLERS_H
+#pragma once
 
 #include "usher/core/net/tcp_clients.h"
 
@@ -24,5 +23,3 @@ size_t tcp_callers_parse(struct tcp_callers *callers, uint16_t port, const char 
 void tcp_callers_update(struct tcp_callers *known, const struct tcp_callers *now, int64_t now_ms);
 /* Returns the age of the oldest connection from `address`, or -1 if there is none. */
 int64_t tcp_callers_held_ms(const struct tcp_callers *known, const uint8_t address[TCP_ADDRESS_BYTES], int64_t now_ms);
-
-#endif

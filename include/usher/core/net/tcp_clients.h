@@ -1,8 +1,7 @@
 /* Lists the clients of etcd's client port, from /proc/net/tcp and /proc/net/tcp6. A pod's containers share a network
  * namespace, so the sidecar can read them locally. Loopback and this host's own address are excluded. So are other
  * members (hosts with a connection to a peer port), because their agents poll each other. */
-#ifndef USHER_CORE_TCP_CLIENTS_H
-#define USHER_CORE_TCP_CLIENTS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,5 +31,3 @@ struct tcp_ports {
 size_t tcp_clients_parse(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes);
 /* Call after the last chunk. Removes the members, and sorts the clients by descending number of connections. */
 void tcp_clients_finish(struct tcp_clients *clients);
-
-#endif

@@ -1,7 +1,6 @@
 /* Splits and compares URLs and HOST:PORT addresses. Nothing is allocated, decoded or resolved. The launcher uses this
  * too. */
-#ifndef USHER_CORE_URL_H
-#define USHER_CORE_URL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -51,5 +50,3 @@ bool url_equals(const char *a, const char *b);
 /* Returns true if both URLs have a scheme and the same host, compared as text. Always false for IPv6 addresses, which
  * have many spellings. */
 bool url_has_host_of(const char *a, const char *b);
-
-#endif

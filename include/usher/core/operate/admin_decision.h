@@ -1,7 +1,6 @@
 /* Types and checks shared by the admin commands, such as `etcd-usher handover`. A command runs step by step, and
  * decides each step from a fresh poll (docs/design.md, Admin commands). */
-#ifndef USHER_CORE_ADMIN_DECISION_H
-#define USHER_CORE_ADMIN_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/reasons/reason.h"
@@ -51,5 +50,3 @@ struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, 
 size_t admin_find_member(const struct member_list *list, const char *argument, struct member_id *out_id);
 /* True if `argument` is the member's name, one of its URLs, or the host of one. */
 bool admin_member_matches(const struct member *member, const char *argument);
-
-#endif

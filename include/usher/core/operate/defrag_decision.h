@@ -1,7 +1,6 @@
 /* Decides the next step of `etcd-usher shrink`: which member is defragmented next, and whether the cluster can spare it
  * meanwhile (docs/design.md, Admin commands). */
-#ifndef USHER_CORE_DEFRAG_DECISION_H
-#define USHER_CORE_DEFRAG_DECISION_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -40,5 +39,3 @@ enum tri defrag_has_space(const struct defrag_facts *facts, size_t index);
 uint64_t defrag_compacts_to(const struct defrag_facts *facts);
 
 enum { DEFRAG_TRIES_MAX = 2 };
-
-#endif

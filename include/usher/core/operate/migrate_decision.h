@@ -1,8 +1,7 @@
 /* Decides the next step of a migration from one site to another (docs/design.md, Migration). The step follows from the
  * member list and the two StatefulSets alone, so an interrupted migration can be resumed from anywhere. A site is the
  * members of one set. A rollback is the same migration with source and target exchanged. */
-#ifndef USHER_CORE_MIGRATE_DECISION_H
-#define USHER_CORE_MIGRATE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/operate/admin_decision.h"
@@ -62,5 +61,3 @@ struct migrate_counts {
 struct migrate_counts migrate_count(const struct migrate_facts *facts);
 
 const char *migrate_step_name(enum migrate_step step); /* such as "scale-target"; parsed by the kubectl plugin */
-
-#endif

@@ -4,8 +4,7 @@
  * Each check is a table row with a condition, a severity, the effect on the migration, the evidence and a fix.
  * preflight_cluster.c checks the existing cluster; preflight_network.c names, addresses and certificates;
  * preflight_limits.c space, timing and flags.  */
-#ifndef USHER_CORE_PREFLIGHT_FINDINGS_H
-#define USHER_CORE_PREFLIGHT_FINDINGS_H
+#pragma once
 
 #include "usher/core/cluster/certificate_times.h"
 #include "usher/core/cluster/member_settings.h"
@@ -122,5 +121,3 @@ bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, 
 bool preflight_timing_is_short(const struct preflight_facts *facts);
 /* True if the endpoint was given in --endpoints, but no member is there. */
 bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpoint_view *endpoint);
-
-#endif

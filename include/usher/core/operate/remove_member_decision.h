@@ -2,8 +2,7 @@
  * These members have no agent to remove them: old machines, a plain StatefulSet, a kubeadm control plane. A wrong
  * removal destroys a cluster, so there are two checks. The owner of every member is checked once, before any change.
  * Then each step is decided from a fresh member list. */
-#ifndef USHER_CORE_REMOVE_MEMBER_DECISION_H
-#define USHER_CORE_REMOVE_MEMBER_DECISION_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -36,5 +35,3 @@ struct remaining_voters {
     size_t voters, may_fail;
 };
 struct remaining_voters remove_member_remaining_voters(const struct cluster_facts *facts, struct member_id target);
-
-#endif

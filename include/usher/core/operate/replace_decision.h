@@ -1,8 +1,7 @@
 /* May the member of a pod be removed, so that the pod joins again as a new member (docs/design.md, Replacing a member)?
  *
  * ADMIN_DONE is the proof that the pod has no member, on which the caller may delete the pod and its volume. Pure. */
-#ifndef USHER_CORE_REPLACE_DECISION_H
-#define USHER_CORE_REPLACE_DECISION_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -21,5 +20,3 @@ const struct member *replace_member_of(const struct cluster_facts *cluster, cons
 
 /* DONE, WAIT, REFUSE, LOCK, MOVE_LEADER or REMOVE. The target of a refusal is the member that it is about. */
 struct admin_decision replace_decide(const struct replace_facts *facts);
-
-#endif

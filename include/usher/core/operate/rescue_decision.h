@@ -2,8 +2,7 @@
  * cluster may be restored from it. Pure. Applied entries were committed, and committed entries are the same everywhere,
  * so the volume with the highest applied index has everything that the others have. A volume that has not been reported
  * may have more. */
-#ifndef USHER_CORE_RESCUE_DECISION_H
-#define USHER_CORE_RESCUE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/set_record.h"
@@ -64,5 +63,3 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
  * may have newer data. A member named by --gone is not awaited and counts towards no quorum, but the data on its volume
  * is still considered. */
 struct admin_decision rescue_decide(const struct rescue_facts *facts);
-
-#endif

@@ -1,8 +1,7 @@
 /* The next step of `etcd-usher restore` (docs/design.md, Restore). restore_decide() covers everything up to the
  * request, and changes nothing when it refuses. restore_follow() judges a request that was made, up to the verified
  * result. Pure; zeroed facts refuse. */
-#ifndef USHER_CORE_RESTORE_DECISION_H
-#define USHER_CORE_RESTORE_DECISION_H
+#pragma once
 
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/operate/restore_members.h"
@@ -82,5 +81,3 @@ struct restore_progress {
 };
 
 struct restore_decision restore_follow(const struct restore_progress *progress);
-
-#endif

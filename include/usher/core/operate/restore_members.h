@@ -1,6 +1,5 @@
 /* The members of the cluster that a restore would replace, and what is known about each. Pure. */
-#ifndef USHER_CORE_RESTORE_MEMBERS_H
-#define USHER_CORE_RESTORE_MEMBERS_H
+#pragma once
 
 #include "usher/core/operate/rescue_decision.h"
 
@@ -56,5 +55,3 @@ void restore_members_gather(const struct set_record *record, const struct cluste
 
 /* The index of this set's member in that slot, or list.count. */
 size_t restore_members_find(const struct restore_members *members, const char *slot);
-
-#endif

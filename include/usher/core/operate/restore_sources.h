@@ -1,6 +1,5 @@
 /* The sources that a restore could use (volumes and snapshots), and which of them is the newest. Pure. */
-#ifndef USHER_CORE_RESTORE_SOURCES_H
-#define USHER_CORE_RESTORE_SOURCES_H
+#pragma once
 
 #include "usher/core/operate/rescue_decision.h"
 
@@ -35,5 +34,3 @@ bool restore_source_is_newer(const struct set_record *record, const struct resto
 /* The source that no other is newer than; of equal ones a volume. NULL if the list is empty. */
 const struct restore_source *restore_sources_newest(const struct restore_sources *sources,
                                                     const struct set_record *record);
-
-#endif

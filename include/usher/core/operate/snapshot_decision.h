@@ -1,7 +1,6 @@
 /* Chooses the member from which `etcd-usher snapshot` reads. The read loads that member's disk and network, and the
  * snapshot lacks any writes that the member has not applied. */
-#ifndef USHER_CORE_SNAPSHOT_DECISION_H
-#define USHER_CORE_SNAPSHOT_DECISION_H
+#pragma once
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -21,5 +20,3 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
 bool snapshot_overrides_alarm(const struct snapshot_request *request);
 /* True for a healthy voter that has caught up, while no CORRUPT alarm is active. */
 bool snapshot_is_fit(const struct cluster_facts *facts, const struct member *member);
-
-#endif

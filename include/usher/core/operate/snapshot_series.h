@@ -1,8 +1,7 @@
 /* The series of snapshots in a backup location, judged from their names alone: which is the newest, and which may be
  * deleted under --snapshot-keep (docs/design.md, Snapshots). A wrong choice would restore the keys of another cluster.
  */
-#ifndef USHER_CORE_SNAPSHOT_SERIES_H
-#define USHER_CORE_SNAPSHOT_SERIES_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 
@@ -51,5 +50,3 @@ struct snapshot_retention {
  * writes. It counts toward `keep`, so that a volume sized for `keep` snapshots does not fill up. */
 void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
                                size_t count, bool *out_deletes);
-
-#endif

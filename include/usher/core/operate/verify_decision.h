@@ -1,7 +1,6 @@
 /* Decides, for `etcd-usher verify`, whether all members hold the same data. What could not be compared never counts as
  * equal. */
-#ifndef USHER_CORE_VERIFY_DECISION_H
-#define USHER_CORE_VERIFY_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/key_hash.h"
 #include "usher/core/operate/admin_decision.h"
@@ -29,5 +28,3 @@ bool verify_lists_agree(const struct member_list *a, const struct member_list *b
 
 /* True if the member's hash differs from most of the others. If only two are compared and differ, true for both. */
 bool verify_is_odd(const struct verify_facts *facts, size_t index);
-
-#endif

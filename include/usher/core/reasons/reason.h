@@ -3,8 +3,7 @@
  * and join, 2xx bootstrap, 3xx promotion, 4xx leave, 5xx dead members, 6xx health, 7xx waits that etcd imposes, 8xx
  * access to a running cluster, 9xx admin commands. `etcd-usher explain --reasons` prints this table, and
  * docs/reasons.md is generated from it. */
-#ifndef USHER_CORE_REASON_H
-#define USHER_CORE_REASON_H
+#pragma once
 
 /* With OrderedReady, the controller does not replace an unready pod, even after its template is corrected. */
 #define ROLL_OUT_WAITS                                                                                                 \
@@ -85,5 +84,3 @@ const char *reason_remedy(enum reason reason); /* "nothing" if no action is need
 
 /* Returns the reason in row `index` of the table, or REASON_UNKNOWN past its end. */
 enum reason reason_at(unsigned index);
-
-#endif

@@ -1,6 +1,5 @@
 /* 8xx: why the agent cannot access a running cluster. None of these is a quorum loss. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_ACCESS_H
-#define USHER_CORE_REASON_ACCESS_H
+#pragma once
 
 #define USHER_REASONS_ACCESS(X)                                                                                        \
     X(800, ACCESS_NO_USER, "no-user", "J15", "etcd requires authentication, but the agent has no credentials",         \
@@ -40,5 +39,3 @@
     X(810, ACCESS_PROXY, "grpc-proxy", "J15",                                                                          \
       "this endpoint is an etcd gRPC proxy, which does not report the cluster's members",                              \
       "set --endpoints to the client URLs of the members themselves")
-
-#endif

@@ -1,6 +1,5 @@
 /* 9xx: admin commands. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_ADMIN_H
-#define USHER_CORE_REASON_ADMIN_H
+#pragma once
 
 #define USHER_REASONS_ADMIN(X)                                                                                         \
     X(900, ORDER_NO_QUORUM, "order-no-quorum", "Orders", "no quorum is reachable, so nothing was changed",             \
@@ -24,5 +23,3 @@
       "upgrade that member to 3.3, or restart its etcd while all other members are healthy, so that one of them is "   \
       "elected. Then run the "                                                                                         \
       "command again")
-
-#endif

@@ -1,6 +1,5 @@
 /* 2xx: which member may bootstrap a cluster. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_BOOTSTRAP_H
-#define USHER_CORE_REASON_BOOTSTRAP_H
+#pragma once
 
 #define USHER_REASONS_BOOTSTRAP(X)                                                                                     \
     X(200, WAIT_FOR_CLUSTER, "wait-for-cluster", "J16",                                                                \
@@ -124,5 +123,3 @@
       "podManagementPolicy to Parallel (docs/kubernetes.md)")                                                          \
     X(214, BOOTSTRAP_PLANNED, "founding-planned", "J16",                                                               \
       "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", "nothing")
-
-#endif

@@ -1,6 +1,5 @@
 /* 5xx: removal of other members that are dead. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_DEAD_MEMBERS_H
-#define USHER_CORE_REASON_DEAD_MEMBERS_H
+#pragma once
 
 #define USHER_REASONS_DEAD_MEMBERS(X)                                                                                  \
     X(500, GHOST_WAIT, "ghost-wait", "Dead members",                                                                   \
@@ -25,5 +24,3 @@
       "this pod needs a quorum to become ready, but OrderedReady holds back the next pods",                            \
       "if those pods are the missing voters, recreate the StatefulSet with podManagementPolicy Parallel "              \
       "(docs/kubernetes.md)")
-
-#endif

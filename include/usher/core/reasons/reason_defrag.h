@@ -1,6 +1,5 @@
 /* 93x and 94x: compaction and defragmentation (`etcd-usher shrink`). Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_DEFRAG_H
-#define USHER_CORE_REASON_DEFRAG_H
+#pragma once
 
 #define USHER_REASONS_DEFRAG(X)                                                                                        \
     X(930, SHRINK_DONE, "shrink-done", "Orders",                                                                       \
@@ -48,5 +47,3 @@
       "the member's volume has too little free space to defragment the database",                                      \
       "expand that volume or free space on it. Or compact first (`etcd-usher defrag --keep=0`), so that less data "    \
       "has to be copied")
-
-#endif

@@ -1,8 +1,7 @@
 /* 1xx: the join guards, and starting with existing data. Columns as in reason.h. No decision returns 126, update-urls:
  * the sidecar updates a voter's peer URLs (url_decision.h). Released names stay defined, and their numbers are never
  * reused. */
-#ifndef USHER_CORE_REASON_GUARD_H
-#define USHER_CORE_REASON_GUARD_H
+#pragma once
 
 #define USHER_REASONS_GUARD(X)                                                                                         \
     X(100, FACTS_INCOMPLETE, "facts-incomplete", "-", "the agent has not collected enough information to decide yet",  \
@@ -139,5 +138,3 @@
     X(139, ARCHIVE_REMAINS, "archive-remains", "J8", "the data directory has etcd files but no WAL: archiving them",   \
       "nothing")                                                                                                       \
     X(153, ARCHIVE_BY_PERMIT, "archive-by-permit", "G4", "archiving this data, as approved by a permit", "nothing")
-
-#endif

@@ -1,6 +1,5 @@
 /* 6xx: liveness and readiness. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_HEALTH_H
-#define USHER_CORE_REASON_HEALTH_H
+#pragma once
 
 #define USHER_REASONS_HEALTH(X)                                                                                        \
     X(600, READY, "ready", "HTTP", "this member is a voter, and a linearizable read has just succeeded", "nothing")    \
@@ -35,5 +34,3 @@
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error")  \
     X(612, UNREADY_DOWN, "unready-down", "HTTP", "the local etcd is not running: nothing listens at its client URL",   \
       "start etcd, or check its log for why it exited. If it is running, set --local-endpoint to its client URL")
-
-#endif

@@ -1,6 +1,5 @@
 /* 995 to 999: `etcd-usher import-v2`. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_IMPORT_H
-#define USHER_CORE_REASON_IMPORT_H
+#pragma once
 
 #define USHER_REASONS_IMPORT(X)                                                                                        \
     X(995, IMPORT_V2_OFF, "import-v2-off", "Orders", "cannot read the v2 keys: no member serves the v2 API",           \
@@ -23,5 +22,3 @@
       "if the v2 keys were cleaned up on purpose, finish the import with --writers-moved. If the v3 copies should go " \
       "too, delete them "                                                                                              \
       "with `etcdctl del`")
-
-#endif

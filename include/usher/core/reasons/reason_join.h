@@ -1,7 +1,6 @@
 /* 1xx, from 140: joining with an empty volume. Columns as in reason.h. No decision returns 151, quorum-forbids: a
  * member is removed only if it is down and a quorum responded without it. Released names stay defined. */
-#ifndef USHER_CORE_REASON_JOIN_H
-#define USHER_CORE_REASON_JOIN_H
+#pragma once
 
 #define USHER_REASONS_JOIN(X)                                                                                          \
     X(140, START_JOINING, "start-joining", "J9",                                                                       \
@@ -95,5 +94,3 @@
     X(168, ETCD_CANNOT_START, "etcd-cannot-start", "J10",                                                              \
       "etcd failed its trial start, so this pod was not added to the cluster",                                         \
       "correct the flag, variable, file or address that etcd's error names; the agent retries automatically")
-
-#endif

@@ -1,6 +1,5 @@
 /* 4xx: a member leaves, or stays. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_LEAVE_H
-#define USHER_CORE_REASON_LEAVE_H
+#pragma once
 
 #define USHER_REASONS_LEAVE(X)                                                                                         \
     X(400, STAY_NOT_ASKED, "stay-not-asked", "Leave", "this member has not been asked to leave the cluster",           \
@@ -47,5 +46,3 @@
       "period ends")                                                                                                   \
     X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave",                                                              \
       "a dead member that was also scaled down is removed first, to keep the quorum", "nothing")
-
-#endif

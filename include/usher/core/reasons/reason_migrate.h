@@ -1,6 +1,5 @@
 /* 98x, 99x: migration from one site to another. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_MIGRATE_H
-#define USHER_CORE_REASON_MIGRATE_H
+#pragma once
 
 #define USHER_REASONS_MIGRATE(X)                                                                                       \
     X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", "nothing")    \
@@ -39,5 +38,3 @@
     X(994, MOVE_SOURCE_AWAY, "move-source-away", "Move",                                                               \
       "the old side was scaled down before the new side was ready to take over",                                       \
       "scale the old side back up to its number of members; the migration then continues")
-
-#endif

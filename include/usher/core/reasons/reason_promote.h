@@ -1,6 +1,5 @@
 /* 3xx: promotion of a learner. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_PROMOTE_H
-#define USHER_CORE_REASON_PROMOTE_H
+#pragma once
 
 #define USHER_REASONS_PROMOTE(X)                                                                                       \
     X(300, IS_VOTER, "is-voter", "Promote", "this member is a voter", "nothing")                                       \
@@ -26,5 +25,3 @@
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error. " \
       "Across Kubernetes "                                                                                             \
       "clusters, `kubectl usher hosts` lists the DNS names that each site needs")
-
-#endif

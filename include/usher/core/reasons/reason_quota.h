@@ -1,6 +1,5 @@
 /* 903 to 909: a database at or near its quota. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_QUOTA_H
-#define USHER_CORE_REASON_QUOTA_H
+#pragma once
 
 #define MANUAL_DEFRAG                                                                                                  \
     "compact and defragment with `etcd-usher defrag --keep=0` (this discards old revisions), or raise "                \
@@ -29,5 +28,3 @@
     X(909, ROOM_NEAR_QUOTA, "room-near-quota", "Room",                                                                 \
       "the database is close to its quota, at which etcd raises NOSPACE and rejects writes",                           \
       MANUAL_DEFRAG " (docs/maintenance.md)")
-
-#endif

@@ -1,6 +1,5 @@
 /* 92x: the admin command that removes members without an agent. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_REMOVE_MEMBER_H
-#define USHER_CORE_REASON_REMOVE_MEMBER_H
+#pragma once
 
 #define USHER_REASONS_REMOVE_MEMBER(X)                                                                                 \
     X(920, RETIRE_DONE, "retire-done", "Orders", "the selected members have been removed from the cluster",            \
@@ -37,5 +36,3 @@
       "run the command in a pod of the site that stays. To remove these members anyway, run `etcd-usher leave` on "    \
       "each, or name those "                                                                                           \
       "without an agent by their IDs")
-
-#endif

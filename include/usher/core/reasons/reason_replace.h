@@ -1,6 +1,5 @@
 /* 15xx: the admin command that replaces a pod's member. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_REPLACE_H
-#define USHER_CORE_REASON_REPLACE_H
+#pragma once
 
 #define USHER_REASONS_REPLACE(X)                                                                                       \
     X(1500, REPLACEMENT_REMOVE, "replacement-remove", "Replacing a member",                                            \
@@ -36,5 +35,3 @@
     X(1510, REPLACEMENT_LOCK, "replacement-lock", "Replacing a member",                                                \
       "acquiring the maintenance lock, so that only one member is replaced at a time",                                 \
       "wait until the other `etcd-usher replace` or `defrag` has finished")
-
-#endif

@@ -1,6 +1,5 @@
 /* 650 to 669: archives of old data, alarms, and other conditions that the sidecar reports. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_REPORT_H
-#define USHER_CORE_REASON_REPORT_H
+#pragma once
 
 #include "usher/core/reasons/reason_quota.h"
 
@@ -38,5 +37,3 @@
       "give your clients credentials, then run the agent with --enable-auth, --user and --password-file (chart: "      \
       "auth.enabled, "                                                                                                 \
       "auth.autoEnable and auth.existingSecret). It creates the user and enables authentication (docs/security.md)")
-
-#endif

@@ -1,6 +1,5 @@
 /* 45x: delayed restarts, leadership after a restart, and changed peer URLs. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_RESTART_H
-#define USHER_CORE_REASON_RESTART_H
+#pragma once
 
 #define USHER_REASONS_RESTART(X)                                                                                       \
     X(450, RESTART_QUORUM, "restart-quorum", "Restart",                                                                \
@@ -27,5 +26,3 @@
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")   \
     X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
       "the leader is at another site: transferring the leadership here (--leader-side=ours)", "nothing")
-
-#endif

@@ -1,6 +1,5 @@
 /* 240 to 269: a restore by request. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_RESTORE_H
-#define USHER_CORE_REASON_RESTORE_H
+#pragma once
 
 #define USHER_REASONS_RESTORE(X)                                                                                       \
     X(240, RESTORE_CHECKED, "restore-checked", "Restore", "all checks passed, and nothing has been changed yet",       \
@@ -89,5 +88,3 @@
       "data stays on each volume")                                                                                     \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")
-
-#endif

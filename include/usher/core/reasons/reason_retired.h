@@ -1,7 +1,6 @@
 /* Reasons that only earlier versions return. They stay defined so that names in old logs, metrics or saved facts can be
  * looked up. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_RETIRED_H
-#define USHER_CORE_REASON_RETIRED_H
+#pragma once
 
 #define USHER_REASONS_RETIRED(X)                                                                                       \
     X(126, UPDATE_URLS, "update-urls", "J3",                                                                           \
@@ -13,5 +12,3 @@
       "nothing")                                                                                                       \
     X(306, PROMOTE_QUORUM, "promote-quorum", "Promote",                                                                \
       "no longer used: promoting a learner that has caught up cannot cost the quorum", "nothing")
-
-#endif

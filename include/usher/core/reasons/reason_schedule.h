@@ -1,6 +1,5 @@
 /* 975 to 979: scheduled snapshots. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_SCHEDULE_H
-#define USHER_CORE_REASON_SCHEDULE_H
+#pragma once
 
 #define USHER_REASONS_SCHEDULE(X)                                                                                      \
     X(975, SCHEDULE_OURS, "schedule-ours", "Snapshots", "taking a scheduled snapshot from this member", "nothing")     \
@@ -16,5 +15,3 @@
     X(979, SCHEDULE_LATE, "schedule-late", "Snapshots",                                                                \
       "the last successful snapshot is older than twice the backup interval",                                          \
       "run `etcd-usher status` on each member to see why its snapshots fail (docs/backup-restore.md)")
-
-#endif

@@ -1,6 +1,5 @@
 /* 950 to 974: snapshots, consistency checks between members, and rescue after a quorum loss. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_SNAPSHOT_H
-#define USHER_CORE_REASON_SNAPSHOT_H
+#pragma once
 
 #define USHER_REASONS_SNAPSHOT(X)                                                                                      \
     X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "reading a snapshot from a member", "nothing")                    \
@@ -90,5 +89,3 @@
       "run `etcd-usher status` there to see the cause. If that agent is an older release, upgrade it. To give up its " \
       "data, add "                                                                                                     \
       "--gone=MEMBER")
-
-#endif

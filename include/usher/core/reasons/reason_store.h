@@ -1,7 +1,6 @@
 /* 1200 to 1209: the result of reading a stored snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns as
  * in reason.h. */
-#ifndef USHER_CORE_REASON_STORE_H
-#define USHER_CORE_REASON_STORE_H
+#pragma once
 
 #define USHER_REASONS_STORE(X)                                                                                         \
     X(1200, STORE_VERIFIED, "snapshot-verified", "Snapshots",                                                          \
@@ -27,5 +26,3 @@
     X(1208, STORE_UNVERIFIED, "snapshot-structure-unverified", "Snapshots",                                            \
       "the snapshot is complete, but its database is too large to verify",                                             \
       "nothing: it can be restored, but corruption in it would only be noticed by etcd")
-
-#endif

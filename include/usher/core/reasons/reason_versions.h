@@ -1,6 +1,5 @@
 /* 187 to 194: incompatible etcd versions; 195 to 199: etcd fails to start with its data. Columns as in reason.h. */
-#ifndef USHER_CORE_REASON_VERSIONS_H
-#define USHER_CORE_REASON_VERSIONS_H
+#pragma once
 
 #define CLEAR_V2                                                                                                       \
     "copy the keys to v3 with `etcd-usher import-v2`, and delete them from v2 (docs/from-old-etcd.md). Then, on each " \
@@ -61,5 +60,3 @@
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \
       "The data is intact: "                                                                                           \
       "do not delete it")
-
-#endif

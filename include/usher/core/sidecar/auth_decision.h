@@ -1,6 +1,5 @@
 /* Whether the agent enables etcd's authentication (--enable-auth). */
-#ifndef USHER_CORE_AUTH_DECISION_H
-#define USHER_CORE_AUTH_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/set_record.h"
@@ -27,5 +26,3 @@ enum auth_action {
 bool auth_is_monitored(const struct auth_facts *facts);
 
 enum auth_action auth_decide(const struct auth_facts *facts);
-
-#endif

@@ -1,7 +1,6 @@
 /* The members of our cluster, their health and their leader, as one poll observed them. This is the common input of
  * the decisions about leaving, leadership transfer, snapshots, defragmentation and the admin commands. */
-#ifndef USHER_CORE_CLUSTER_FACTS_H
-#define USHER_CORE_CLUSTER_FACTS_H
+#pragma once
 
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/core/sidecar/quorum.h"
@@ -45,5 +44,3 @@ void cluster_correct_learner_flags(struct cluster_view *view, struct member_id o
 
 /* Returns the facts that identify the members of our set. The result borrows from `facts`. */
 struct member_owners cluster_member_owners(const struct cluster_facts *facts);
-
-#endif

@@ -1,8 +1,7 @@
 /* Decides whether an agent may remove another member that appears dead. Both removal tasks (below)
  * share this rule: the member was down in every round for long enough, the peer metrics of a quorum
  * of voters show it as disconnected, and enough healthy voters remain without it. */
-#ifndef USHER_CORE_DEAD_MEMBER_H
-#define USHER_CORE_DEAD_MEMBER_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/set_record.h"
@@ -118,5 +117,3 @@ struct member_id janitor_choose(const struct dead_watch *watch, const struct jan
 /* Runs one round for `target`. A target of 0 resets the watch. */
 struct dead_decision janitor_decide(struct dead_watch *watch, struct member_id target,
                                     const struct janitor_facts *facts, int64_t after_ms);
-
-#endif

@@ -1,8 +1,7 @@
 /* Decides whether to start a scheduled defragmentation (--shrink-at; docs/design.md, Defragmentation). etcd's database
  * file never shrinks by itself, and the quota counts its free pages too. The leader's sidecar decides whether to start;
  * `etcd-usher shrink` does the work, by its own rules. */
-#ifndef USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
-#define USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
+#pragma once
 
 #include "usher/core/sidecar/cluster_facts.h"
 
@@ -75,5 +74,3 @@ struct no_space_decision no_space_decide(const struct no_space_facts *facts);
 
 /* True if `bytes` is at least `percent` of the quota. False if either is unknown. */
 bool quota_usage_reaches(int64_t bytes, int64_t quota_bytes, int percent);
-
-#endif

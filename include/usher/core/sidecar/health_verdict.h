@@ -1,7 +1,6 @@
 /* Computes liveness and readiness from the last published observation and its age (docs/design.md, HTTP). A stale
  * observation is never ready. Liveness never depends on the quorum or on any API. */
-#ifndef USHER_CORE_HEALTH_VERDICT_H
-#define USHER_CORE_HEALTH_VERDICT_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/reasons/reason.h"
@@ -58,5 +57,3 @@ bool health_peers_are_not_created(const struct stateful_set_facts *set, const ch
                                   size_t remembered_voters, size_t voters_without_pod);
 
 struct health_verdict health_judge(const struct health_facts *facts);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides what a member without a quorum reports about its volume, so that `etcd-usher rescue` can choose among the
  * remaining volumes (core/cluster/last_data.h). */
-#ifndef USHER_CORE_LAST_DATA_DECISION_H
-#define USHER_CORE_LAST_DATA_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/join/join_facts.h"
@@ -26,5 +25,3 @@ struct voters {
  * it still has the old cluster's members. */
 bool last_data_decide(const struct voters *voters, const struct database_facts *database, struct member_id ours,
                       struct last_data *out);
-
-#endif

@@ -2,8 +2,7 @@
  * Restarts and elections can move the leadership anywhere, and every write pays the round trip to the leader. Only the
  * operator knows where the clients are, so the leadership returns to the configured site once the cluster has been
  * stable for a minute. */
-#ifndef USHER_CORE_LEADER_SITE_DECISION_H
-#define USHER_CORE_LEADER_SITE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -25,5 +24,3 @@ enum leader_site_verdict {
 enum { LEADER_SITE_STABLE_MS = 60 * 1000 };
 
 enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts);
-
-#endif

@@ -3,8 +3,7 @@
  * A pod that returns with its data gets STAY immediately. While that is unknown, and for a pod that was scaled down,
  * any doubt means WAIT until the deadline, because a member that stops without being removed counts against the
  * quorum. */
-#ifndef USHER_CORE_LEAVE_DECISION_H
-#define USHER_CORE_LEAVE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/join/join_facts.h"
@@ -112,5 +111,3 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
 
 /* Returns whether the API shows our pod as terminating; TRI_UNKNOWN if `pod` is not ours. */
 enum tri leave_pod_is_deleted(const struct pod_facts *pod, const char *our_uid);
-
-#endif

@@ -1,8 +1,7 @@
 /* Determines which set, and which of its pods, owns a member. A set is the pods of one StatefulSet, or the machines of
  * one set record. A migration involves two sets. Their pods may have the same names, or even share a DNS zone and
  * differ only in their ordinals. */
-#ifndef USHER_CORE_MEMBER_OWNER_H
-#define USHER_CORE_MEMBER_OWNER_H
+#pragma once
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/cluster_view.h"
@@ -78,5 +77,3 @@ struct missing_voters {
  * unknown. */
 bool member_owner_find_missing(const struct member_owners *owners, const struct member_id *voters,
                                const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_voters *out);
-
-#endif

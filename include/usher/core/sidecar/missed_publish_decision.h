@@ -3,8 +3,7 @@
  * A new etcd publishes its name through Raft, and serves once it has applied that entry. If the entry reaches it inside
  * the leader's snapshot, it never applies it, and waits for a timeout of 5 s plus two election timeouts. A restarted
  * etcd publishes again at once. */
-#ifndef USHER_CORE_MISSED_PUBLISH_DECISION_H
-#define USHER_CORE_MISSED_PUBLISH_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/join/join_facts.h"
@@ -39,5 +38,3 @@ enum missed_publish_action {
 bool missed_publish_is_suspected(const struct missed_publish_facts *facts);
 
 enum missed_publish_action missed_publish_decide(const struct missed_publish_facts *facts);
-
-#endif

@@ -1,8 +1,7 @@
 /* Decides whether a member is dead, from the voters' etcd_network_active_peers{Remote=target} over time. One read can
  * prove it alive. To prove it dead, the same voters must report it as disconnected in two reads, 2 to 6 s apart
  * (docs/design.md, Dead members). */
-#ifndef USHER_CORE_PEER_CONNECTIVITY_H
-#define USHER_CORE_PEER_CONNECTIVITY_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/join/join_facts.h"
@@ -61,5 +60,3 @@ enum peer_connectivity peer_connectivity_judge(struct connectivity_watch *watch,
 /* True if an etcd is running as `target`: the leader received bytes from it in two consecutive pairs of reads. The
  * gauge alone never proves that. */
 bool peer_connectivity_has_traffic(const struct connectivity_watch *watch, struct member_id target);
-
-#endif

@@ -1,8 +1,7 @@
 /* The peer metrics that one etcd reports about another member, and their comparison between two reads. A leader
  * exchanges heartbeats with every live member many times a second. So a growing byte counter proves that the member is
  * alive, even if other hosts cannot reach it. */
-#ifndef USHER_CORE_PEER_METRICS_H
-#define USHER_CORE_PEER_METRICS_H
+#pragma once
 
 #include "usher/core/join/join_facts.h"
 #include "usher/core/net/tcp_clients.h"
@@ -55,5 +54,3 @@ bool peer_metrics_had_no_traffic(const struct traffic_counters *before, uint64_t
                                  const struct peer_metrics *reading);
 /* Stores the reading for the next round. */
 void peer_metrics_store(struct traffic_counters *counters, struct member_id id, const struct peer_metrics *reading);
-
-#endif

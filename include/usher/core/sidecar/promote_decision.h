@@ -11,8 +11,7 @@
  * Promoting such a learner cannot cost the quorum (quorum.h), so the health of the other voters is not checked. The
  * promotion is complete when both the member list and the status of the local etcd say voter: in several versions they
  * can differ (etcd issues 18347, 21694). */
-#ifndef USHER_CORE_PROMOTE_DECISION_H
-#define USHER_CORE_PROMOTE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/set_record.h"
@@ -103,5 +102,3 @@ struct member_id orphan_choose(const struct cluster_view *view, const struct set
  * Returns PROMOTE_NOW only after it has been ready for after_ms, so that its own sidecar can act first. */
 struct promote_decision orphan_decide(struct orphan_watch *watch, struct member_id target,
                                       const struct promote_facts *facts, int64_t after_ms);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * Promotions need no such rule. Raft commits one with a quorum of the old voters, and those plus the healthy new voter
  * are a quorum of the new configuration. */
-#ifndef USHER_CORE_QUORUM_H
-#define USHER_CORE_QUORUM_H
+#pragma once
 
 #include "usher/core/cluster/cluster_view.h"
 
@@ -37,5 +36,3 @@ enum quorum_verdict {
 
 enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const struct quorum_health *health,
                                          struct member_id target);
-
-#endif

@@ -9,8 +9,7 @@
  * 3.4 and 3.6), so a gauge that stays set proves reachability. If the address drops packets, the dial hangs for a
  * second plus an election timeout, and the gauge stays set for that long. That is ruled out if the voter is seen to
  * hold a connection to the member's peer port. */
-#ifndef USHER_CORE_REACHED_H
-#define USHER_CORE_REACHED_H
+#pragma once
 
 #include "usher/core/cluster/member_list.h"
 
@@ -60,5 +59,3 @@ size_t reached_needed(size_t other_voters);
 /* Evaluates one read. TRI_YES: enough voters reach the member. TRI_NO: too few do, and at least one reports it as
  * disconnected. TRI_UNKNOWN: undecided so far. */
 enum tri reached_judge(struct reached_watch *watch, const struct reached_facts *facts);
-
-#endif

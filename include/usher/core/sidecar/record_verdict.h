@@ -1,6 +1,5 @@
 /* Interprets the set record for a running member (docs/design.md, Bootstrap), and detects that member's removal. */
-#ifndef USHER_CORE_RECORD_VERDICT_H
-#define USHER_CORE_RECORD_VERDICT_H
+#pragma once
 
 #include "usher/core/cluster/set_record.h"
 
@@ -37,5 +36,3 @@ struct membership_facts {
 /* True if our member was removed while this pod was running, by this agent or otherwise. The loss of an entry that
  * never started does not count, and the pod joins again, unless this agent requested the removal. */
 bool membership_is_lost(const struct membership_facts *facts);
-
-#endif

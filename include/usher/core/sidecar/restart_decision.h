@@ -9,8 +9,7 @@
  * Nothing is held where waiting cannot help: outside Kubernetes, for a container restart (a hung etcd must be
  * restartable), when the whole StatefulSet is stopped, with one or two voters and no third on its way, or when the
  * missing pods cannot be created while ours exists. */
-#ifndef USHER_CORE_RESTART_DECISION_H
-#define USHER_CORE_RESTART_DECISION_H
+#pragma once
 
 #include "usher/core/sidecar/leave_decision.h"
 
@@ -71,5 +70,3 @@ enum {
      * our set are terminating. */
     RESTART_GONE_MS = 10 * 1000,
 };
-
-#endif

@@ -2,8 +2,7 @@
  * Each sidecar decides alone, from the member list and the newest snapshot that it knows. No coordination is needed:
  * two simultaneous snapshots have different names, and do no harm. A wrong clock therefore causes an extra snapshot,
  * but never suppresses later ones. */
-#ifndef USHER_CORE_SCHEDULE_DECISION_H
-#define USHER_CORE_SCHEDULE_DECISION_H
+#pragma once
 
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -62,5 +61,3 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 /* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
  * defragmentation waits for all readers, and blocks all other requests meanwhile. */
 bool schedule_must_abort(int64_t since_quorum_read_ms);
-
-#endif

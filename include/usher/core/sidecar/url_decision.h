@@ -6,8 +6,7 @@
  * It does so only for reachable URLs, one member at a time, and never with an empty list. A learner's entry is
  * recreated instead (J3). An entry that has any of our URLs is left alone, because operators add further URLs by
  * hand. */
-#ifndef USHER_CORE_URL_DECISION_H
-#define USHER_CORE_URL_DECISION_H
+#pragma once
 
 #include "usher/compiler.h"
 #include "usher/core/join/url_holder.h"
@@ -55,5 +54,3 @@ struct url_decision url_decide(const struct url_facts *facts);
 /* True if none of `peer_urls` is in `registered`, the member's entry as last seen (usher.json). False if either list is
  * empty. */
 bool url_has_moved(const struct url_list *registered, const struct url_list *peer_urls);
-
-#endif
