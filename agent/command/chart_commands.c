@@ -42,13 +42,9 @@ static bool install(const char *directory, struct usher_error *err)
     case TEXT_FILE_READ:
         is_done = text_file_write(to, bounded_text_c(&text), text.length_bytes, INSTALLED_MODE, false, err);
         break;
-    case TEXT_FILE_ABSENT:
-        is_done = usher_error_set(err, "the launcher %s is missing", from);
-        break;
+    case TEXT_FILE_ABSENT: is_done = usher_error_set(err, "the launcher %s is missing", from); break;
     case TEXT_FILE_UNREADABLE:
-    case TEXT_FILE_UNKNOWN:
-        is_done = false;
-        break;
+    case TEXT_FILE_UNKNOWN: is_done = false; break;
     }
     bounded_text_done(&text);
     if (!is_done || access(to, X_OK) == 0 || errno != EACCES)

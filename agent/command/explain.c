@@ -99,12 +99,9 @@ static enum usher_exit explain_file(const char *path)
                 exit_code = USHER_EXIT_DONE;
             }
             break;
-        case TEXT_FILE_ABSENT:
-            usher_error_set(&err, "no such file or reason");
-            break;
+        case TEXT_FILE_ABSENT: usher_error_set(&err, "no such file or reason"); break;
         case TEXT_FILE_UNREADABLE:
-        case TEXT_FILE_UNKNOWN:
-            break;
+        case TEXT_FILE_UNKNOWN: break;
         }
     }
     if (exit_code != USHER_EXIT_DONE)

@@ -105,9 +105,7 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
     path_of(data_dir, path);
     bounded_text_init(&text, FILE_BYTES);
     switch (file == NULL ? TEXT_FILE_UNREADABLE : text_file_read(path, FILE_BYTES, &text, err)) {
-    case TEXT_FILE_ABSENT:
-        state = STATE_FILE_ABSENT;
-        break;
+    case TEXT_FILE_ABSENT: state = STATE_FILE_ABSENT; break;
     case TEXT_FILE_READ:
         root = json_loadb(bounded_text_c(&text), text.length_bytes, JSON_REJECT_DUPLICATES, &problem);
         if (!json_is_object(root))
@@ -121,8 +119,7 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
             state = STATE_FILE_READ;
         break;
     case TEXT_FILE_UNREADABLE:
-    case TEXT_FILE_UNKNOWN:
-        break;
+    case TEXT_FILE_UNKNOWN: break;
     }
     if (state == STATE_FILE_READ)
         *out = *file;

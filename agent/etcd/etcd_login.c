@@ -255,8 +255,7 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
             /* waiting for a quorum is not load, so it must not extend the backoff */
             login->work_ms -= work_ms_of(reply);
             break;
-        default:
-            break;
+        default: break;
         }
     }
     set_problem(login, REASON_ACCESS_LOGIN, message);

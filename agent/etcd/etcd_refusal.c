@@ -101,10 +101,8 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal)
     case REFUSAL_STOPPED:
     case REFUSAL_NO_LEADER:
     case REFUSAL_GATEWAY:
-    case REFUSAL_UNKNOWN: /* an unknown message does not prove that the write had no effect */
-        return true;
-    default:
-        return false;
+    case REFUSAL_UNKNOWN: /* an unknown message does not prove that the write had no effect */ return true;
+    default: return false;
     }
 }
 
@@ -112,18 +110,13 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal)
 enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token)
 {
     switch ((int)refusal) {
-    case REFUSAL_USER_EMPTY:
-        return has_user ? REASON_ACCESS_LOGIN : REASON_ACCESS_NO_USER;
+    case REFUSAL_USER_EMPTY: return has_user ? REASON_ACCESS_LOGIN : REASON_ACCESS_NO_USER;
     case REFUSAL_BAD_TOKEN:
-    case REFUSAL_AUTH_FAILED:
-        return REASON_ACCESS_LOGIN;
+    case REFUSAL_AUTH_FAILED: return REASON_ACCESS_LOGIN;
     /* without a token, etcd checked the client certificate's common name, not the configured user */
-    case REFUSAL_PERMISSION_DENIED:
-        return has_user && !has_token ? REASON_ACCESS_LOGIN : REASON_ACCESS_NOT_ROOT;
-    case REFUSAL_CN_GATEWAY:
-        return REASON_ACCESS_COMMON_NAME;
-    default:
-        return REASON_UNKNOWN;
+    case REFUSAL_PERMISSION_DENIED: return has_user && !has_token ? REASON_ACCESS_LOGIN : REASON_ACCESS_NOT_ROOT;
+    case REFUSAL_CN_GATEWAY: return REASON_ACCESS_COMMON_NAME;
+    default: return REASON_UNKNOWN;
     }
 }
 
@@ -149,12 +142,9 @@ enum reason access_of_reply(const struct http_reply *reply)
     if (reply->has_invalid_dates)
         return REASON_ACCESS_OUT_OF_TIME;
     switch (reply->distrust) {
-    case HTTP_WE_DISTRUST:
-        return REASON_ACCESS_THEIR_CERTIFICATE;
-    case HTTP_THEY_DISTRUST:
-        return REASON_ACCESS_OUR_CERTIFICATE;
-    case HTTP_DISTRUST_UNKNOWN:
-        break;
+    case HTTP_WE_DISTRUST: return REASON_ACCESS_THEIR_CERTIFICATE;
+    case HTTP_THEY_DISTRUST: return REASON_ACCESS_OUR_CERTIFICATE;
+    case HTTP_DISTRUST_UNKNOWN: break;
     }
     return REASON_UNKNOWN;
 }

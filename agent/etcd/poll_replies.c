@@ -206,8 +206,7 @@ static bool classify_read_error(struct probe *probe, const struct http_reply *re
         etcd_client_voter_refused(probe->poll->client, probe->endpoint->address);
     switch ((int)refusal) {
     case REFUSAL_PERMISSION_DENIED: /* the read passed the quorum, so the member is healthy */
-    case REFUSAL_USER_EMPTY:
-        return true;
+    case REFUSAL_USER_EMPTY: return true;
     case REFUSAL_NOT_FOR_LEARNER:
         probe->endpoint->is_learner = true;
         poll_settle(probe, ENDPOINT_LEARNER, NULL);
@@ -215,12 +214,8 @@ static bool classify_read_error(struct probe *probe, const struct http_reply *re
     case REFUSAL_NO_LEADER:
     case REFUSAL_LEADER_CHANGED:
     case REFUSAL_TIMED_OUT:
-    case REFUSAL_STOPPED:
-        poll_settle(probe, ENDPOINT_NO_QUORUM, message);
-        return false;
-    default:
-        settle_as_refusing(probe, message);
-        return false;
+    case REFUSAL_STOPPED: poll_settle(probe, ENDPOINT_NO_QUORUM, message); return false;
+    default: settle_as_refusing(probe, message); return false;
     }
 }
 
@@ -346,9 +341,7 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
     }
     probe->endpoint->reach = REACH_ACCEPTS;
     switch (tag->request_type) {
-    case REQUEST_STATUS:
-        on_status_reply(probe, reply);
-        break;
+    case REQUEST_STATUS: on_status_reply(probe, reply); break;
     case REQUEST_RANGE:
         if (reply->status == 200 && etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL)) {
             probe->range_from = header.member;
@@ -358,12 +351,9 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
         }
         poll_send(probe->poll, batch, probe, REQUEST_LIST);
         break;
-    case REQUEST_LIST:
-        on_list_reply(probe, batch, reply);
-        break;
+    case REQUEST_LIST: on_list_reply(probe, batch, reply); break;
     case REQUEST_OTHER_SCHEME:
-    case REQUEST_TYPES:
-        break;
+    case REQUEST_TYPES: break;
     }
 }
 

@@ -113,23 +113,13 @@ static bool read_value(struct encoder *encoder, const json_t *value, const Proto
 
     switch ((int)field->type) {
     case PROTOBUF_C_TYPE_UINT64:
-    case PROTOBUF_C_TYPE_INT64:
-        return read_integer(value, field->type, out);
-    case PROTOBUF_C_TYPE_ENUM:
-        return read_enum(value, field->descriptor, out);
-    case PROTOBUF_C_TYPE_BYTES:
-        return read_blob(encoder, value, out);
-    case PROTOBUF_C_TYPE_BOOL:
-        memcpy(out, &is_true, sizeof is_true);
-        return json_is_boolean(value);
-    case PROTOBUF_C_TYPE_STRING:
-        pointer = json_string_value(value);
-        break;
-    case PROTOBUF_C_TYPE_MESSAGE:
-        pointer = begin_message(encoder, field->descriptor, value);
-        break;
-    default:
-        return false;
+    case PROTOBUF_C_TYPE_INT64: return read_integer(value, field->type, out);
+    case PROTOBUF_C_TYPE_ENUM: return read_enum(value, field->descriptor, out);
+    case PROTOBUF_C_TYPE_BYTES: return read_blob(encoder, value, out);
+    case PROTOBUF_C_TYPE_BOOL: memcpy(out, &is_true, sizeof is_true); return json_is_boolean(value);
+    case PROTOBUF_C_TYPE_STRING: pointer = json_string_value(value); break;
+    case PROTOBUF_C_TYPE_MESSAGE: pointer = begin_message(encoder, field->descriptor, value); break;
+    default: return false;
     }
     memcpy(out, &pointer, sizeof pointer);
     return pointer != NULL;
@@ -261,39 +251,25 @@ static json_t *value_to_json(struct response_part **parts, const ProtobufCFieldD
     const void *pointer = NULL;
 
     switch ((int)field->type) {
-    case PROTOBUF_C_TYPE_UINT64:
-        memcpy(&number, at, sizeof number);
-        return json_sprintf("%" PRIu64, number);
+    case PROTOBUF_C_TYPE_UINT64: memcpy(&number, at, sizeof number); return json_sprintf("%" PRIu64, number);
     case PROTOBUF_C_TYPE_INT64:
         memcpy(&signed_number, at, sizeof signed_number);
         return json_sprintf("%" PRId64, signed_number);
-    case PROTOBUF_C_TYPE_UINT32:
-        memcpy(&small, at, sizeof small);
-        return json_integer(small);
-    case PROTOBUF_C_TYPE_BOOL:
-        return json_true();
-    case PROTOBUF_C_TYPE_STRING:
-        memcpy(&pointer, at, sizeof pointer);
-        return json_string(pointer);
-    case PROTOBUF_C_TYPE_BYTES:
-        return blob_to_json(at);
-    case PROTOBUF_C_TYPE_MESSAGE:
-        memcpy(&pointer, at, sizeof pointer);
-        return begin_object(parts, pointer);
-    default:
-        return NULL;
+    case PROTOBUF_C_TYPE_UINT32: memcpy(&small, at, sizeof small); return json_integer(small);
+    case PROTOBUF_C_TYPE_BOOL: return json_true();
+    case PROTOBUF_C_TYPE_STRING: memcpy(&pointer, at, sizeof pointer); return json_string(pointer);
+    case PROTOBUF_C_TYPE_BYTES: return blob_to_json(at);
+    case PROTOBUF_C_TYPE_MESSAGE: memcpy(&pointer, at, sizeof pointer); return begin_object(parts, pointer);
+    default: return NULL;
     }
 }
 
 static size_t size_of(ProtobufCType type)
 {
     switch ((int)type) {
-    case PROTOBUF_C_TYPE_UINT32:
-        return sizeof(uint32_t);
-    case PROTOBUF_C_TYPE_BOOL:
-        return sizeof(protobuf_c_boolean);
-    default:
-        return sizeof(uint64_t);
+    case PROTOBUF_C_TYPE_UINT32: return sizeof(uint32_t);
+    case PROTOBUF_C_TYPE_BOOL: return sizeof(protobuf_c_boolean);
+    default: return sizeof(uint64_t);
     }
 }
 

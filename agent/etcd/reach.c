@@ -42,14 +42,11 @@ static enum reach verdict(unsigned seen)
 static enum reach reach_of(int error)
 {
     switch (error) {
-    case 0:
-        return REACH_ACCEPTS;
-    case ECONNREFUSED:
-        return REACH_REFUSED;
+    case 0: return REACH_ACCEPTS;
+    case ECONNREFUSED: return REACH_REFUSED;
     case EHOSTUNREACH: /* the machine is off, or a firewall rejects the connection */
     case ETIMEDOUT:
-    case ECONNRESET:
-        return REACH_SILENT;
+    case ECONNRESET: return REACH_SILENT;
     default: /* a local failure (no such network, socket or memory) says nothing about the server */
         return REACH_UNKNOWN;
     }

@@ -226,18 +226,12 @@ static bool clear_member_state(struct usher *usher, struct usher_error *err)
 static const char *archive_label(enum reason reason)
 {
     switch ((int)reason) {
-    case REASON_ARCHIVE_STALE:
-        return "removed";
-    case REASON_ARCHIVE_REMAINS:
-        return "remains";
-    case REASON_ARCHIVE_UNREADABLE:
-        return "unreadable";
-    case REASON_ARCHIVE_DAMAGED:
-        return "damaged";
-    case REASON_ARCHIVE_REPLACED:
-        return "replaced";
-    default:
-        return "by-permit";
+    case REASON_ARCHIVE_STALE: return "removed";
+    case REASON_ARCHIVE_REMAINS: return "remains";
+    case REASON_ARCHIVE_UNREADABLE: return "unreadable";
+    case REASON_ARCHIVE_DAMAGED: return "damaged";
+    case REASON_ARCHIVE_REPLACED: return "replaced";
+    default: return "by-permit";
     }
 }
 
@@ -328,8 +322,7 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
     enum apply_result result = APPLY_DONE;
 
     switch (decision->action) {
-    case JOIN_ADD:
-        return apply_add(usher, decision->reason == REASON_ADD_VOTER, out_again_in_ms, err);
+    case JOIN_ADD: return apply_add(usher, decision->reason == REASON_ADD_VOTER, out_again_in_ms, err);
     case JOIN_REMOVE:
         result = apply_remove(usher, decision->target, out_again_in_ms, err);
         if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN &&
@@ -337,12 +330,10 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
             log_failure(LOG_LEVEL_WARN, err,
                         "cannot remove the used permit (harmless: the member that it names is gone)");
         return result;
-    case JOIN_MARK_LEFT:
-        return apply_mark_left(usher, err);
+    case JOIN_MARK_LEFT: return apply_mark_left(usher, err);
     case JOIN_ARCHIVE:
     case JOIN_DROP:
-    case JOIN_DELETE_REMAINS:
-        return apply_archive_or_delete(usher, decision, err);
+    case JOIN_DELETE_REMAINS: return apply_archive_or_delete(usher, decision, err);
     case JOIN_CONFIRM_STOP:
     case JOIN_WITHDRAW_RESTORE:
     case JOIN_BEGIN_RESTORE:
@@ -350,13 +341,10 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
             return APPLY_DONE;
         *out_again_in_ms = RESTORE_STEP_AGAIN_MS; /* usually a concurrent write by another member */
         return APPLY_REFUSED;
-    case JOIN_FORGET:
-        return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : APPLY_FAILED;
-    case JOIN_BOOTSTRAP:
-        return apply_bootstrap(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
+    case JOIN_FORGET: return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : APPLY_FAILED;
+    case JOIN_BOOTSTRAP: return apply_bootstrap(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_START:
-    case JOIN_START_JOINING:
-        return apply_start(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
+    case JOIN_START_JOINING: return apply_start(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_WAIT:
         if ((decision->reason == REASON_RECORD_HAS_CLUSTER || decision->reason == REASON_NO_QUORUM_WAIT ||
              decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
@@ -364,13 +352,11 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
             log_failure(LOG_LEVEL_WARN, err, "cannot note in the set record that this volume is empty");
         return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_HOLD_REMOVED:
-    case JOIN_REFUSE:
-        return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
+    case JOIN_REFUSE: return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_KEEP:
         return decision->reason != REASON_BOOTSTRAP_PLANNED || apply_rearm_bootstrap(usher, err) ? APPLY_DONE
                                                                                                  : APPLY_FAILED;
-    case JOIN_UNKNOWN:
-        break;
+    case JOIN_UNKNOWN: break;
     }
     return APPLY_DONE;
 }

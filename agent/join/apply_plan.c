@@ -17,14 +17,10 @@ static enum plan_state state_for(enum join_action action)
     switch ((int)action) {
     case JOIN_START:
     case JOIN_START_JOINING:
-    case JOIN_BOOTSTRAP:
-        return PLAN_START;
-    case JOIN_HOLD_REMOVED:
-        return PLAN_REMOVED;
-    case JOIN_REFUSE:
-        return PLAN_REFUSED;
-    default:
-        return PLAN_HOLD;
+    case JOIN_BOOTSTRAP: return PLAN_START;
+    case JOIN_HOLD_REMOVED: return PLAN_REMOVED;
+    case JOIN_REFUSE: return PLAN_REFUSED;
+    default: return PLAN_HOLD;
     }
 }
 

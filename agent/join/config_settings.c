@@ -215,24 +215,14 @@ static json_t *guess(const char *text)
 static json_t *read_value(enum kind kind, const char *text, const char **out_allowed)
 {
     switch (kind) {
-    case KIND_NUMBER:
-        *out_allowed = "an integer";
-        return read_number(text);
-    case KIND_BOOL:
-        *out_allowed = "true or false";
-        return read_bool(text);
-    case KIND_DURATION:
-        *out_allowed = "a duration such as 100ms or 1h30m";
-        return read_duration(text);
-    case KIND_LIST:
-        return read_list(text);
-    case KIND_TEXT:
-        *out_allowed = "UTF-8 text";
-        return json_string(text);
+    case KIND_NUMBER: *out_allowed = "an integer"; return read_number(text);
+    case KIND_BOOL: *out_allowed = "true or false"; return read_bool(text);
+    case KIND_DURATION: *out_allowed = "a duration such as 100ms or 1h30m"; return read_duration(text);
+    case KIND_LIST: return read_list(text);
+    case KIND_TEXT: *out_allowed = "UTF-8 text"; return json_string(text);
     case KIND_UNKNOWN:
     case KIND_OURS:
-    case KIND_NO_KEY:
-        break;
+    case KIND_NO_KEY: break;
     }
     return guess(text);
 }

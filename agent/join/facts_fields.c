@@ -28,22 +28,14 @@ json_t *field_write_enum(const char *const *names, unsigned value)
 static json_t *write_value(const struct field *field, const void *at)
 {
     switch (field->type) {
-    case FIELD_BOOL:
-        return json_boolean(*(const bool *)at);
-    case FIELD_NUMBER:
-        return json_integer(*(const int64_t *)at);
-    case FIELD_COUNT:
-        return json_integer((json_int_t)(*(const size_t *)at));
-    case FIELD_ID:
-        return field_write_id(*(const uint64_t *)at);
-    case FIELD_TEXT:
-        return foreign_text(at);
-    case FIELD_ENUM:
-        return field_write_enum(field->names, *(const unsigned *)at);
-    case FIELD_OBJECT:
-        return fields_write(field->fields, at);
-    case FIELD_CUSTOM:
-        break;
+    case FIELD_BOOL: return json_boolean(*(const bool *)at);
+    case FIELD_NUMBER: return json_integer(*(const int64_t *)at);
+    case FIELD_COUNT: return json_integer((json_int_t)(*(const size_t *)at));
+    case FIELD_ID: return field_write_id(*(const uint64_t *)at);
+    case FIELD_TEXT: return foreign_text(at);
+    case FIELD_ENUM: return field_write_enum(field->names, *(const unsigned *)at);
+    case FIELD_OBJECT: return fields_write(field->fields, at);
+    case FIELD_CUSTOM: break;
     }
     return json_null();
 }
@@ -129,33 +121,26 @@ uint64_t field_read_id(struct field_reader *reader, const char *key, const json_
 static const char *read_value(struct field_reader *reader, const struct field *field, const json_t *value, void *at)
 {
     switch (field->type) {
-    case FIELD_BOOL:
-        *(bool *)at = json_is_true(value);
-        return json_is_boolean(value) ? NULL : "true or false";
+    case FIELD_BOOL: *(bool *)at = json_is_true(value); return json_is_boolean(value) ? NULL : "true or false";
     case FIELD_NUMBER:
         *(int64_t *)at = value == NULL ? field->missing : json_integer_value(value);
         return json_is_integer(value) ? NULL : "an integer";
     case FIELD_COUNT:
         *(size_t *)at = (size_t)json_integer_value(value);
         return json_is_integer(value) ? NULL : "an integer";
-    case FIELD_ID:
-        *(uint64_t *)at = field_read_id(reader, field->key, value);
-        break;
+    case FIELD_ID: *(uint64_t *)at = field_read_id(reader, field->key, value); break;
     case FIELD_TEXT:
         if (!json_is_string(value) || json_string_length(value) >= field->bytes)
             return field->list_of != NULL ? "a list of URLs" : "a string within the length limit";
         memcpy(at, json_string_value(value), json_string_length(value) + 1);
         break;
-    case FIELD_ENUM:
-        *(unsigned *)at = field_read_enum(reader, field->key, value, field->names);
-        break;
+    case FIELD_ENUM: *(unsigned *)at = field_read_enum(reader, field->key, value, field->names); break;
     case FIELD_OBJECT:
         fields_read(reader, value, field->fields, at);
         if (!json_is_object(value))
             return field->list_of != NULL ? "a list of objects" : "an object";
         break;
-    case FIELD_CUSTOM:
-        break;
+    case FIELD_CUSTOM: break;
     }
     return NULL;
 }

@@ -21,14 +21,10 @@ static void begin_sentence(struct bounded_text *text)
 static const char *cost_of(const struct join_facts *facts, const struct join_decision *decision)
 {
     switch (decision->would_help.kind) {
-    case PERMIT_ARCHIVE:
-        return "archive this data on the same volume and let the pod join as a new member";
-    case PERMIT_REPLACE:
-        return "permanently remove that member, so that its old volume can never rejoin";
-    case PERMIT_START:
-        return "start etcd on this data as it is";
-    case PERMIT_DROP:
-        return "delete the old data and let the pod join as a new member";
+    case PERMIT_ARCHIVE: return "archive this data on the same volume and let the pod join as a new member";
+    case PERMIT_REPLACE: return "permanently remove that member, so that its old volume can never rejoin";
+    case PERMIT_START: return "start etcd on this data as it is";
+    case PERMIT_DROP: return "delete the old data and let the pod join as a new member";
     case PERMIT_FORGET:
         if (decision->reason == REASON_MOVED_AWAY)
             return "bootstrap a new, empty cluster here, without affecting the migrated cluster";
@@ -40,8 +36,7 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
                      "still holds its data";
     case PERMIT_RESTORE:
     case PERMIT_RESCUE:
-    case PERMIT_UNKNOWN:
-        break;
+    case PERMIT_UNKNOWN: break;
     }
     return "allow this step";
 }

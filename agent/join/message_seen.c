@@ -16,17 +16,14 @@ void message_add_hex(struct bounded_text *text, const char *before, uint64_t id)
 static const char *live_text(const struct cluster_view *view)
 {
     switch (view->live) {
-    case LIVE_UNREACHABLE:
-        return "no endpoint responds";
+    case LIVE_UNREACHABLE: return "no endpoint responds";
     case LIVE_NO_QUORUM:
         if (view->access != REASON_UNKNOWN)
             return reason_sentence(view->access);
         return cluster_view_any_reachable(view) ? "an endpoint responds, but no linearizable read succeeded"
                                                 : "no endpoint responds, and some could not be checked";
-    case LIVE_REACHABLE:
-        return "the cluster has quorum";
-    case LIVE_UNKNOWN:
-        break;
+    case LIVE_REACHABLE: return "the cluster has quorum";
+    case LIVE_UNKNOWN: break;
     }
     return "the cluster has not been checked yet";
 }
@@ -72,16 +69,12 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
                                      ? "no data"
                                      : "an empty data directory");
         break;
-    case WAL_REMAINS:
-        bounded_text_add_c(text, "member/snap without a WAL");
-        break;
+    case WAL_REMAINS: bounded_text_add_c(text, "member/snap without a WAL"); break;
     case WAL_TORN:
     case WAL_UNREADABLE:
         bounded_text_printf(text, "%s", details->wal_problem != NULL ? details->wal_problem : "unreadable data");
         break;
-    case WAL_UNKNOWN:
-        bounded_text_add_c(text, "the data directory was not read");
-        break;
+    case WAL_UNKNOWN: bounded_text_add_c(text, "the data directory was not read"); break;
     }
     if (facts->volume.is_of_other_slot == TRI_YES)
         bounded_text_printf(text, " on the volume of \"%s\"", facts->volume.owner_slot);

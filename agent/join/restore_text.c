@@ -40,9 +40,7 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
                  " MB are free: enlarge the volume, or delete old data (`etcd-usher archives`)",
                  restore_needed_bytes(facts) / MB, facts->free_bytes / MB);
         return;
-    case OBJECTION_NO_SNAPSHOT:
-        text = "the verified snapshot is no longer on this volume";
-        break;
+    case OBJECTION_NO_SNAPSHOT: text = "the verified snapshot is no longer on this volume"; break;
     case OBJECTION_NO_TOOL:
         text = "the etcd image has no etcdutl next to etcd (up to etcd 3.5, etcdctl also works): use an image that "
                "includes it";
@@ -52,11 +50,8 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
                "and --password-file "
                "(chart: auth.*) to the root password that was valid when the snapshot was taken";
         break;
-    case OBJECTION_VOLUME:
-        text = describe_volume(facts);
-        break;
-    case OBJECTION_NONE:
-        break;
+    case OBJECTION_VOLUME: text = describe_volume(facts); break;
+    case OBJECTION_NONE: break;
     }
     snprintf(out, out_bytes, "%s", text);
 }

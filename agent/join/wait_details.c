@@ -78,9 +78,7 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
     out[0] = '\0';
     switch ((int)decision->reason) {
     case REASON_LEARNER_BEFORE_US:
-    case REASON_LEARNER_LEFT_BEHIND:
-        usher_describe_learner(usher, out, out_bytes);
-        break;
+    case REASON_LEARNER_LEFT_BEHIND: usher_describe_learner(usher, out, out_bytes); break;
     case REASON_VOLUME_TOO_SMALL:
         snprintf(out, out_bytes, "the database is %lld MB, and %lld MB are free after reserving space for the WAL",
                  (long long)(join_expected_db_bytes(&usher->view) / MB),
@@ -90,28 +88,18 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
         snprintf(out, out_bytes, "the database is %lld MB, and etcd's quota here is %lld MB",
                  (long long)(join_expected_db_bytes(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
         break;
-    case REASON_ETCD_CANNOT_START:
-        snprintf(out, out_bytes, "%s", usher->observed.etcd_error);
-        break;
+    case REASON_ETCD_CANNOT_START: snprintf(out, out_bytes, "%s", usher->observed.etcd_error); break;
     case REASON_BOOTSTRAP_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:
-    case REASON_SNAPSHOT_TOO_NEW:
-        snprintf(out, out_bytes, "%s", usher->observed.restore_status);
-        break;
+    case REASON_SNAPSHOT_TOO_NEW: snprintf(out, out_bytes, "%s", usher->observed.restore_status); break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
     case REASON_RESTORE_UNUSABLE:
     case REASON_RESTORE_OLDER:
-    case REASON_RESTORE_SITE_RUNS:
-        restore_describe_decision(usher, decision, out, out_bytes);
-        break;
-    case REASON_OWN_URL_UNKNOWN:
-        snprintf(out, out_bytes, "cannot resolve %s", unknown_own_url(&usher->facts));
-        break;
-    case REASON_OWN_URL_HELD:
-        describe_holder(usher, member, out, out_bytes);
-        break;
+    case REASON_RESTORE_SITE_RUNS: restore_describe_decision(usher, decision, out, out_bytes); break;
+    case REASON_OWN_URL_UNKNOWN: snprintf(out, out_bytes, "cannot resolve %s", unknown_own_url(&usher->facts)); break;
+    case REASON_OWN_URL_HELD: describe_holder(usher, member, out, out_bytes); break;
     case REASON_NAME_UNKNOWN:
     case REASON_MEMBER_ELSEWHERE:
         if (member != NULL)
@@ -134,11 +122,8 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
             describe_duplicate(usher, member, out, out_bytes);
         break;
     case REASON_QUORUM_LOST:
-    case REASON_NO_QUORUM_WAIT:
-        add_missing_voters(usher, out, out_bytes);
-        break;
-    default:
-        break;
+    case REASON_NO_QUORUM_WAIT: add_missing_voters(usher, out, out_bytes); break;
+    default: break;
     }
 }
 

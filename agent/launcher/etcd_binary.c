@@ -126,8 +126,7 @@ static const char *advice_for(enum version_conflict conflict)
     case VERSION_TOO_OLD:
         return ". Next: start this member with the version that the others run: an etcd older than every member cannot "
                "join";
-    case VERSION_CONFLICT_NONE:
-        break;
+    case VERSION_CONFLICT_NONE: break;
     }
     return "";
 }

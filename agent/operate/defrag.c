@@ -225,18 +225,12 @@ static bool take(struct admin_command *admin, const struct admin_decision *decis
     struct run *run = admin->state;
 
     switch ((int)decision->action) {
-    case ADMIN_SKIP:
-        return skip(admin, decision);
-    case ADMIN_COMPACT:
-        return compact(admin);
-    case ADMIN_RECOUNT:
-        return refresh_free_pages(admin);
-    case ADMIN_DEFRAGMENT:
-        return defragment(admin, decision);
-    case ADMIN_LOCK:
-        return maintenance_lock_acquire(&run->lock, admin);
-    default:
-        return false;
+    case ADMIN_SKIP: return skip(admin, decision);
+    case ADMIN_COMPACT: return compact(admin);
+    case ADMIN_RECOUNT: return refresh_free_pages(admin);
+    case ADMIN_DEFRAGMENT: return defragment(admin, decision);
+    case ADMIN_LOCK: return maintenance_lock_acquire(&run->lock, admin);
+    default: return false;
     }
 }
 

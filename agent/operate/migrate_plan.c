@@ -94,22 +94,14 @@ static bool simulate_all_joins(struct admin_command *admin, const struct migrate
 bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts, const struct migrate_decision *decision)
 {
     switch (decision->step) {
-    case MIGRATE_PREPARE:
-        return facts->is_prepared = true;
-    case MIGRATE_SCALE_TARGET:
-        facts->target.replicas = decision->number;
-        return simulate_all_joins(admin, facts);
+    case MIGRATE_PREPARE: return facts->is_prepared = true;
+    case MIGRATE_SCALE_TARGET: facts->target.replicas = decision->number; return simulate_all_joins(admin, facts);
     case MIGRATE_WAIT:
         return decision->reason == REASON_MOVE_JOINING ? simulate_all_joins(admin, facts)
                                                        : assume_healthy_cluster(admin, facts);
-    case MIGRATE_TRANSFER_LEADER:
-        admin_simulate_leader(admin, decision->member);
-        return true;
-    case MIGRATE_CLIENTS:
-        return facts->clients_have_moved = true;
-    case MIGRATE_REMOVE_MEMBER:
-        admin_simulate_removal(admin, decision->member);
-        return true;
+    case MIGRATE_TRANSFER_LEADER: admin_simulate_leader(admin, decision->member); return true;
+    case MIGRATE_CLIENTS: return facts->clients_have_moved = true;
+    case MIGRATE_REMOVE_MEMBER: admin_simulate_removal(admin, decision->member); return true;
     case MIGRATE_SCALE_SOURCE:
         facts->source.replicas = decision->number;
         if (facts->source.has_agent)
@@ -119,8 +111,7 @@ bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts, 
         return true;
     case MIGRATE_DONE:
     case MIGRATE_REFUSE:
-    case MIGRATE_UNKNOWN:
-        break;
+    case MIGRATE_UNKNOWN: break;
     }
     return false;
 }

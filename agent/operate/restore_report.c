@@ -243,14 +243,10 @@ static void add_evidence(struct message *message, const struct restore_run *run,
                      decision->slot);
         break;
     case REASON_RESTORE_OLDER:
-    case REASON_RESCUE_NOTHING_LEFT:
-        add_newest_source(message, run);
-        break;
+    case REASON_RESCUE_NOTHING_LEFT: add_newest_source(message, run); break;
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
-    case REASON_RESTORE_JOINING:
-        add_progress(message, run, decision);
-        break;
+    case REASON_RESTORE_JOINING: add_progress(message, run, decision); break;
     case REASON_RESTORE_IN_PROGRESS:
     case REASON_RESTORE_REPEATED:
         message_seen(message, "requested %s ago, from %s", restore_age_text(request->at_s, age),
@@ -263,15 +259,9 @@ static void add_evidence(struct message *message, const struct restore_run *run,
         message_seen(message, "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
                      cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
         break;
-    case REASON_RESTORE_WITHDRAWN:
-        message_seen(message, "%s", request->why);
-        break;
-    case REASON_RECORD_NOT_READABLE:
-        message_seen(message, "%.1000s", usher->observed.record_problem.text);
-        break;
-    case REASON_RESTORE_COMPLETE:
-        add_result(message, run);
-        break;
+    case REASON_RESTORE_WITHDRAWN: message_seen(message, "%s", request->why); break;
+    case REASON_RECORD_NOT_READABLE: message_seen(message, "%.1000s", usher->observed.record_problem.text); break;
+    case REASON_RESTORE_COMPLETE: add_result(message, run); break;
     default:
         if (decision->slot != NULL && decision->slot[0] != '\0')
             message_seen(message, "member %s", decision->slot);

@@ -124,12 +124,9 @@ static const char *keys_text(const struct verify_facts *facts, size_t index, cha
     case KEYS_HASHED:
         snprintf(out, CELL_BYTES, "%08x%s", keys->hash, verify_is_odd(facts, index) ? " differs" : "");
         return out;
-    case KEYS_NOT_OFFERED:
-        return "not supported";
-    case KEYS_NO_REVISION:
-        return "revision unavailable";
-    case KEYS_UNKNOWN:
-        break;
+    case KEYS_NOT_OFFERED: return "not supported";
+    case KEYS_NO_REVISION: return "revision unavailable";
+    case KEYS_UNKNOWN: break;
     }
     return "no response";
 }

@@ -48,8 +48,7 @@ static bool read_bytes(const char *path, struct bounded_text *out_text, char out
         bounded_text_reset(out_text);
         break;
     case TEXT_FILE_UNREADABLE:
-    case TEXT_FILE_UNKNOWN:
-        return false;
+    case TEXT_FILE_UNKNOWN: return false;
     }
     fingerprint(bounded_text_c(out_text), out_text->length_bytes, out_version);
     return true;

@@ -59,9 +59,7 @@ static struct health_verdict judge_part(const struct health_facts *actual, enum 
 {
     struct health_facts facts = all_healthy(now_ms);
     switch (part) {
-    case PART_LOOP:
-        facts.last_iteration_at_ms = actual->last_iteration_at_ms;
-        break;
+    case PART_LOOP: facts.last_iteration_at_ms = actual->last_iteration_at_ms; break;
     case PART_MEMBERSHIP:
         facts.has_left = actual->has_left;
         facts.was_removed = actual->was_removed;
@@ -71,32 +69,21 @@ static struct health_verdict judge_part(const struct health_facts *actual, enum 
         facts.no_quorum_for = actual->no_quorum_for;
         facts.is_learner = actual->is_learner;
         break;
-    case PART_RECORD:
-        facts.bootstrap_is_recorded = actual->bootstrap_is_recorded;
-        break;
+    case PART_RECORD: facts.bootstrap_is_recorded = actual->bootstrap_is_recorded; break;
     case PART_QUORUM:
         facts.quorum_read_at_ms = actual->quorum_read_at_ms;
         facts.no_quorum_for = actual->no_quorum_for;
         break;
-    case PART_DATA:
-        facts.is_corrupt = actual->is_corrupt;
-        break;
-    case PART_HELD:
-        facts.held_for = actual->held_for;
-        break;
-    case PART_REACHED:
-        facts.is_reached = actual->is_reached;
-        break;
-    case PART_PLAN:
-        facts.plan_was_written = actual->plan_was_written;
-        break;
+    case PART_DATA: facts.is_corrupt = actual->is_corrupt; break;
+    case PART_HELD: facts.held_for = actual->held_for; break;
+    case PART_REACHED: facts.is_reached = actual->is_reached; break;
+    case PART_PLAN: facts.plan_was_written = actual->plan_was_written; break;
     case PART_PORT:
         facts.etcd_expected_since_ms = actual->etcd_expected_since_ms;
         facts.port_accepted_at_ms = actual->port_accepted_at_ms;
         facts.runs_though_held = actual->runs_though_held;
         break;
-    case PART_UNKNOWN:
-        return (struct health_verdict){.ready_reason = REASON_UNKNOWN};
+    case PART_UNKNOWN: return (struct health_verdict){.ready_reason = REASON_UNKNOWN};
     }
     return health_judge(&facts);
 }
@@ -104,17 +91,12 @@ static struct health_verdict judge_part(const struct health_facts *actual, enum 
 static bool passes(struct health_verdict verdict, enum probe probe)
 {
     switch (probe) {
-    case PROBE_LIVE:
-        return verdict.is_live;
-    case PROBE_READY:
-        return verdict.is_ready;
-    case PROBE_STARTUP:
-        return verdict.is_started;
-    case PROBE_ETCD_LIVE:
-        return verdict.is_etcd_live;
+    case PROBE_LIVE: return verdict.is_live;
+    case PROBE_READY: return verdict.is_ready;
+    case PROBE_STARTUP: return verdict.is_started;
+    case PROBE_ETCD_LIVE: return verdict.is_etcd_live;
     case PROBE_UNKNOWN:
-    case PROBES:
-        break;
+    case PROBES: break;
     }
     return false;
 }

@@ -61,14 +61,10 @@ void published_status_count_members(const struct published_status *published, si
 const char *published_membership_name(enum published_membership membership)
 {
     switch (membership) {
-    case PUBLISHED_NOT_LISTED:
-        return "not-listed";
-    case PUBLISHED_LEARNER:
-        return "learner";
-    case PUBLISHED_VOTER:
-        return "voter";
-    case PUBLISHED_MEMBERSHIP_UNKNOWN:
-        break;
+    case PUBLISHED_NOT_LISTED: return "not-listed";
+    case PUBLISHED_LEARNER: return "learner";
+    case PUBLISHED_VOTER: return "voter";
+    case PUBLISHED_MEMBERSHIP_UNKNOWN: break;
     }
     return "unknown";
 }

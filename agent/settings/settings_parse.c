@@ -217,30 +217,20 @@ bool setting_value_parse(const struct setting_value *value, const char *text, st
     unsigned choice = 0;
 
     switch (value->kind) {
-    case VALUE_TEXT:
-        return parse_text(text, field, value->bytes, err);
-    case VALUE_TRIMMED_TEXT:
-        copy_trimmed(text, strlen(text), " \t\r\n", field, value->bytes);
-        return true;
-    case VALUE_DIRECTORY:
-        return parse_directory(text, field, value->bytes, err);
-    case VALUE_URLS:
-        return parse_urls(text, field, err);
-    case VALUE_DURATION:
-        return duration_parse(text, field, err);
-    case VALUE_NUMBER:
-        return parse_unsigned(text, value->max, field, err);
-    case VALUE_ENUM:
-        return parse_choice(text, value->choices, field, err);
+    case VALUE_TEXT: return parse_text(text, field, value->bytes, err);
+    case VALUE_TRIMMED_TEXT: copy_trimmed(text, strlen(text), " \t\r\n", field, value->bytes); return true;
+    case VALUE_DIRECTORY: return parse_directory(text, field, value->bytes, err);
+    case VALUE_URLS: return parse_urls(text, field, err);
+    case VALUE_DURATION: return duration_parse(text, field, err);
+    case VALUE_NUMBER: return parse_unsigned(text, value->max, field, err);
+    case VALUE_ENUM: return parse_choice(text, value->choices, field, err);
     case VALUE_BOOL:
         if (!parse_choice(text, value->choices, &choice, err))
             return false;
         *(bool *)field = choice != 0;
         return true;
-    case VALUE_CUSTOM:
-        return value->parse(settings, text, err);
-    case VALUE_UNKNOWN:
-        break;
+    case VALUE_CUSTOM: return value->parse(settings, text, err);
+    case VALUE_UNKNOWN: break;
     }
     return false;
 }

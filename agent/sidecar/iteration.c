@@ -178,12 +178,9 @@ void iteration_limit_leave(const struct iteration *iteration, int64_t limit_ms)
 void member_state_change(struct member_state *state, enum member_state_change change)
 {
     switch (change) {
-    case MEMBER_STATE_UNCHANGED:
-        break;
+    case MEMBER_STATE_UNCHANGED: break;
     case MEMBER_STATE_REMOVAL_ASKED:
-    case MEMBER_STATE_REMOVAL_OVER:
-        state->removal_was_asked = change == MEMBER_STATE_REMOVAL_ASKED;
-        break;
+    case MEMBER_STATE_REMOVAL_OVER: state->removal_was_asked = change == MEMBER_STATE_REMOVAL_ASKED; break;
     case MEMBER_STATE_LEFT:
     case MEMBER_STATE_REMOVED:
     case MEMBER_STATE_REMOVED_BEFORE:
@@ -191,29 +188,17 @@ void member_state_change(struct member_state *state, enum member_state_change ch
         state->was_removed = change != MEMBER_STATE_LEFT;
         state->rejoins = change == MEMBER_STATE_REMOVED_BEFORE;
         break;
-    case MEMBER_STATE_JOINS:
-        state->was_removed = state->rejoins = false;
-        break;
-    case MEMBER_STATE_BOOTSTRAPS:
-        state->was_removed = state->rejoins = state->is_recorded = false;
-        break;
+    case MEMBER_STATE_JOINS: state->was_removed = state->rejoins = false; break;
+    case MEMBER_STATE_BOOTSTRAPS: state->was_removed = state->rejoins = state->is_recorded = false; break;
     case MEMBER_STATE_START_SETTLED:
-    case MEMBER_STATE_START_OPEN:
-        state->start_is_settled = change == MEMBER_STATE_START_SETTLED;
-        break;
-    case MEMBER_STATE_RECORDED:
-        state->is_recorded = true;
-        break;
+    case MEMBER_STATE_START_OPEN: state->start_is_settled = change == MEMBER_STATE_START_SETTLED; break;
+    case MEMBER_STATE_RECORDED: state->is_recorded = true; break;
     case MEMBER_STATE_OTHER_RECORDED:
         state->is_recorded = false;
         state->other_cluster_is_recorded = true;
         break;
-    case MEMBER_STATE_OTHER_GONE:
-        state->other_cluster_is_recorded = false;
-        break;
+    case MEMBER_STATE_OTHER_GONE: state->other_cluster_is_recorded = false; break;
     case MEMBER_STATE_POD_TERMINATES:
-    case MEMBER_STATE_POD_STAYS:
-        state->pod_is_terminating = change == MEMBER_STATE_POD_TERMINATES;
-        break;
+    case MEMBER_STATE_POD_STAYS: state->pod_is_terminating = change == MEMBER_STATE_POD_TERMINATES; break;
     }
 }

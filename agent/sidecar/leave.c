@@ -403,9 +403,7 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
         if (!leaving_holds_restart(leaving, iteration, &facts))
             finish_stay(leaving, iteration, &facts);
         break;
-    case LEAVE_GONE:
-        finish_gone(leaving, iteration);
-        break;
+    case LEAVE_GONE: finish_gone(leaving, iteration); break;
     case LEAVE_MOVE_LEADER:
         iteration_report(iteration, "move-leader", leaving->last.reason, NULL);
         report_step(leaving, iteration, reason_sentence(leaving->last.reason));
@@ -425,8 +423,7 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
         report_wait(leaving, iteration, &facts);
         break;
     case LEAVE_REMOVE_DEAD:
-    case LEAVE_ACTION_UNKNOWN:
-        break;
+    case LEAVE_ACTION_UNKNOWN: break;
     }
 }
 

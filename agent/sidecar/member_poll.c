@@ -381,16 +381,11 @@ enum tri reached_ask(struct reached *reached, const struct iteration *iteration,
 static const char *reach_text(enum reach reach)
 {
     switch (reach) {
-    case REACH_NO_NAME:
-        return "the host name does not resolve";
-    case REACH_REFUSED:
-        return "the connection is refused";
-    case REACH_SILENT:
-        return "the connection times out";
-    case REACH_ACCEPTS:
-        return "the connection succeeds";
-    case REACH_UNKNOWN:
-        break;
+    case REACH_NO_NAME: return "the host name does not resolve";
+    case REACH_REFUSED: return "the connection is refused";
+    case REACH_SILENT: return "the connection times out";
+    case REACH_ACCEPTS: return "the connection succeeds";
+    case REACH_UNKNOWN: break;
     }
     return "the connection was not tested";
 }

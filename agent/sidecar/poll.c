@@ -52,12 +52,9 @@ static enum tri port_accepts(const struct endpoint_view *own)
     case ENDPOINT_SERVING:
     case ENDPOINT_LEARNER:
     case ENDPOINT_NO_QUORUM:
-    case ENDPOINT_REFUSES:
-        return TRI_YES;
-    case ENDPOINT_UNREACHABLE:
-        return TRI_NO;
-    case ENDPOINT_UNKNOWN:
-        break;
+    case ENDPOINT_REFUSES: return TRI_YES;
+    case ENDPOINT_UNREACHABLE: return TRI_NO;
+    case ENDPOINT_UNKNOWN: break;
     }
     return own->reach == REACH_ACCEPTS ? TRI_YES : TRI_UNKNOWN;
 }

@@ -322,8 +322,7 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
         iteration_report(iteration, "move-leader", decision.reason, NULL);
         (void)leaving_transfer_leader(leaving, iteration, decision.target, deadline_in_ms(TRANSFER_MS));
         return true;
-    case RESTART_GO:
-        break;
+    case RESTART_GO: break;
     }
     if (leaving->restart.reported.text[0] != '\0')
         report_released(iteration, &leaving->restart, leave->is_deadline_over);

@@ -34,16 +34,11 @@ static void probe_peer_urls(const struct iteration *iteration, const struct memb
 static const char *network_cause(enum reach reach)
 {
     switch (reach) {
-    case REACH_NO_NAME:
-        return "has no DNS record for";
-    case REACH_REFUSED:
-        return "refuses connections at";
-    case REACH_SILENT:
-        return "does not answer (host down, network cut, or outdated DNS record) at";
-    case REACH_ACCEPTS:
-        return "is not healthy, although it accepts connections at";
-    case REACH_UNKNOWN:
-        break;
+    case REACH_NO_NAME: return "has no DNS record for";
+    case REACH_REFUSED: return "refuses connections at";
+    case REACH_SILENT: return "does not answer (host down, network cut, or outdated DNS record) at";
+    case REACH_ACCEPTS: return "is not healthy, although it accepts connections at";
+    case REACH_UNKNOWN: break;
     }
     return "is not healthy at";
 }

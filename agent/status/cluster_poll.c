@@ -174,15 +174,9 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     size_t index = (uintptr_t)tag % MEMBERS_MAX;
 
     switch ((enum request_kind)((uintptr_t)tag / MEMBERS_MAX)) {
-    case ASK_METRICS:
-        take_etcd(self, batch, index, reply);
-        break;
-    case ASK_STATUS:
-        take_grpc_status(self, index, reply);
-        break;
-    case ASK_SIDECAR:
-        take_sidecar(self, index, reply);
-        break;
+    case ASK_METRICS: take_etcd(self, batch, index, reply); break;
+    case ASK_STATUS: take_grpc_status(self, index, reply); break;
+    case ASK_SIDECAR: take_sidecar(self, index, reply); break;
     }
 }
 

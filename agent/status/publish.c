@@ -8,14 +8,10 @@
 static enum published_membership membership_of(const struct sidecar *sidecar)
 {
     switch (sidecar->iteration.membership) {
-    case MEMBERSHIP_NONE:
-        return PUBLISHED_NOT_LISTED;
-    case MEMBERSHIP_LEARNER:
-        return PUBLISHED_LEARNER;
-    case MEMBERSHIP_VOTER:
-        return PUBLISHED_VOTER;
-    case MEMBERSHIP_UNKNOWN:
-        break;
+    case MEMBERSHIP_NONE: return PUBLISHED_NOT_LISTED;
+    case MEMBERSHIP_LEARNER: return PUBLISHED_LEARNER;
+    case MEMBERSHIP_VOTER: return PUBLISHED_VOTER;
+    case MEMBERSHIP_UNKNOWN: break;
     }
     return PUBLISHED_MEMBERSHIP_UNKNOWN;
 }

@@ -46,14 +46,11 @@ static enum tri health_of(const struct endpoint_view *endpoint)
 {
     switch (endpoint->state) {
     case ENDPOINT_SERVING:
-    case ENDPOINT_LEARNER:
-        return TRI_YES;
+    case ENDPOINT_LEARNER: return TRI_YES;
     case ENDPOINT_NO_QUORUM:
-    case ENDPOINT_UNREACHABLE:
-        return TRI_NO;
+    case ENDPOINT_UNREACHABLE: return TRI_NO;
     case ENDPOINT_REFUSES:
-    case ENDPOINT_UNKNOWN:
-        break;
+    case ENDPOINT_UNKNOWN: break;
     }
     return TRI_UNKNOWN;
 }

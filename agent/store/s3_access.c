@@ -263,8 +263,7 @@ static bool read_file(const char *path, const char *profile, struct s3_access *o
             usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
         break;
     case TEXT_FILE_UNKNOWN:
-    case TEXT_FILE_UNREADABLE:
-        break;
+    case TEXT_FILE_UNREADABLE: break;
     }
     s3_secret_text_done(&text);
     return is_read;

@@ -191,16 +191,11 @@ bool s3_identity_select(enum s3_identity_kind wanted, const char *default_sts_ur
 {
     *out = (struct s3_identity){.kind = wanted != S3_IDENTITY_UNKNOWN ? wanted : kind_in_variables(environment)};
     switch (out->kind) {
-    case S3_IDENTITY_WEB:
-        return select_web(default_sts_url, environment, out, err);
-    case S3_IDENTITY_CONTAINER:
-        return select_container(environment, out, err);
-    case S3_IDENTITY_EC2:
-        return select_ec2(environment, out, err);
-    case S3_IDENTITY_GKE:
-        return select_gke(environment, out, err);
-    case S3_IDENTITY_UNKNOWN:
-        break;
+    case S3_IDENTITY_WEB: return select_web(default_sts_url, environment, out, err);
+    case S3_IDENTITY_CONTAINER: return select_container(environment, out, err);
+    case S3_IDENTITY_EC2: return select_ec2(environment, out, err);
+    case S3_IDENTITY_GKE: return select_gke(environment, out, err);
+    case S3_IDENTITY_UNKNOWN: break;
     }
     return true;
 }

@@ -200,14 +200,11 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
     size_t at = 0, other = 0;
 
     switch (snapshot_series_newest(list->names, list->count, &at, &other)) {
-    case SNAPSHOT_NEWEST_FOUND:
-        return location_of(store, &list->names[at], out, err);
-    case SNAPSHOT_NEWEST_OF_TWO:
-        return refuse_ambiguous(store, &list->names[at], &list->names[other], true, err);
+    case SNAPSHOT_NEWEST_FOUND: return location_of(store, &list->names[at], out, err);
+    case SNAPSHOT_NEWEST_OF_TWO: return refuse_ambiguous(store, &list->names[at], &list->names[other], true, err);
     case SNAPSHOT_NEWEST_LACKS_WRITES:
         return refuse_ambiguous(store, &list->names[at], &list->names[other], false, err);
-    case SNAPSHOT_NEWEST_UNKNOWN:
-        break;
+    case SNAPSHOT_NEWEST_UNKNOWN: break;
     }
     return explain_no_snapshot(store, err);
 }

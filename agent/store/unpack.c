@@ -230,25 +230,19 @@ static enum unpack_step read_record(struct unpack *unpack, struct usher_error *e
     if (unread(unpack) < END_RECORD_BYTES) /* every archive ends with at least this much */
         return STEP_NEEDS_INPUT;
     switch (field(unpack, 0, 4)) {
-    case LOCAL_HEADER:
-        return read_local_header(unpack, err);
+    case LOCAL_HEADER: return read_local_header(unpack, err);
     case CENTRAL_HEADER:
         if (unread(unpack) < CENTRAL_HEADER_BYTES)
             return STEP_NEEDS_INPUT;
         zip->left_bytes = CENTRAL_HEADER_BYTES + field(unpack, 28, 2) + field(unpack, 30, 2) + field(unpack, 32, 2);
         break;
-    case END_RECORD_64:
-        zip->left_bytes = 12 + field(unpack, 4, 4);
-        break;
-    case END_LOCATOR_64:
-        zip->left_bytes = END_LOCATOR_BYTES;
-        break;
+    case END_RECORD_64: zip->left_bytes = 12 + field(unpack, 4, 4); break;
+    case END_LOCATOR_64: zip->left_bytes = END_LOCATOR_BYTES; break;
     case END_RECORD:
         zip->left_bytes = END_RECORD_BYTES + field(unpack, 20, 2);
         zip->is_last_record = true;
         break;
-    default:
-        return step_of(unpack_corrupt(unpack, "invalid record signature", err));
+    default: return step_of(unpack_corrupt(unpack, "invalid record signature", err));
     }
     zip->phase = ZIP_SKIP;
     return STEP_DONE;
@@ -341,21 +335,13 @@ static enum unpack_step unpack_zip_step(struct unpack *unpack, struct usher_erro
     enum unpack_step step;
 
     switch (unpack->zip.phase) {
-    case ZIP_RECORD:
-        return read_record(unpack, err);
-    case ZIP_SKIP:
-        return skip_record(unpack);
-    case ZIP_DEFLATED:
-        step = unpack_inflate(unpack, err);
-        return step == STEP_DONE ? end_data(unpack, err) : step;
-    case ZIP_STORED:
-        return read_stored(unpack, err);
-    case ZIP_STORED_UNSIZED:
-        return read_stored_unsized(unpack, err);
-    case ZIP_DESCRIPTOR:
-        return read_descriptor(unpack, err);
-    case ZIP_END:
-        break;
+    case ZIP_RECORD: return read_record(unpack, err);
+    case ZIP_SKIP: return skip_record(unpack);
+    case ZIP_DEFLATED: step = unpack_inflate(unpack, err); return step == STEP_DONE ? end_data(unpack, err) : step;
+    case ZIP_STORED: return read_stored(unpack, err);
+    case ZIP_STORED_UNSIZED: return read_stored_unsized(unpack, err);
+    case ZIP_DESCRIPTOR: return read_descriptor(unpack, err);
+    case ZIP_END: break;
     }
     unpack->at = unpack->end; /* padding after the archive */
     return STEP_NEEDS_INPUT;

@@ -39,12 +39,9 @@ static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *o
     if (process == NULL || !process->was_started)
         return SNAPSHOT_PROGRESS_UNKNOWN;
     switch (admin_process_poll(process, err)) {
-    case TRI_YES:
-        break;
-    case TRI_NO:
-        return SNAPSHOT_FAILED;
-    case TRI_UNKNOWN:
-        return SNAPSHOT_RUNNING;
+    case TRI_YES: break;
+    case TRI_NO: return SNAPSHOT_FAILED;
+    case TRI_UNKNOWN: return SNAPSHOT_RUNNING;
     }
     log_warnings(process->child.errors);
     line = json_loads(process->child.output, JSON_DISABLE_EOF_CHECK, NULL);

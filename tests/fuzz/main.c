@@ -99,17 +99,14 @@ static size_t mutate(char *bytes, size_t length)
         if (length > 0)
             bytes[at] = (char)next();
         return length;
-    case 2:
-        return cut(bytes, length, at, 1 + next() % 32);
-    case 3:
-        return next() % 4 == 0 ? at : length; /* torn */
+    case 2: return cut(bytes, length, at, 1 + next() % 32);
+    case 3: return next() % 4 == 0 ? at : length; /* torn */
     case 4: {
         size_t count = length - at < sizeof copied ? length - at : sizeof copied;
         memcpy(copied, bytes + at, count);
         return insert(bytes, length, length == 0 ? 0 : next() % length, copied, count);
     }
-    default:
-        return insert(bytes, length, at, word, strlen(word));
+    default: return insert(bytes, length, at, word, strlen(word));
     }
 }
 

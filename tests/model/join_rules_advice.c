@@ -35,9 +35,7 @@ void join_rules_advice(const struct scene *scene, const struct join_decision *de
                                               : scene->at[SIBLING] != S_MAY_HOLD_DATA || scene->at[MOVED] != 0));
         break;
     case PERMIT_ARCHIVE:
-    case PERMIT_DROP:
-        say(scene, decision, ADVICE_ARCHIVES, may_be_moved(scene, decision));
-        break;
+    case PERMIT_DROP: say(scene, decision, ADVICE_ARCHIVES, may_be_moved(scene, decision)); break;
     case PERMIT_REPLACE:
         say(scene, decision, ADVICE_REMOVES,
             entry >= 0 && !kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == G_DOWN);
@@ -49,7 +47,6 @@ void join_rules_advice(const struct scene *scene, const struct join_decision *de
         break;
     case PERMIT_RESCUE:
     case PERMIT_RESTORE:
-    case PERMIT_UNKNOWN:
-        break;
+    case PERMIT_UNKNOWN: break;
     }
 }

@@ -104,11 +104,9 @@ static enum join_action action_of(enum reason reason)
 {
     switch ((int)reason) {
     case REASON_ETCD_LIVES:
-    case REASON_BOOTSTRAP_PLANNED:
-        return JOIN_KEEP;
+    case REASON_BOOTSTRAP_PLANNED: return JOIN_KEEP;
     case REASON_POD_WAS_REMOVED:
-    case REASON_REJOIN_NEVER:
-        return JOIN_HOLD_REMOVED;
+    case REASON_REJOIN_NEVER: return JOIN_HOLD_REMOVED;
     case REASON_DATA_DIR_MISSING:
     case REASON_DATA_DIR_NOT_MOUNTED:
     case REASON_WAL_ELSEWHERE:
@@ -131,36 +129,24 @@ static enum join_action action_of(enum reason reason)
     case REASON_LIVE_TWIN:
     case REASON_LOST_UNPROVEN:
     case REASON_LOST_REFUSED:
-    case REASON_TWO_ENTRIES:
-        return JOIN_REFUSE;
+    case REASON_TWO_ENTRIES: return JOIN_REFUSE;
     case REASON_START_UNSEEN:
-    case REASON_START_LISTED:
-        return JOIN_START;
+    case REASON_START_LISTED: return JOIN_START;
     case REASON_LEARNER_URLS_CHANGED:
     case REASON_REPLACE_UNSTARTED:
-    case REASON_REPLACE_LOST:
-        return JOIN_REMOVE;
-    case REASON_MARK_LEFT:
-        return JOIN_MARK_LEFT;
+    case REASON_REPLACE_LOST: return JOIN_REMOVE;
+    case REASON_MARK_LEFT: return JOIN_MARK_LEFT;
     case REASON_ARCHIVE_STALE:
     case REASON_ARCHIVE_UNREADABLE:
     case REASON_ARCHIVE_REMAINS:
-    case REASON_ARCHIVE_BY_PERMIT:
-        return JOIN_ARCHIVE;
-    case REASON_DROP_BY_PERMIT:
-        return JOIN_DROP;
-    case REASON_DELETE_OWN_REMAINS:
-        return JOIN_DELETE_REMAINS;
-    case REASON_START_JOINING:
-        return JOIN_START_JOINING;
-    case REASON_ADD_LEARNER:
-        return JOIN_ADD;
-    case REASON_BOOTSTRAP:
-        return JOIN_BOOTSTRAP;
-    case REASON_FORGET:
-        return JOIN_FORGET;
-    default:
-        return JOIN_WAIT;
+    case REASON_ARCHIVE_BY_PERMIT: return JOIN_ARCHIVE;
+    case REASON_DROP_BY_PERMIT: return JOIN_DROP;
+    case REASON_DELETE_OWN_REMAINS: return JOIN_DELETE_REMAINS;
+    case REASON_START_JOINING: return JOIN_START_JOINING;
+    case REASON_ADD_LEARNER: return JOIN_ADD;
+    case REASON_BOOTSTRAP: return JOIN_BOOTSTRAP;
+    case REASON_FORGET: return JOIN_FORGET;
+    default: return JOIN_WAIT;
     }
 }
 

@@ -200,16 +200,12 @@ static bool may_move_aside(const struct scene *scene)
     case W_IDS_FOREIGN:
         return list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0 && scene->at[LEFT] == LEFT_OURS &&
                scene->at[REJOIN] != 2 && (scene->at[STALE_DATA] == 0 || is_permitted);
-    case W_TORN:
-        return is_permitted || scene->at[UNREADABLE_DATA] == 1;
-    case W_UNREADABLE:
-        return is_permitted;
-    case W_REMAINS:
-        return reads_a_list(scene);
+    case W_TORN: return is_permitted || scene->at[UNREADABLE_DATA] == 1;
+    case W_UNREADABLE: return is_permitted;
+    case W_REMAINS: return reads_a_list(scene);
     case W_NONE:
     case W_UNKNOWN:
-    case WALS:
-        break;
+    case WALS: break;
     }
     return false;
 }
@@ -301,31 +297,15 @@ void join_rules_safe(const struct scene *scene, const struct join_decision *deci
 {
     doubts(scene, decision);
     switch (decision->action) {
-    case JOIN_BOOTSTRAP:
-        found(scene, decision);
-        break;
-    case JOIN_FORGET:
-        forget(scene, decision);
-        break;
-    case JOIN_REMOVE:
-        remove_entry(scene, decision);
-        break;
-    case JOIN_START:
-        start(scene, decision);
-        break;
+    case JOIN_BOOTSTRAP: found(scene, decision); break;
+    case JOIN_FORGET: forget(scene, decision); break;
+    case JOIN_REMOVE: remove_entry(scene, decision); break;
+    case JOIN_START: start(scene, decision); break;
     case JOIN_ARCHIVE:
-    case JOIN_DROP:
-        set_aside(scene, decision);
-        break;
-    case JOIN_DELETE_REMAINS:
-        delete_remains(scene, decision);
-        break;
-    case JOIN_ADD:
-        add(scene, decision);
-        break;
-    case JOIN_START_JOINING:
-        start_joining(scene, decision);
-        break;
+    case JOIN_DROP: set_aside(scene, decision); break;
+    case JOIN_DELETE_REMAINS: delete_remains(scene, decision); break;
+    case JOIN_ADD: add(scene, decision); break;
+    case JOIN_START_JOINING: start_joining(scene, decision); break;
     case JOIN_MARK_LEFT:
         say(scene, decision, I4_MARK_FIRST, list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0);
         break;
@@ -336,7 +316,6 @@ void join_rules_safe(const struct scene *scene, const struct join_decision *deci
     case JOIN_WAIT:
     case JOIN_REFUSE:
     case JOIN_KEEP:
-    case JOIN_HOLD_REMOVED:
-        break;
+    case JOIN_HOLD_REMOVED: break;
     }
 }

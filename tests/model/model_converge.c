@@ -63,8 +63,7 @@ static void apply_call(enum join_action action, bool answered)
         scene_set(&scene, RECORD,
                   scene.at[RECORD] >= R_OURS && scene.at[RECORD] != R_FOREIGN ? R_FORGOT_OURS : R_EMPTY);
         break;
-    default:
-        break;
+    default: break;
     }
 }
 
@@ -77,14 +76,10 @@ static bool apply(const struct join_decision *decision, enum outcome outcome)
         return true;
     }
     switch ((int)decision->action) {
-    case JOIN_MARK_LEFT:
-        scene_set(&scene, LEFT, LEFT_OURS);
-        return true;
+    case JOIN_MARK_LEFT: scene_set(&scene, LEFT, LEFT_OURS); return true;
     case JOIN_ARCHIVE:
     case JOIN_DROP:
-    case JOIN_DELETE_REMAINS:
-        empty_the_directory();
-        return true;
+    case JOIN_DELETE_REMAINS: empty_the_directory(); return true;
     case JOIN_WAIT:
         if (decision->reason == REASON_REMOVAL_SPACING)
             scene_set(&scene, SINCE_REMOVAL, SINCE_LONG);
@@ -93,8 +88,7 @@ static bool apply(const struct join_decision *decision, enum outcome outcome)
         else
             return false;
         return true;
-    default:
-        return false;
+    default: return false;
     }
 }
 

@@ -181,9 +181,7 @@ static void build_view(struct scene *scene)
     add_endpoint(scene, ENDPOINT_UNREACHABLE, 0, 0);
     switch ((enum look)scene->at[REACH]) {
     case LOOK_LIST:
-    case LOOK_OTHER_LIST:
-        build_list(scene);
-        break;
+    case LOOK_OTHER_LIST: build_list(scene); break;
     case LOOK_NOBODY_BUT_UNASKED:
         add_endpoint(scene, ENDPOINT_UNKNOWN, 0, 0);
         view->live = LIVE_UNREACHABLE;
@@ -192,9 +190,7 @@ static void build_view(struct scene *scene)
         add_endpoint(scene, ENDPOINT_REFUSES, 0, 0);
         view->live = LIVE_UNREACHABLE;
         break;
-    case LOOK_NOBODY:
-        view->live = LIVE_UNREACHABLE;
-        break;
+    case LOOK_NOBODY: view->live = LIVE_UNREACHABLE; break;
     case LOOK_NO_QUORUM:
         add_endpoint(scene, ENDPOINT_NO_QUORUM, OUR_CLUSTER, FIRST_ID);
         view->live = LIVE_NO_QUORUM;
@@ -205,9 +201,7 @@ static void build_view(struct scene *scene)
         break;
     case LOOK_UNKNOWN:
     case LOOK_NOT_LOOKED:
-    case LOOKS:
-        view->live = LIVE_UNKNOWN;
-        break;
+    case LOOKS: view->live = LIVE_UNKNOWN; break;
     }
     if (scene->at[STRAY] != STRAY_ABSENT)
         add_endpoint(scene, ENDPOINT_SERVING, scene->at[REACH] == LOOK_OTHER_LIST ? OUR_CLUSTER : OTHER_CLUSTER,
@@ -375,65 +369,26 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
         facts->our_connectivity = gauges[value];
         facts->our_id_has_traffic = value == G_HEARD;
         break;
-    case LOOKED:
-        facts->record_unread_ms = facts->polled_for_ms = value == 0 ? 0 : JOIN_POLL_WINDOW_MS;
-        break;
-    case JOIN_RECORD:
-        set_join_record(&facts->volume, (enum join_record)value);
-        break;
-    case NONCE:
-        set_nonce(&facts->volume, (enum nonce)value);
-        break;
-    case TRACE:
-        facts->volume.has_trace = value != 0;
-        break;
-    case NOTES:
-        facts->volume.is_readable = yes_first[value];
-        break;
-    case SLOT:
-        facts->volume.is_of_other_slot = no_first[value];
-        break;
-    case REJOIN:
-        facts->settings.rejoin = rejoins[value];
-        break;
-    case BOOTSTRAP:
-        set_bootstrap(&facts->settings, (enum bootstrap)value);
-        break;
-    case HAS_RECORD:
-        facts->settings.has_set_record = value == 0;
-        break;
-    case EXPECTED:
-        facts->settings.expected_cluster.value = clusters[value];
-        break;
-    case STALE_DATA:
-        facts->settings.stale_data = policy;
-        break;
-    case LOST_DATA:
-        facts->settings.lost_data = policy;
-        break;
-    case UNREADABLE_DATA:
-        facts->settings.unreadable_data = value == 0 ? DATA_POLICY_REFUSE : DATA_POLICY_ACT;
-        break;
-    case SINCE_REMOVAL:
-        facts->since_our_removal_ms = since_ms[value];
-        break;
-    case FREE_SPACE:
-        facts->free_bytes = free_bytes[value];
-        break;
-    case LIVES:
-        facts->etcd_runs_here = no_first[value];
-        break;
-    case PLAN:
-        facts->has_plan = value != 0;
-        break;
-    case POD_REMOVED:
-        facts->pod_turned_removed = value != 0;
-        break;
-    case PLACE:
-        facts->data_dir_state = places[value];
-        break;
-    default:
-        break;
+    case LOOKED: facts->record_unread_ms = facts->polled_for_ms = value == 0 ? 0 : JOIN_POLL_WINDOW_MS; break;
+    case JOIN_RECORD: set_join_record(&facts->volume, (enum join_record)value); break;
+    case NONCE: set_nonce(&facts->volume, (enum nonce)value); break;
+    case TRACE: facts->volume.has_trace = value != 0; break;
+    case NOTES: facts->volume.is_readable = yes_first[value]; break;
+    case SLOT: facts->volume.is_of_other_slot = no_first[value]; break;
+    case REJOIN: facts->settings.rejoin = rejoins[value]; break;
+    case BOOTSTRAP: set_bootstrap(&facts->settings, (enum bootstrap)value); break;
+    case HAS_RECORD: facts->settings.has_set_record = value == 0; break;
+    case EXPECTED: facts->settings.expected_cluster.value = clusters[value]; break;
+    case STALE_DATA: facts->settings.stale_data = policy; break;
+    case LOST_DATA: facts->settings.lost_data = policy; break;
+    case UNREADABLE_DATA: facts->settings.unreadable_data = value == 0 ? DATA_POLICY_REFUSE : DATA_POLICY_ACT; break;
+    case SINCE_REMOVAL: facts->since_our_removal_ms = since_ms[value]; break;
+    case FREE_SPACE: facts->free_bytes = free_bytes[value]; break;
+    case LIVES: facts->etcd_runs_here = no_first[value]; break;
+    case PLAN: facts->has_plan = value != 0; break;
+    case POD_REMOVED: facts->pod_turned_removed = value != 0; break;
+    case PLACE: facts->data_dir_state = places[value]; break;
+    default: break;
     }
 }
 
@@ -450,28 +405,18 @@ void scene_set(struct scene *scene, enum dimension dimension, unsigned value)
     case SELF:
     case SELF_URL:
     case SECOND:
-    case STRAY:
-        scene->is_view_stale = true;
-        break;
-    case WAL:
-        set_wal(scene, (enum wal)value);
-        break;
+    case STRAY: scene->is_view_stale = true; break;
+    case WAL: set_wal(scene, (enum wal)value); break;
     case RECORD:
     case SIBLING:
-    case MOVED:
-        set_record_to(scene, (enum record)scene->at[RECORD]);
-        break;
+    case MOVED: set_record_to(scene, (enum record)scene->at[RECORD]); break;
     case OUTSIDE:
         set_outside(&scene->facts, (enum outside)value);
         scene->is_view_stale = true;
         break;
     case PERMIT:
-    case PERMIT_FROM:
-        set_permit(scene);
-        break;
-    default:
-        set_small(scene, dimension, value);
-        break;
+    case PERMIT_FROM: set_permit(scene); break;
+    default: set_small(scene, dimension, value); break;
     }
 }
 

@@ -189,15 +189,9 @@ void disaster_add_fault(void)
         site->revision++;
         break;
     case 4:
-    case 5:
-        disaster_end_faults();
-        break;
-    case 6:
-        scale(site);
-        break;
-    default:
-        fault_of_pod(slot);
-        break;
+    case 5: disaster_end_faults(); break;
+    case 6: scale(site); break;
+    default: fault_of_pod(slot); break;
     }
 }
 

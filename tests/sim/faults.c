@@ -128,12 +128,8 @@ void faults_rain(void)
         }
         break;
     case 17:
-    case 18:
-        another_day(slot);
-        break;
-    case 0:
-        api_has_trouble(set);
-        break;
+    case 18: another_day(slot); break;
+    case 0: api_has_trouble(set); break;
     case 1:
         rules_fault("a link is cut");
         sim_pods.cut[slot][other] = sim_pods.cut[other][slot] = slot != other;
@@ -152,11 +148,7 @@ void faults_rain(void)
     case 6:
     case 7:
     case 8:
-    case 9:
-        owner_wishes(set);
-        break;
-    default:
-        fault_of_pod(slot);
-        break;
+    case 9: owner_wishes(set); break;
+    default: fault_of_pod(slot); break;
     }
 }

@@ -247,23 +247,14 @@ static bool type_it(const struct command *command)
     rules_fault("a person types a command");
     sim_say("a person %s %s", words[command->verb], command->what);
     switch (command->verb) {
-    case VERB_PERMIT:
-        return permit(command);
-    case VERB_PERMIT_FILE:
-        return permit_in_file(command);
-    case VERB_REMOVE:
-        return remove_member(command);
-    case VERB_DELETE_POD:
-        return delete_pod(command);
-    case VERB_SCALE:
-        return scale(command);
-    case VERB_RETURN:
-        return return_to_cluster(command);
-    case VERB_PARALLEL:
-        pod_set(command->slot)->is_ordered = false;
-        return true;
-    case VERB_UNKNOWN:
-        break;
+    case VERB_PERMIT: return permit(command);
+    case VERB_PERMIT_FILE: return permit_in_file(command);
+    case VERB_REMOVE: return remove_member(command);
+    case VERB_DELETE_POD: return delete_pod(command);
+    case VERB_SCALE: return scale(command);
+    case VERB_RETURN: return return_to_cluster(command);
+    case VERB_PARALLEL: pod_set(command->slot)->is_ordered = false; return true;
+    case VERB_UNKNOWN: break;
     }
     return true;
 }

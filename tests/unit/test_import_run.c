@@ -393,9 +393,7 @@ static void change(void)
         write_v2("/001", "changed");
         drop(&v2, "/002", "");
         break;
-    case 2:
-        write_v3("/003", "v3 has it now");
-        break;
+    case 2: write_v3("/003", "v3 has it now"); break;
     case 3:
         drop(&v2, "/003", "");
         v2.revision++;
@@ -407,8 +405,7 @@ static void change(void)
         drop(&v2, "/0", "/1"); /* somebody cleans up */
         v2.revision++;
         break;
-    default:
-        break;
+    default: break;
     }
 }
 

@@ -346,11 +346,8 @@ static void whatever_happens_snapshots_go_on(void **state)
                 if (i % 12 == 0)
                     story.sidecars[at].clock_off_s = (int64_t)draw(&story, 20 * 24 * HOUR_S) - 10 * 24 * HOUR_S;
                 break;
-            case 2:
-                story.has_record = !story.has_record;
-                break;
-            default:
-                break;
+            case 2: story.has_record = !story.has_record; break;
+            default: break;
             }
             go_on(&story, 6 * HOUR_S);
         }

@@ -28,18 +28,15 @@ enum restore_phase set_record_restore_phase(const struct set_record *record)
     is_old = cluster_id_equals(record->cluster, request->replaces);
     is_claimed = !is_old && strcmp(record->claim.nonce, request->id) == 0;
     switch (request->state) {
-    case REQUEST_PENDING:
-        return is_old ? RESTORE_PHASE_STOPPING : RESTORE_PHASE_NONE;
-    case REQUEST_WITHDRAWN:
-        return is_old ? RESTORE_PHASE_WITHDRAWN : RESTORE_PHASE_NONE;
+    case REQUEST_PENDING: return is_old ? RESTORE_PHASE_STOPPING : RESTORE_PHASE_NONE;
+    case REQUEST_WITHDRAWN: return is_old ? RESTORE_PHASE_WITHDRAWN : RESTORE_PHASE_NONE;
     case REQUEST_STARTED:
         return !is_claimed                       ? RESTORE_PHASE_NONE
                : record->state == RECORD_CLUSTER ? RESTORE_PHASE_JOINING
                                                  : RESTORE_PHASE_BOOTSTRAPPING;
     case REQUEST_VERIFIED:
         return is_claimed && record->state == RECORD_CLUSTER ? RESTORE_PHASE_COMPLETE : RESTORE_PHASE_NONE;
-    case REQUEST_NONE:
-        break;
+    case REQUEST_NONE: break;
     }
     return RESTORE_PHASE_NONE;
 }
@@ -47,18 +44,12 @@ enum restore_phase set_record_restore_phase(const struct set_record *record)
 const char *restore_phase_name(enum restore_phase phase)
 {
     switch (phase) {
-    case RESTORE_PHASE_STOPPING:
-        return "stopping";
-    case RESTORE_PHASE_BOOTSTRAPPING:
-        return "bootstrapping";
-    case RESTORE_PHASE_JOINING:
-        return "joining";
-    case RESTORE_PHASE_COMPLETE:
-        return "complete";
-    case RESTORE_PHASE_WITHDRAWN:
-        return "withdrawn";
-    case RESTORE_PHASE_NONE:
-        break;
+    case RESTORE_PHASE_STOPPING: return "stopping";
+    case RESTORE_PHASE_BOOTSTRAPPING: return "bootstrapping";
+    case RESTORE_PHASE_JOINING: return "joining";
+    case RESTORE_PHASE_COMPLETE: return "complete";
+    case RESTORE_PHASE_WITHDRAWN: return "withdrawn";
+    case RESTORE_PHASE_NONE: break;
     }
     return "none";
 }

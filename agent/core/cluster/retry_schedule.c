@@ -5,19 +5,15 @@ enum retry_class retry_class_of(const struct etcd_answer *answer)
     if (answer->outcome == CALL_UNKNOWN)
         return RETRY_READ_AGAIN;
     switch (answer->refusal) {
-    case REFUSAL_TOO_MANY_LEARNERS:
-        return RETRY_LEARNER_LIMIT;
+    case REFUSAL_TOO_MANY_LEARNERS: return RETRY_LEARNER_LIMIT;
     case REFUSAL_UNHEALTHY_CLUSTER:
-    case REFUSAL_NOT_ENOUGH_STARTED:
-        return RETRY_FIVE_SECONDS;
+    case REFUSAL_NOT_ENOUGH_STARTED: return RETRY_FIVE_SECONDS;
     case REFUSAL_ID_EXISTS:
-    case REFUSAL_MEMBER_NOT_FOUND:
-        return RETRY_SAME_SECOND;
+    case REFUSAL_MEMBER_NOT_FOUND: return RETRY_SAME_SECOND;
     case REFUSAL_PEER_URL_EXISTS:
     case REFUSAL_TIMED_OUT:
     case REFUSAL_LEADER_CHANGED:
-    case REFUSAL_STOPPED:
-        return RETRY_READ_AGAIN;
+    case REFUSAL_STOPPED: return RETRY_READ_AGAIN;
     case REFUSAL_UNKNOWN:
     case REFUSAL_NOT_FOR_LEARNER:
     case REFUSAL_LEARNER_NOT_READY:
@@ -36,8 +32,7 @@ enum retry_class retry_class_of(const struct etcd_answer *answer)
     case REFUSAL_CORRUPT:
     case REFUSAL_NO_REVISION:
     case REFUSAL_GATEWAY:
-    case REFUSAL_CN_GATEWAY:
-        break;
+    case REFUSAL_CN_GATEWAY: break;
     }
     return RETRY_GENERAL;
 }
@@ -47,17 +42,12 @@ static int64_t base_ms(enum retry_class class, unsigned attempts)
     unsigned doublings = attempts < 4 ? attempts : 4;
 
     switch (class) {
-    case RETRY_READ_AGAIN:
-        return 50LL << doublings; /* 50 to 800 ms */
-    case RETRY_LEARNER_LIMIT:
-        return 100;
-    case RETRY_FIVE_SECONDS:
-        return 100;
-    case RETRY_SAME_SECOND:
-        return 1000;
+    case RETRY_READ_AGAIN: return 50LL << doublings; /* 50 to 800 ms */
+    case RETRY_LEARNER_LIMIT: return 100;
+    case RETRY_FIVE_SECONDS: return 100;
+    case RETRY_SAME_SECOND: return 1000;
     case RETRY_GENERAL:
-    case RETRY_UNKNOWN:
-        break;
+    case RETRY_UNKNOWN: break;
     }
     return 100LL << doublings; /* 100 to 1600 ms */
 }

@@ -16,12 +16,10 @@ enum import_action import_decide(const struct import_facts *facts)
     if (!facts->is_in_v3 || (facts->has_record && !facts->is_changed && !facts->is_adopted))
         return IMPORT_WRITE;
     switch (facts->is_same) {
-    case TRI_YES:
-        return IMPORT_ADOPT;
+    case TRI_YES: return IMPORT_ADOPT;
     case TRI_NO: /* an adopted key that no client has written since follows its v2 key */
         return facts->has_record && !facts->is_changed ? IMPORT_WRITE : IMPORT_REFUSE;
-    case TRI_UNKNOWN:
-        break;
+    case TRI_UNKNOWN: break;
     }
     return IMPORT_UNKNOWN;
 }

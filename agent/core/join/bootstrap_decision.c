@@ -157,15 +157,11 @@ static struct join_decision bootstrap_now(const struct join_facts *facts)
                    ? wait_here(REASON_RESTORE_UNSAID)
                    : join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP);
     switch (facts->restore) {
-    case RESTORE_READY:
-        return join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT);
-    case RESTORE_FAILED:
-        return wait_here(REASON_NO_SNAPSHOT);
-    case RESTORE_TOO_NEW:
-        return join_refuse(REASON_SNAPSHOT_TOO_NEW);
+    case RESTORE_READY: return join_act(JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    case RESTORE_FAILED: return wait_here(REASON_NO_SNAPSHOT);
+    case RESTORE_TOO_NEW: return join_refuse(REASON_SNAPSHOT_TOO_NEW);
     case RESTORE_UNKNOWN:
-    case RESTORE_FETCHING:
-        break;
+    case RESTORE_FETCHING: break;
     }
     return wait_here(REASON_SNAPSHOT_COMES);
 }

@@ -177,17 +177,12 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts)
         return decision;
 
     switch (facts->wal.state) {
-    case WAL_IDS:
-        return join_with_ids(facts);
+    case WAL_IDS: return join_with_ids(facts);
     case WAL_TORN:
-    case WAL_UNREADABLE:
-        return join_with_unreadable(facts);
-    case WAL_REMAINS:
-        return join_with_remains(facts);
-    case WAL_NONE:
-        return join_without_data(facts);
-    case WAL_UNKNOWN:
-        break;
+    case WAL_UNREADABLE: return join_with_unreadable(facts);
+    case WAL_REMAINS: return join_with_remains(facts);
+    case WAL_NONE: return join_without_data(facts);
+    case WAL_UNKNOWN: break;
     }
     return join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
 }

@@ -149,12 +149,10 @@ static struct admin_decision judge(const struct defrag_facts *facts, const struc
         if (member_id_equals(observed->leader, member->id))
             return admin_replace_leader(observed, REASON_SHRINK_LEADER_LAST);
         return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
-    case QUORUM_LAST_VOTER:
-        return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
+    case QUORUM_LAST_VOTER: return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
     case QUORUM_TOO_FEW_LEFT:
     case QUORUM_NO_SUCH_MEMBER:
-    case QUORUM_UNKNOWN:
-        break;
+    case QUORUM_UNKNOWN: break;
     }
     return admin_decided_for(ADMIN_WAIT, REASON_SHRINK_NOT_FIT, member->id);
 }

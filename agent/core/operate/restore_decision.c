@@ -436,15 +436,11 @@ struct restore_decision restore_follow(const struct restore_progress *progress)
         if (awaited == NULL && restore_request_joins(&record->restore))
             return step(STEP_PAUSE, REASON_RESTORE_AWAITS_SITE, NULL);
         return step(STEP_WAIT, REASON_RESTORE_STOPPING, awaited != NULL ? awaited : record->restore.slot);
-    case RESTORE_PHASE_BOOTSTRAPPING:
-        return step(STEP_WAIT, REASON_RESTORE_AWAITED, record->restore.slot);
+    case RESTORE_PHASE_BOOTSTRAPPING: return step(STEP_WAIT, REASON_RESTORE_AWAITED, record->restore.slot);
     case RESTORE_PHASE_JOINING:
-    case RESTORE_PHASE_COMPLETE:
-        return verify(progress, phase == RESTORE_PHASE_COMPLETE);
-    case RESTORE_PHASE_WITHDRAWN:
-        return step(STEP_FAIL, REASON_RESTORE_WITHDRAWN, NULL);
-    case RESTORE_PHASE_NONE:
-        break;
+    case RESTORE_PHASE_COMPLETE: return verify(progress, phase == RESTORE_PHASE_COMPLETE);
+    case RESTORE_PHASE_WITHDRAWN: return step(STEP_FAIL, REASON_RESTORE_WITHDRAWN, NULL);
+    case RESTORE_PHASE_NONE: break;
     }
     return step(STEP_FAIL, REASON_RESTORE_NOT_REQUESTED, NULL);
 }

@@ -105,14 +105,10 @@ static enum reason pause_objection(const struct leave_facts *facts, bool *out_ma
 static enum reason proven_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     switch (facts->proof) {
-    case PROOF_WILL_NOT_RETURN:
-        return REASON_UNKNOWN;
-    case PROOF_PAUSED:
-        return pause_objection(facts, out_may_pass);
-    case PROOF_NONE:
-        return REASON_STAY_COMES_BACK;
-    case PROOF_UNKNOWN:
-        break;
+    case PROOF_WILL_NOT_RETURN: return REASON_UNKNOWN;
+    case PROOF_PAUSED: return pause_objection(facts, out_may_pass);
+    case PROOF_NONE: return REASON_STAY_COMES_BACK;
+    case PROOF_UNKNOWN: break;
     }
     *out_may_pass = facts->api_may_respond;
     return facts->api_may_respond ? REASON_LEAVE_UNPROVEN : REASON_STAY_UNPROVEN;
@@ -124,16 +120,13 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
     if (facts->asked == LEAVE_NOT_ASKED)
         return REASON_STAY_NOT_ASKED;
     switch (facts->policy) {
-    case LEAVE_NEVER:
-        return REASON_STAY_NEVER;
-    case LEAVE_ASKED:
-        return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : REASON_STAY_NOT_ORDERED;
+    case LEAVE_NEVER: return REASON_STAY_NEVER;
+    case LEAVE_ASKED: return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : REASON_STAY_NOT_ORDERED;
     case LEAVE_ALWAYS:
         return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : always_objection(facts, out_may_pass);
     case LEAVE_PROVEN:
         return facts->asked == LEAVE_ASKED_ADMIN ? REASON_UNKNOWN : proven_objection(facts, out_may_pass);
-    case LEAVE_UNKNOWN:
-        break;
+    case LEAVE_UNKNOWN: break;
     }
     return REASON_STAY_UNPROVEN;
 }
@@ -227,14 +220,11 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
     switch (quorum_judge_removal(cluster->view, &cluster->health, cluster->ours)) {
-    case QUORUM_ALLOWED:
-        break;
-    case QUORUM_LAST_VOTER:
-        return last_voter(facts);
+    case QUORUM_ALLOWED: break;
+    case QUORUM_LAST_VOTER: return last_voter(facts);
     case QUORUM_TOO_FEW_LEFT:
     case QUORUM_NO_SUCH_MEMBER:
-    case QUORUM_UNKNOWN:
-        return wait_or_stay(facts, REASON_LEAVE_QUORUM);
+    case QUORUM_UNKNOWN: return wait_or_stay(facts, REASON_LEAVE_QUORUM);
     }
     next = cluster_choose_leader(cluster);
     if (!facts->is_deadline_over && member_id_equals(cluster->leader, cluster->ours) && member_id_is_known(next) &&
@@ -315,12 +305,9 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
     if (strcmp(set->uid, pod->set_uid) != 0)
         return stateful_set_excludes(set, pod->ordinal) == TRI_NO ? PROOF_NONE : PROOF_PAUSED;
     switch (stateful_set_excludes(set, pod->ordinal)) {
-    case TRI_YES:
-        return PROOF_WILL_NOT_RETURN;
-    case TRI_NO:
-        return PROOF_NONE;
-    case TRI_UNKNOWN:
-        break;
+    case TRI_YES: return PROOF_WILL_NOT_RETURN;
+    case TRI_NO: return PROOF_NONE;
+    case TRI_UNKNOWN: break;
     }
     return PROOF_UNKNOWN;
 }

@@ -7,12 +7,10 @@ enum record_verdict record_judge(const struct set_record *record, struct cluster
     switch (record->state) {
     case RECORD_EMPTY:
     case RECORD_CLAIMED:
-    case RECORD_CLUSTER:
-        break;
+    case RECORD_CLUSTER: break;
     case RECORD_UNKNOWN:
     case RECORD_NOT_CONFIGURED:
-    case RECORD_UNREADABLE:
-        return RECORD_INCONCLUSIVE;
+    case RECORD_UNREADABLE: return RECORD_INCONCLUSIVE;
     }
     if (set_record_forgot(record, ours))
         return RECORD_FORGOT_OURS;
