@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/known_bad.h"
-#include "usher/core/cluster/member_versions.h"
 #include "usher/util/certificate.h"
 
 #include "preflight_fields.h"

@@ -2,7 +2,7 @@
  * requests run concurrently, so distant members cost only one round trip. */
 #pragma once
 
-#include "usher/core/cluster/reach.h"
+#include "usher/core/cluster/probe_result.h"
 #include "usher/core/net/tcp_callers.h"
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/core/sidecar/reached.h"

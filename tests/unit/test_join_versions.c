@@ -8,7 +8,7 @@
 
 #include "../../agent/core/join/join_rows.h"
 #include "join_bench.h"
-#include "usher/core/cluster/member_versions.h"
+#include "usher/core/cluster/cluster_view.h"
 
 struct row {
     const char *name, *ours, *members[3]; /* of 0xa1 to 0xa3; "" = asked in vain, NULL = not asked */

@@ -1,7 +1,7 @@
 /* The checks before a member add, evaluated in order. A pod that waits here is not in the member list yet, so it does
  * not block others. */
 #include "join_rows.h"
-#include "usher/core/cluster/member_versions.h"
+#include "usher/core/cluster/cluster_view.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/core/sidecar/quorum.h"
 

@@ -1,5 +1,5 @@
 #include "join_rows.h"
-#include "usher/core/cluster/member_versions.h"
+#include "usher/core/cluster/cluster_view.h"
 
 static bool object(const struct join_facts *facts, enum version_conflict conflict, const struct version_range *members,
                    struct join_decision *out)

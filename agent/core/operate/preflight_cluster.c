@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "preflight_rows.h"
+#include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/known_bad.h"
-#include "usher/core/cluster/member_versions.h"
 #include "usher/core/sidecar/quorum.h"
 
 enum { SNAPSHOT_ENTRIES = 10000 }; /* etcd's default --snapshot-count since 3.6 */

@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <stddef.h>
 
-#include "usher/core/cluster/archive_usage.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/util/error.h"
 
 #define ARCHIVE_WHY_REPLACED "replaced"

@@ -1,7 +1,7 @@
 /* Queries /status of the agents that run beside other members: whether one exists, and the state of its volume. */
 #pragma once
 
-#include "usher/core/cluster/pod_end.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
 

@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-#include "usher/core/cluster/reach.h"
+#include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/url_holder.h"
 #include "usher/util/deadline.h"
 

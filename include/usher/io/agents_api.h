@@ -1,8 +1,8 @@
 /* Queries to the agents next to other members. */
 #pragma once
 
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/cluster/other_cluster.h"
-#include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/util/deadline.h"

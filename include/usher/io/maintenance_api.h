@@ -3,7 +3,6 @@
 
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/etcd_answer.h"
-#include "usher/core/cluster/key_hash.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"

@@ -2,8 +2,7 @@
 #pragma once
 
 #include "usher/core/cluster/certificate_times.h"
-#include "usher/core/cluster/port_answer.h"
-#include "usher/core/cluster/reach.h"
+#include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/net/tcp_callers.h"
 #include "usher/util/deadline.h"

@@ -12,12 +12,10 @@
 #include <stdint.h>
 
 #include "usher/compiler.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/cluster/alarms.h"
-#include "usher/core/cluster/archive_usage.h"
-#include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/other_cluster.h"
-#include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/join/join_facts.h"

@@ -2,11 +2,9 @@
  * iteration. */
 #pragma once
 
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/cluster/alarms.h"
-#include "usher/core/cluster/archive_usage.h"
-#include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/other_cluster.h"
-#include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/util/message.h"

@@ -3,10 +3,11 @@
 #pragma once
 
 #include "usher/core/cluster/member_list.h"
-#include "usher/core/cluster/reach.h"
+#include "usher/core/cluster/probe_result.h"
+#include "usher/core/cluster/version.h"
 #include "usher/core/reasons/reason.h"
 
-enum { ENDPOINTS_MAX = 64, PROBLEM_BYTES = 256, ALARMS_MAX = 8 };
+enum { ENDPOINTS_MAX = 64, ALARMS_MAX = 8 };
 
 enum endpoint_state {
     ENDPOINT_UNKNOWN = 0, /* not queried, or the poll ended without a result */
@@ -108,3 +109,22 @@ bool cluster_view_has_unresolved_name(const struct cluster_view *view);
 /* Returns reason_remedy(reason), unless no endpoint responds and a configured host name does not exist. The advice is
  * then about DNS, since the members' health is not the cause. */
 const char *cluster_view_remedy(const struct cluster_view *view, enum reason reason);
+
+/* -- the range of etcd versions that the members have reported (see struct member) -- */
+
+enum { VERSIONS_BYTES = 2 * VERSION_BYTES };
+
+/* How many of the started members have reported their version. */
+enum versions_reported {
+    VERSIONS_UNKNOWN = 0,   /* some were never queried: draw no conclusion */
+    VERSIONS_SOME_REPORTED, /* some were queried, but did not respond */
+    VERSIONS_ALL_REPORTED,
+};
+
+/* Stores the members' version range in *out, which is zeroed if no version is known. The cluster version substitutes
+ * for members that did not respond. */
+enum versions_reported member_versions(const struct cluster_view *view, struct version_range *out);
+/* Returns the first member that runs `version`, or NULL. */
+const struct member *member_versions_find(const struct cluster_view *view, struct etcd_version version);
+/* Formats the range for the start plan as "LOWEST,HIGHEST", such as "3.4.23,3.5.36"; "" if it is unknown. */
+void member_versions_text(const struct cluster_view *view, char out[VERSIONS_BYTES]);

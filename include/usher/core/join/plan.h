@@ -2,7 +2,7 @@
  * into the files of --plan-dir; the launcher reads only `launch`. */
 #pragma once
 
-#include "usher/core/cluster/member_versions.h"
+#include "usher/core/cluster/cluster_view.h"
 
 enum plan_state {
     PLAN_UNKNOWN = 0,

@@ -8,7 +8,7 @@
 
 #include "usher/core/cluster/certificate_times.h"
 #include "usher/core/cluster/member_settings.h"
-#include "usher/core/cluster/port_answer.h"
+#include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/join_decision.h"
 
 enum {

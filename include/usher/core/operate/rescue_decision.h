@@ -4,7 +4,7 @@
  * may have more. */
 #pragma once
 
-#include "usher/core/cluster/last_data.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/operate/admin_decision.h"
 

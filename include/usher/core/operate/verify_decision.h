@@ -2,7 +2,7 @@
  * equal. */
 #pragma once
 
-#include "usher/core/cluster/key_hash.h"
+#include "usher/core/cluster/etcd_answer.h"
 #include "usher/core/operate/admin_decision.h"
 
 /* Arrays are indexed like the view's list. */

@@ -1,8 +1,8 @@
 /* Decides what a member without a quorum reports about its volume, so that `etcd-usher rescue` can choose among the
- * remaining volumes (core/cluster/last_data.h). */
+ * remaining volumes (core/cluster/agent_report.h). */
 #pragma once
 
-#include "usher/core/cluster/last_data.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/join/join_facts.h"
 
 /* The voters as known without a linearizable read: from the local etcd's member list, or else from usher.json. */

@@ -4,7 +4,7 @@
  * stable for a minute. */
 #pragma once
 
-#include "usher/core/cluster/pod_end.h"
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/sidecar/cluster_facts.h"
 
 struct leader_site_facts {

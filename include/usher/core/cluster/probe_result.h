@@ -1,11 +1,21 @@
-/* The result of an HTTP probe of a URL. The listener may be etcd's peer or client port, or a preflight that occupies
- * the port of a future etcd. */
+/* What a probe of a URL found: whether anything listens there, and what it is. */
 #pragma once
 
 #include <stdint.h>
 
-#include "usher/core/cluster/cluster_view.h"
+enum { PROBLEM_BYTES = 256 };
 
+/* The result of a connection attempt. Only REACH_REFUSED and REACH_NO_NAME prove that no server is there. */
+enum reach {
+    REACH_UNKNOWN = 0, /* not tried, no response from DNS, or a local error */
+    REACH_NO_NAME,     /* DNS reports that the name does not exist */
+    REACH_REFUSED,     /* the host refused the connection */
+    REACH_SILENT,      /* no response: a network partition, a firewall, or a host that is down */
+    REACH_ACCEPTS,     /* the connection was accepted */
+};
+
+/* The result of an HTTP probe of a URL. The listener may be etcd's peer or client port, or a preflight that occupies
+ * the port of a future etcd. */
 enum port_result {
     PORT_UNKNOWN = 0,      /* not probed, or a local error prevented the probe */
     PORT_SILENT,           /* no connection, or no response on it */
@@ -19,7 +29,7 @@ enum port_result {
 struct port_answer {
     enum port_result word;
     int64_t took_ms; /* the response time; on a reused connection this is the round-trip time */
-    int64_t
-        clock_skew_ms; /* the remote clock is ahead by at least this much (negative: behind); 0 = no skew detected */
+    /* The remote clock is ahead by at least this much (negative: behind); 0 = no skew detected. */
+    int64_t clock_skew_ms;
     char text[PROBLEM_BYTES]; /* the greeting, or the network error */
 };

@@ -1,0 +1,47 @@
+/* What an agent reports about its pod and its volume in /status, for other agents and for admin commands. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "usher/core/cluster/api_facts.h"
+#include "usher/core/cluster/member_list.h"
+
+/* The agent's pod is terminating, which the Kubernetes API of other sites does not know. Zeroed = not reported. */
+struct pod_termination {
+    bool is_ending;
+    char set_uid[UID_BYTES]; /* its StatefulSet's UID, which is globally unique */
+    int64_t ordinal;
+};
+
+/* One agent's report. `was_heard` is false if it did not respond. */
+struct termination_report {
+    bool was_heard;
+    struct pod_termination end;
+    bool wants_to_lead; /* --leader-side=ours */
+};
+
+/* A summary of the data on a member's volume, used to choose a volume after a quorum loss
+ * (core/operate/rescue_decision.h). The agent publishes it in /status once its etcd has had no quorum for
+ * LAST_DATA_AFTER_MS, so that an election does not count as a quorum loss. Zeroed = not reported. */
+enum { LAST_DATA_AFTER_MS = 10 * 1000 };
+
+struct last_member {
+    struct member_id id;
+    bool is_learner;
+    char peer_url[URL_BYTES]; /* "" = not known */
+};
+
+struct last_data {
+    uint64_t applied_index; /* the last Raft entry applied to this data */
+    uint64_t revision;      /* of the newest key */
+    size_t member_count;    /* the cluster's members, as stored on this volume */
+    struct last_member members[MEMBERS_MAX];
+};
+
+/* The disk space that archives of old data take on this member's volumes. */
+struct archive_usage {
+    bool is_known;
+    uint64_t count, bytes;                   /* all archives */
+    uint64_t replaced_count, replaced_bytes; /* the subset that a restore replaced, which is deleted only on request */
+};
