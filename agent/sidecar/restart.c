@@ -281,8 +281,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct itera
 static bool publish_termination(struct leaving *leaving, const struct iteration *iteration,
                                 const struct member_list *list)
 {
-    if (leaving->termination_is_published || iteration->usher->world->hides_terminations ||
-        !other_pods_include_other_sites(iteration, list))
+    if (leaving->termination_is_published || !other_pods_include_other_sites(iteration, list))
         return false;
     leaving_read_proof(leaving, iteration);
     leaving->termination_is_published = leaving_pod_is_deleted(leaving, iteration) == TRI_YES;

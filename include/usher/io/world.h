@@ -17,9 +17,8 @@
 #include "usher/io/network_api.h"
 
 struct world {
-    void *self;              /* the first argument of every function */
-    bool has_kubernetes;     /* false outside Kubernetes, and in a pod without a service account token */
-    bool hides_terminations; /* only in the simulator's restore scenarios, whose agents do not exchange them */
+    void *self;          /* the first argument of every function */
+    bool has_kubernetes; /* false outside Kubernetes, and in a pod without a service account token */
     struct etcd_api etcd;
     struct maintenance_api maintenance;
     struct network_api network;
