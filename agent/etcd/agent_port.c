@@ -1,7 +1,6 @@
 #include "usher/etcd/agent_port.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

@@ -11,7 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "usher/core/cluster/member_list.h"
 #include "usher/etcd/resolve.h"
 
 enum { RESOLVE_MS = 2000 };

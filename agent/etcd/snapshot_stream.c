@@ -1,6 +1,5 @@
 #include "usher/etcd/snapshot_stream.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

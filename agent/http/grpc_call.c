@@ -4,7 +4,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { PREFIX_BYTES = 5 /* compression flag and big-endian length */ };
 enum { TIMEOUT_MAX = 99999999 };

@@ -1,7 +1,5 @@
 #include "host_set.h"
 
-#include <string.h>
-
 #include "usher/core/fnv1a.h"
 #include "usher/core/net/url.h"
 

@@ -1,7 +1,5 @@
 #include "server_certificate.h"
 
-#include <string.h>
-
 static struct server_certificate *entry_for(struct server_certificates *seen, uint64_t host)
 {
     for (size_t i = 0; i < seen->count; i++)

@@ -1,5 +1,4 @@
 /* Helpers for `etcd-usher import-v2`: key order, renaming, digests and refusal messages. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 /* Reads the v2 keys. Each pass reads the whole tree instead of using a v2 watch, because a watch does not report TTL
  * refreshes, and has only the last 1000 changes for a client that reconnects late. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,10 +5,7 @@
 #include <string.h>
 
 #include "message_seen.h"
-#include "usher/core/join/join_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
 #include "usher/core/sidecar/member_owner.h"
-#include "usher/util/bounded_text.h"
 
 /* Each piece of the remedy is its own sentence. */
 static void begin_sentence(struct bounded_text *text)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "usher/join/apply.h"
-#include "usher/join/observe.h"
 #include "usher/util/bounded_text.h"
 
 enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };

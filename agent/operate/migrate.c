@@ -3,11 +3,9 @@
 #include "usher/operate/migrate.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/operate/migrate_decision.h"
 #include "usher/core/sidecar/quorum.h"
 #include "usher/join/observe.h"
 #include "usher/util/foreign_text.h"

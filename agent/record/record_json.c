@@ -1,6 +1,5 @@
 #include "usher/record/record_json.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 #include "usher/serve/control.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

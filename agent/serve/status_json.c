@@ -1,7 +1,6 @@
 #include "usher/serve/status_json.h"
 
 #include <arpa/inet.h>
-#include <jansson.h>
 #include <string.h>
 #include <time.h>
 

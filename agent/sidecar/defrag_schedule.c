@@ -4,7 +4,6 @@
 #include <time.h>
 
 #include "usher/core/sidecar/defrag_schedule_decision.h"
-#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
 enum { STOP_RESERVE_MS = 3000, FINAL_EVALUATION_MS = 2000 };

@@ -8,7 +8,6 @@
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/join/plan.h"
 #include "usher/sidecar/task.h"
 
 /* --- a dead peer --- */

@@ -1,8 +1,5 @@
 /* The tasks that watch another pod's learner. */
 #include "member_poll.h"
-#include "usher/core/sidecar/promote_decision.h"
-#include "usher/join/apply.h"
-#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
 /* --- an unpromoted learner --- */

@@ -5,8 +5,6 @@
 
 #include "member_poll.h"
 #include "usher/disk/data_dir.h"
-#include "usher/join/apply.h"
-#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
 enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };

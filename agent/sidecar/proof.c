@@ -6,7 +6,6 @@
 #include "grace.h"
 #include "leave.h"
 #include "usher/core/sidecar/leave_decision.h"
-#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
 enum { PROOF_CACHED_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };

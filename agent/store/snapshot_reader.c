@@ -1,6 +1,5 @@
 #include "snapshot_reader.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* The unpacked size is not known in advance, and an etcd on the same volume must keep its free space. */

@@ -1,7 +1,6 @@
 /* Implements struct etcd_api and struct maintenance_api. */
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "calls.h"
 #include "usher/etcd/auth_state.h"

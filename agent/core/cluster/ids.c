@@ -1,7 +1,5 @@
 #include "usher/core/cluster/ids.h"
 
-#include <stddef.h>
-
 void id_to_hex(uint64_t value, char out_text[ID_TEXT_BYTES])
 {
     static const char digits[] = "0123456789abcdef";

@@ -1,7 +1,5 @@
 #include "usher/core/cluster/member_list.h"
 
-#include <string.h>
-
 bool member_is_started(const struct member *member) { return member->client_urls.count > 0; }
 
 bool url_list_contains(const struct url_list *list, const char *url)

@@ -1,7 +1,5 @@
 #include "usher/core/cluster/version.h"
 
-#include <string.h>
-
 enum { MAJOR = 3, NUMBER_MAX = 1000, V3_MEMBERSHIP_MINOR = 6 };
 
 static bool number(const char **at, unsigned *out)

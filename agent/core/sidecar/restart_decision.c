@@ -1,7 +1,5 @@
 #include "usher/core/sidecar/restart_decision.h"
 
-#include "usher/core/sidecar/leave_decision.h"
-
 enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 
 static const struct member_list *members_of(const struct restart_facts *facts)
