@@ -7,7 +7,7 @@
 
 #define OWN_PROGRAM "/proc/self/exe"
 
-enum { SLACK_MS = 5000, ARG_BYTES = 64, ARGS_MAX = 8 };
+enum { SLACK_MS = 5000, ARG_BYTES = 64, ARGS_MAX = 8, ERROR_LINE_BYTES = 3000 };
 
 bool admin_process_begin(struct admin_process **process, const struct settings *settings, const char *const args[],
                          struct deadline deadline, struct usher_error *err)
@@ -42,6 +42,7 @@ static void read_last_error(const struct admin_process *process, struct usher_er
 {
     const char *from = process->child.errors;
     char before[ARG_BYTES], text[CHILD_OUTPUT_BYTES];
+    struct message message;
 
     snprintf(before, sizeof before, "etcd-usher %s: ", process->name);
     for (const char *next = from; (next = strstr(next, before)) != NULL;)
@@ -51,10 +52,14 @@ static void read_last_error(const struct admin_process *process, struct usher_er
         text[length - 1] = '\0';
     for (char *at = text; *at != '\0'; at++)
         *at = *at == '\n' ? ' ' : *at;
-    usher_error_set(err, "%.3000s",
-                    text[0] != '\0'                 ? text
-                    : process->child.is_terminating ? "the process timed out"
-                                                    : "the process exited without an error message");
+    if (text[0] == '\0') {
+        usher_error_set(err, process->child.is_terminating ? "the process timed out"
+                                                           : "the process exited without an error message");
+        return;
+    }
+    text[ERROR_LINE_BYTES] = '\0';
+    message_parse_line(&message, text);
+    usher_error_message(err, &message);
 }
 
 enum tri admin_process_poll(struct admin_process *process, struct usher_error *err)

@@ -1,5 +1,6 @@
 /* Implements struct host_api. */
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,10 +13,14 @@
 static void log_warnings(const char *errors)
 {
     static const char prefix[] = "warning: ";
+    char line[MESSAGE_BYTES];
+    struct message warning;
 
     for (const char *at = errors; (at = strstr(at, prefix)) != NULL; at += strcspn(at, "\n")) {
         at += strlen(prefix);
-        log_warn("scheduled snapshot: %.*s", (int)strcspn(at, "\n"), at);
+        snprintf(line, sizeof line, "scheduled snapshot: %.*s", (int)strcspn(at, "\n"), at);
+        message_parse_line(&warning, line);
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
     }
 }
 
