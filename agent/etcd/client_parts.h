@@ -48,6 +48,8 @@ bool etcd_refusal_is_about_token(enum etcd_refusal refusal);
 
 /* Returns the token that this member accepted before, or else the newest token. */
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
+/* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
+void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
 /* Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
  * newer ones. */
 void etcd_client_token_accepted(struct etcd_client *client, const char *address);

@@ -1,6 +1,7 @@
-/* Builds and sends requests to etcd, each with its URL, TLS server name, TLS files and auth token. */
+/* Builds and sends requests to etcd, each with its URL, TLS configuration and auth token. */
 #include "usher/etcd/etcd_client.h"
 
+#include <openssl/crypto.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +31,97 @@ void etcd_client_done(struct etcd_client *client)
     etcd_client_forget_login(client);
     http_client_free(client->http);
     client->http = NULL;
+}
+
+/* --- tokens --- */
+/* Chooses the auth token for each member. A simple token ends with a Raft log index, which each member computes when it
+ * applies the login: 3.4 uses the index of that entry (it advances its consistent index first), and 3.5.33 and later
+ * use the previous one. In a mixed cluster each version therefore rejects the other's tokens ("invalid auth token"), so
+ * each member gets the token that it accepted before.
+ *
+ * A member does not reject a simple token whose index it has not reached: it waits for that index. A token of another
+ * cluster therefore makes requests time out, so it is kept only for the address that issued it. */
+
+static struct held_token *find(const struct etcd_client *client, const char *address)
+{
+    for (size_t i = 0; i < client->held_count; i++)
+        if (url_equals(client->held[i].address, address))
+            return (struct held_token *)&client->held[i];
+    return NULL;
+}
+
+const char *etcd_client_token(const struct etcd_client *client, const char *address)
+{
+    const struct held_token *held = find(client, address);
+    return held != NULL && held->token[0] != '\0' ? held->token : client->login.token;
+}
+
+static struct held_token *find_or_add(struct etcd_client *client, const char *address)
+{
+    struct held_token *held = find(client, address);
+
+    if (held != NULL)
+        return held;
+    held = &client->held[client->held_count < HELD_TOKENS_MAX ? client->held_count++
+                                                              : client->held_next++ % HELD_TOKENS_MAX];
+    snprintf(held->address, sizeof held->address, "%s", address);
+    held->token[0] = '\0';
+    return held;
+}
+
+void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token)
+{
+    memcpy(find_or_add(client, address)->token, token, TOKEN_BYTES);
+}
+
+void etcd_client_token_accepted(struct etcd_client *client, const char *address)
+{
+    if (client->login.token[0] != '\0' && etcd_client_token(client, address) == client->login.token)
+        etcd_client_token_issued(client, address, client->login.token);
+}
+
+void etcd_client_voter_refused(struct etcd_client *client, const char *address)
+{
+    if (find(client, address) != NULL)
+        return;
+    (void)find_or_add(client, address);
+    client->login.retry_at_ms = 0;
+}
+
+void etcd_client_token_refused(struct etcd_client *client, const char *address)
+{
+    struct held_token *held = find(client, address);
+
+    if (held != NULL)
+        held->token[0] = '\0';
+    client->login.is_wanted = true;
+    snprintf(client->login.rejected_by, sizeof client->login.rejected_by, "%s", address);
+}
+
+void etcd_client_forget_login(struct etcd_client *client)
+{
+    struct etcd_login *login = &client->login;
+
+    if (login->batch != NULL) {
+        login->next = login->address_count;
+        http_batch_end_by(login->batch, deadline_in_ms(-1));
+        (void)http_batch_step(login->batch, deadline_in_ms(0));
+        login->batch = NULL;
+    }
+    OPENSSL_cleanse(login->token, sizeof login->token);
+    OPENSSL_cleanse(client->held, client->held_count * sizeof client->held[0]);
+    client->held_count = 0;
+}
+
+void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster)
+{
+    if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
+        etcd_client_forget_login(client);
+        client->login.is_wanted = true;
+        client->login.retry_at_ms = 0;
+        client->voter_count = 0;
+    }
+    client->login.cluster = cluster;
 }
 
 /* --- requests --- */
@@ -133,121 +225,4 @@ void etcd_send_all(struct etcd_client *client, const char *const *addresses, siz
 json_t *etcd_reply_json(const struct http_reply *reply, size_t json_flags)
 {
     return http_reply_is_ok(reply) ? json_loadb(reply->body, reply->body_bytes, json_flags, NULL) : NULL;
-}
-
-/* --- calls to one member --- */
-struct one_call {
-    enum reply_kind kind;
-    struct etcd_answer *out;
-    struct member_list *list_or_null; /* receives the member list, if the response has one */
-};
-
-static bool read_success(struct one_call *call, const struct http_reply *reply, struct etcd_header *out_header,
-                         struct usher_error *err)
-{
-    if (call->kind == REPLY_ADDED) {
-        if (call->list_or_null != NULL &&
-            !etcd_wire_read_list(reply->body, reply->body_bytes, out_header, call->list_or_null, NULL))
-            call->list_or_null->count = 0;
-        return etcd_wire_read_added(reply->body, reply->body_bytes, out_header, &call->out->added, err);
-    }
-    if (call->kind == REPLY_BARE)
-        return etcd_wire_is_object(reply->body, reply->body_bytes) ||
-               usher_error_set(err, "the response is not a JSON object from etcd");
-    return etcd_wire_read_header(reply->body, reply->body_bytes, out_header, err);
-}
-
-static void on_call_reply(void *self, size_t index, const struct http_reply *reply)
-{
-    struct one_call *call = self;
-    struct etcd_answer *out = call->out;
-    struct etcd_header header = {{0}, {0}};
-    struct usher_error err = {0};
-
-    (void)index;
-    *out = (struct etcd_answer){0};
-    if (reply->outcome != HTTP_ANSWERED) {
-        out->outcome = reply->outcome == HTTP_NOT_SENT ? CALL_NOT_SENT : CALL_UNKNOWN;
-        snprintf(out->message, sizeof out->message, "%s", reply->problem);
-        return;
-    }
-    if (reply->status != 200) {
-        out->refusal = etcd_reply_refusal(reply, out->message);
-        out->outcome = etcd_refusal_is_ambiguous(out->refusal) ? CALL_UNKNOWN : CALL_REFUSED;
-        return;
-    }
-    out->outcome = read_success(call, reply, &header, &err) ? CALL_OK : CALL_UNKNOWN;
-    out->cluster = header.cluster;
-    if (out->outcome != CALL_OK)
-        snprintf(out->message, sizeof out->message, "%.200s", err.text);
-}
-
-/* etcd rejects a call without a token with "user name is empty", which hides why the login failed. */
-static void append_login_error(const struct etcd_client *client, struct etcd_answer *out)
-{
-    char message[PROBLEM_BYTES];
-
-    if (out->outcome != CALL_REFUSED || !etcd_refusal_is_about_token(out->refusal) || client->login.problem[0] == '\0')
-        return;
-    snprintf(message, sizeof message, "%.100s (no auth token: %.130s)", out->message, client->login.problem);
-    memcpy(out->message, message, sizeof out->message);
-}
-
-void etcd_send_write(struct etcd_client *client, const char *address, struct etcd_request request, enum reply_kind kind,
-                     struct deadline deadline, struct etcd_answer *out, struct member_list *out_list_or_null)
-{
-    struct one_call call = {kind, out, out_list_or_null};
-
-    request.is_write = request.reuses_connection = true;
-    *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
-    (void)etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2);
-    etcd_send_all(client, &address, 1, &request, deadline, on_call_reply, &call);
-    if (out->outcome == CALL_REFUSED && etcd_refusal_is_about_token(out->refusal)) {
-        etcd_client_token_refused(client, address);
-        if (etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2))
-            etcd_send_all(client, &address, 1, &request, deadline, on_call_reply, &call);
-    }
-    append_login_error(client, out);
-}
-
-void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
-                      enum reply_kind kind, struct deadline deadline, struct etcd_answer *out)
-{
-    etcd_send_write(client, address, (struct etcd_request){.path = path, .body = body}, kind, deadline, out, NULL);
-}
-
-void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
-                     struct etcd_answer *out, struct member_list *out_list_or_null)
-{
-    const struct etcd_request request = {.path = "/v3/cluster/member/add", .body = body};
-    etcd_send_write(client, address, request, REPLY_ADDED, deadline, out, out_list_or_null);
-}
-
-struct list_query {
-    struct etcd_header header;
-    struct member_list *list;
-    bool is_read;
-};
-
-static void on_own_list_reply(void *self, size_t index, const struct http_reply *reply)
-{
-    struct list_query *query = self;
-
-    (void)index;
-    query->is_read = http_reply_is_ok(reply) &&
-                     etcd_wire_read_list(reply->body, reply->body_bytes, &query->header, query->list, NULL);
-}
-
-bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
-                          struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
-{
-    struct list_query query = {.list = out_list};
-    const struct etcd_request request = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":false}"};
-
-    etcd_send_all(client, &address, 1, &request, deadline, on_own_list_reply, &query);
-    if (query.is_read) {
-        *out_cluster = query.header.cluster;
-        *out_from = query.header.member;
-    }
-    return query.is_read;
 }

@@ -19,73 +19,6 @@ enum {
     CONNECT_WAIT_MS = 1000
 };
 
-/* --- tokens --- */
-/* Chooses the auth token for each member. A simple token ends with a Raft log index, which each member computes when it
- * applies the login: 3.4 uses the index of that entry (it advances its consistent index first), and 3.5.33 and later
- * use the previous one. In a mixed cluster each version therefore rejects the other's tokens ("invalid auth token"), so
- * each member gets the token that it accepted before.
- *
- * A member does not reject a simple token whose index it has not reached: it waits for that index. A token of another
- * cluster therefore makes requests time out, so it is kept only for the address that issued it. */
-
-static struct held_token *find(const struct etcd_client *client, const char *address)
-{
-    for (size_t i = 0; i < client->held_count; i++)
-        if (url_equals(client->held[i].address, address))
-            return (struct held_token *)&client->held[i];
-    return NULL;
-}
-
-const char *etcd_client_token(const struct etcd_client *client, const char *address)
-{
-    const struct held_token *held = find(client, address);
-    return held != NULL && held->token[0] != '\0' ? held->token : client->login.token;
-}
-
-static struct held_token *find_or_add(struct etcd_client *client, const char *address)
-{
-    struct held_token *held = find(client, address);
-
-    if (held != NULL)
-        return held;
-    held = &client->held[client->held_count < HELD_TOKENS_MAX ? client->held_count++
-                                                              : client->held_next++ % HELD_TOKENS_MAX];
-    snprintf(held->address, sizeof held->address, "%s", address);
-    held->token[0] = '\0';
-    return held;
-}
-
-/* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
-static void hold_token(struct etcd_client *client, const char *address, const char *token)
-{
-    memcpy(find_or_add(client, address)->token, token, TOKEN_BYTES);
-}
-
-void etcd_client_token_accepted(struct etcd_client *client, const char *address)
-{
-    if (client->login.token[0] != '\0' && etcd_client_token(client, address) == client->login.token)
-        hold_token(client, address, client->login.token);
-}
-
-void etcd_client_voter_refused(struct etcd_client *client, const char *address)
-{
-    if (find(client, address) != NULL)
-        return;
-    (void)find_or_add(client, address);
-    client->login.retry_at_ms = 0;
-}
-
-void etcd_client_token_refused(struct etcd_client *client, const char *address)
-{
-    struct held_token *held = find(client, address);
-
-    if (held != NULL)
-        held->token[0] = '\0';
-    client->login.is_wanted = true;
-    snprintf(client->login.rejected_by, sizeof client->login.rejected_by, "%s", address);
-}
-
-/* --- login --- */
 static char *authenticate_body(const struct tls_settings *settings)
 {
     char password[NAME_BYTES];
@@ -199,7 +132,7 @@ static bool store_token(struct etcd_client *client, const char *address, const s
         return false;
     login->has_new_token = true;
     login->is_wanted = false;
-    hold_token(client, address, token);
+    etcd_client_token_issued(client, address, token);
     if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) ||
         !cluster_id_differs(login->cluster, header.cluster)) {
         memcpy(login->token, token, sizeof token);
@@ -335,30 +268,4 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
 bool etcd_client_has_user(const struct etcd_client *client, const char *address)
 {
     return credentials_for(client, address)->user[0] != '\0';
-}
-
-void etcd_client_forget_login(struct etcd_client *client)
-{
-    struct etcd_login *login = &client->login;
-
-    if (login->batch != NULL) {
-        login->next = login->address_count;
-        http_batch_end_by(login->batch, deadline_in_ms(-1));
-        (void)http_batch_step(login->batch, deadline_in_ms(0));
-        login->batch = NULL;
-    }
-    OPENSSL_cleanse(login->token, sizeof login->token);
-    OPENSSL_cleanse(client->held, client->held_count * sizeof client->held[0]);
-    client->held_count = 0;
-}
-
-void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster)
-{
-    if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
-        etcd_client_forget_login(client);
-        client->login.is_wanted = true;
-        client->login.retry_at_ms = 0;
-        client->voter_count = 0;
-    }
-    client->login.cluster = cluster;
 }
