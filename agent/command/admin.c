@@ -6,8 +6,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
-#include "usher/command/help.h"
 #include "usher/operate/migrate.h"
 #include "usher/world/real_world.h"
 

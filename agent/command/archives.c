@@ -5,11 +5,10 @@
 #include <string.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/disk/archives.h"
 #include "usher/disk/wal_header.h"
 #include "usher/serve/control.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 enum { STATUS_LIMIT_MS = 5000 };
 

@@ -8,9 +8,7 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
-#include "usher/command/help.h"
-#include "usher/etcd/auth_state.h"
+#include "usher/etcd/maintenance.h"
 #include "usher/kube/generated_secrets.h"
 #include "usher/util/text_file.h"
 

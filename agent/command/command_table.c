@@ -2,7 +2,7 @@
  * agent/settings/settings_help.c. */
 #include <string.h>
 
-#include "usher/command/help.h"
+#include "usher/command/commands.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",

@@ -1,4 +1,4 @@
-#include "usher/command/common.h"
+#include "usher/command/commands.h"
 
 #include <fcntl.h>
 #include <stdio.h>

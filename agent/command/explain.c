@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/help.h"
 #include "usher/join/facts_json.h"
 #include "usher/join/message.h"
 #include "usher/util/text_file.h"

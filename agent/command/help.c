@@ -1,8 +1,6 @@
-#include "usher/command/help.h"
+#include "usher/command/commands.h"
 
 #include <string.h>
-
-#include "usher/command/commands.h"
 
 static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
 {

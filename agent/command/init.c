@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/disk/data_dir.h"
 #include "usher/disk/wal_header.h"
 #include "usher/join/join_loop.h"

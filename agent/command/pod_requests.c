@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/join/question.h"
 #include "usher/serve/control.h"
 

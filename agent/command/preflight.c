@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/operate/preflight.h"
 #include "usher/world/real_world.h"
 

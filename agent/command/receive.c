@@ -7,8 +7,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
-#include "usher/command/help.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/store/result_json.h"
 

@@ -6,7 +6,6 @@
 #endif
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/disk/data_dir.h"
 #include "usher/disk/wal_header.h"
 #include "usher/join/plan.h"

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
 #include "usher/serve/control.h"
 #include "usher/serve/status_table.h"
 

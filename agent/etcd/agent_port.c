@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "client_parts.h"
-#include "usher/record/taken_snapshot_json.h"
+#include "usher/record/record_json.h"
 
 enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
 

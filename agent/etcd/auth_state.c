@@ -1,4 +1,4 @@
-#include "usher/etcd/auth_state.h"
+#include "usher/etcd/maintenance.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>

@@ -5,7 +5,6 @@
 #include "client_parts.h"
 #include "etcd_calls.pb-c.h"
 #include "usher/core/cluster/etcd_answer.h"
-#include "usher/etcd/protobuf_json.h"
 
 static bool encode(const void *request_type, const char *json, struct bounded_text *out_message)
 {

@@ -1,4 +1,4 @@
-#include "usher/etcd/protobuf_json.h"
+#include "usher/etcd/etcd_grpc.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,9 +1,12 @@
-/* A set of servers, keyed by a hash of scheme, host and port. Internal to the HTTP client. */
+/* What the HTTP client remembers about servers, keyed by a hash of scheme, host and port. */
 #pragma once
 
+#include <openssl/ssl.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "usher/util/certificate.h"
 
 enum { HOSTS_MAX = 64 };
 
@@ -17,3 +20,22 @@ bool host_set_has(const struct host_set *set, const char *url);
 /* Does nothing if the set is full. */
 void host_set_add(struct host_set *set, const char *url);
 void host_set_drop(struct host_set *set, const char *url);
+
+/* Recorded during the handshake, because OpenSSL reports an expired certificate without its dates. */
+struct server_certificate {
+    uint64_t host; /* host_fingerprint() */
+    struct certificate_times times;
+    char problem[CERTIFICATE_DATES_BYTES]; /* set if a certificate in the chain is expired or not yet valid */
+};
+
+/* The certificate from the last handshake with each host; when full, the oldest is replaced. It must outlive all
+ * connections, because a server may renegotiate at any time. */
+struct server_certificates {
+    size_t count, next;
+    struct server_certificate of[HOSTS_MAX];
+};
+
+/* Call from libcurl's SSL context hook, before the handshake. It does not change OpenSSL's verification result. */
+void server_certificate_watch(struct server_certificates *seen, SSL_CTX *context, const char *url);
+/* Returns NULL if this server has not presented a certificate. */
+const struct server_certificate *server_certificate_of(const struct server_certificates *seen, const char *url);

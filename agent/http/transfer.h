@@ -4,7 +4,7 @@
 #include <curl/curl.h>
 
 #include "grpc_call.h"
-#include "server_certificate.h"
+#include "host_set.h"
 #include "tls_memory.h"
 
 enum completion { FAILED = 0, UNRESOLVED, TIMED_OUT, INTERRUPTED, COMPLETE };

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/ids.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 /* The tables bound the recursion, not the input. NOLINTBEGIN(misc-no-recursion) */
 

@@ -5,8 +5,6 @@
 
 #include "facts_fields.h"
 #include "usher/record/record_json.h"
-#include "usher/record/restore_request_json.h"
-#include "usher/util/foreign_text.h"
 #include "usher/util/json_fields.h"
 
 static const char *const tri_names[] = {"unknown", "no", "yes", NULL};

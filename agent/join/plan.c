@@ -12,7 +12,7 @@
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/wal_header.h"
 #include "usher/join/facts_json.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 
 enum { PLAN_FILE_BYTES = 64 * 1024, FACTS_FILE_BYTES = 1024 * 1024, PLAN_MODE = 0640 };

@@ -6,7 +6,7 @@
 
 #include "usher/join/message.h"
 #include "usher/join/plan.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/log.h"
 
 json_t *question_fields(const struct settings *settings, const struct join_decision *decision)

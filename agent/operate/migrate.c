@@ -8,7 +8,7 @@
 
 #include "usher/core/sidecar/quorum.h"
 #include "usher/join/observe.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 enum { PLAN_STEPS_MAX = 80, SITE_REPLICAS_MAX = 99 };
 enum { LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };

@@ -10,7 +10,7 @@
 #include "usher/join/observe.h"
 #include "usher/operate/admin.h"
 #include "usher/util/bounded_text.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 enum { NETWORK_REPORT_AFTER_MS = 20 * 1000 };
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "usher/operate/preflight.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 
 /* The expanded texts of a finding: evidence, remedy, and the command to paste ("" = none). */

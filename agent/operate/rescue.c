@@ -9,7 +9,7 @@
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
 #include "usher/operate/admin.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 
 /* An agent reports its volume after 10 s without a quorum, in its next iteration. */

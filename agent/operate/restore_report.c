@@ -8,7 +8,7 @@
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
 

@@ -12,7 +12,7 @@
 
 #include "usher/disk/snapshot_file.h"
 #include "usher/store/result_json.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {

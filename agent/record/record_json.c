@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/record/restore_request_json.h"
-#include "usher/record/taken_snapshot_json.h"
 #include "usher/util/json_fields.h"
 
 static bool bad(struct usher_error *err, const char *key)

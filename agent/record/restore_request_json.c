@@ -1,4 +1,4 @@
-#include "usher/record/restore_request_json.h"
+#include "usher/record/record_json.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "usher/record/taken_snapshot_json.h"
+#include "usher/record/record_json.h"
 
 #include <time.h>
 

@@ -5,9 +5,9 @@
 #include <time.h>
 
 #include "usher/core/sidecar/quorum.h"
-#include "usher/record/taken_snapshot_json.h"
+#include "usher/record/record_json.h"
 #include "usher/serve/probe_verdict.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 /* Checking every allocation would obscure the document's structure. Instead, a failure makes the container NULL, which
  * makes its parent fail too, so an incomplete document is not sent. Like json_pack()'s "o", these two take over the

@@ -1,6 +1,6 @@
 #include "usher/store/result_json.h"
 
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 const char *store_sum_text(const unsigned char sum[STORE_SUM_BYTES], char out[STORE_SUM_TEXT_BYTES])
 {

@@ -1,5 +1,6 @@
 #include "usher/util/json_fields.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "usher/core/cluster/ids.h"
@@ -21,4 +22,26 @@ bool json_read_id(const json_t *object, const char *key, uint64_t *out)
     const json_t *value = json_object_get(object, key);
 
     return value == NULL || (json_is_string(value) && id_from_hex(json_string_value(value), out));
+}
+
+json_t *foreign_text(const char *text)
+{
+    json_t *value = json_string(text);
+    char *plain = value == NULL ? strdup(text) : NULL;
+
+    for (char *at = plain; at != NULL && *at != '\0'; at++)
+        if ((unsigned char)*at >= 0x80)
+            *at = '?';
+    if (plain != NULL)
+        value = json_string(plain);
+    free(plain);
+    return value;
+}
+
+json_t *foreign_text_part(struct message_part part)
+{
+    char text[MESSAGE_BYTES];
+
+    snprintf(text, sizeof text, "%.*s", (int)part.bytes, part.at);
+    return foreign_text(text);
 }

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 static struct {
     enum log_format format;

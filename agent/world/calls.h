@@ -1,6 +1,8 @@
 /* The implementations of the I/O interfaces. In all of them, `self` is struct real_world. */
 #pragma once
 
+#include "usher/io/world.h"
+#include "usher/settings/settings.h"
 #include "usher/world/real_world.h"
 
 extern const struct etcd_api etcd_calls;
@@ -16,3 +18,9 @@ static inline struct etcd_client *client_of(void *self) { return &((struct real_
  * record needs one. */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
+
+/* Implements `fetch_snapshot` of struct host_api. *fetch is initially NULL; the new object borrows `settings`. */
+enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *settings, const char *path,
+                                  char out_text[RESTORE_STATUS_BYTES]);
+void fetch_free(struct fetch *fetch);                   /* cancels an unfinished download, and waits for the thread */
+void admin_process_free(struct admin_process *process); /* waits for the child to exit; accepts NULL */

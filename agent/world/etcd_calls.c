@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "calls.h"
-#include "usher/etcd/auth_state.h"
 #include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/maintenance.h"

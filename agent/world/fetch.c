@@ -1,4 +1,5 @@
-#include "fetch.h"
+/* Downloads the snapshot to bootstrap from. That may take minutes, so it has its own thread, one per process. */
+#include "calls.h"
 
 #include <pthread.h>
 #include <signal.h>

@@ -7,7 +7,7 @@
 
 #include "restore.h"
 #include "usher/core/operate/rescue_decision.h"
-#include "usher/record/taken_snapshot_json.h"
+#include "usher/record/record_json.h"
 
 enum { STREAM_MS = 3000 };
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "../../agent/settings/settings_parse.h"
-#include "usher/command/help.h"
+#include "usher/command/commands.h"
 
 /* Of the overview if `command` is NULL. Valid until the next call. */
 static const char *help_of(const struct command *command)

@@ -12,7 +12,7 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
-#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 static void errors_gain_context_on_the_way_up(void **state)
 {

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "kube_bench.h"
-#include "usher/kube/kube_event.h"
+#include "usher/kube/kube_client.h"
 #include "usher/kube/kube_record.h"
 
 #define MAP(version, data)                                                                                             \

@@ -9,7 +9,6 @@
 #include "restore_scene.h"
 #include "usher/kube/kube_record.h"
 #include "usher/record/record_json.h"
-#include "usher/record/restore_request_json.h"
 
 static struct bench *bench;
 static struct set_record *record;

@@ -53,3 +53,19 @@ USHER_MUST_CHECK bool kube_get(struct kube_client *client, const char *group, co
 
 /* Exposed for tests. Returns true if this body of a 404 is a Status that names the object at `path`. */
 bool kube_status_is_not_found(const json_t *body, const char *path);
+
+enum { EVENT_CALL_MS = 1000, EVENTS_A_MINUTE = 20, EVENT_MESSAGE_BYTES = 1024 };
+
+struct kube_events {
+    struct kube_client *client;      /* borrowed */
+    const struct settings *settings; /* borrowed: pod name and UID */
+    int64_t minute_began_ms, quiet_until_ms;
+    unsigned in_this_minute, count;
+    uint64_t instance;             /* makes names unique */
+    bool namespace_is_terminating; /* an event was refused for that reason; a pod has no permission to read its
+                                      namespace */
+};
+
+/* Creates an event on the agent's pod; `type` is Normal or Warning, `reason` CamelCase. Best effort: one POST within
+ * EVENT_CALL_MS, at most EVENTS_A_MINUTE per minute, and none for a minute after a failure. */
+void kube_event(struct kube_events *events, const char *type, const char *reason, const struct message *message);

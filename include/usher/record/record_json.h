@@ -1,11 +1,12 @@
 /* The set record as JSON (docs/design.md, Files): {"claim":{"slot","nonce","time"}, "cluster-id":"hex",
- * "slots":{"name":"hex"}, "endpoints":[...], "forgotten":["hex"], "permit":"text", "snapshot":{...}
- * (taken_snapshot_json.h)}. */
+ * "slots":{"name":"hex"}, "endpoints":[...], "forgotten":["hex"], "permit":"text", "snapshot":{...}, ...}. */
 #pragma once
 
 #include <jansson.h>
 
+#include "usher/core/cluster/restore_request.h"
 #include "usher/core/cluster/set_record.h"
+#include "usher/core/cluster/taken_snapshot.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/error.h"
 
@@ -21,3 +22,16 @@ USHER_MUST_CHECK bool record_json_write(const struct set_record *record, const c
 /* Marks the slots in `names`, the array `left` or `empty`. An unknown slot is added for `empty`, and ignored for
  * `left`. Returns false if a name is not a string. */
 bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record);
+
+/* A completed snapshot as JSON, used by `etcd-usher snapshot --output=json`, the set record's key `snapshot`, and
+ * /status: {"place", "time", "revision", "bytes", "sha256", "member"}, and "cluster-id" if it is known. Reading returns
+ * false, with *out untouched, if `object` lacks the time or location, or has a value of the wrong type. */
+bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out);
+/* Returns a new reference, or NULL if memory is short or the location is not UTF-8. */
+json_t *taken_snapshot_new(const struct taken_snapshot *snapshot);
+
+/* The set record's key `restore`. Reading ignores unknown keys. It returns false, with *out undefined, if `object` is
+ * not a request that this release understands. */
+USHER_MUST_CHECK bool restore_request_read(const json_t *object, struct restore_request *out);
+/* A new reference, or NULL if memory is short or a text is not UTF-8. */
+json_t *restore_request_new(const struct restore_request *request);

@@ -1,3 +1,4 @@
+/* Reads fields of JSON objects, and converts IDs and untrusted text to JSON. */
 #pragma once
 
 #include <jansson.h>
@@ -5,10 +6,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "usher/util/message.h"
+
 /* Reads an optional field of the agent's stored JSON, which an older release may not have written. An absent field is
  * not an error, and leaves *out unchanged. Returns false if the field has another type or does not fit into `out`; the
- * caller must then distrust the whole object. */
+ * caller must then reject the whole object. */
 bool json_read_text(const json_t *object, const char *key, char *out, size_t out_bytes);
 
 /* Likewise for a member or cluster ID in hex. */
 bool json_read_id(const json_t *object, const char *key, uint64_t *out);
+
+/* Converts untrusted text (from etcd, a proxy, or a file path) to a new JSON string; NULL without memory. If `text` is
+ * not valid UTF-8, each non-ASCII byte becomes '?', so that the enclosing document can still be written. */
+json_t *foreign_text(const char *text);
+/* The same for a part of a message. */
+json_t *foreign_text_part(struct message_part part);
