@@ -117,8 +117,7 @@ static void on_member_reply(void *out, const struct agent_reply *reply)
     has_agent[reply->index] |= reply->is_from_member;
 }
 
-void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                 bool out_has[MEMBERS_MAX])
+void etcd_agents(void *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX])
 {
     memset(out_has, 0, MEMBERS_MAX * sizeof *out_has);
     query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_member_reply, .out = out_has});
@@ -134,7 +133,7 @@ static void on_snapshot_reply(void *out, const struct agent_reply *reply)
     report->is_taking |= json_is_true(json_object_get(snapshots, "is_taking"));
 }
 
-void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents_snapshots(void *client, const struct member_list *list, struct deadline deadline,
                            struct reported_snapshot out[MEMBERS_MAX])
 {
     memset(out, 0, MEMBERS_MAX * sizeof *out);
@@ -150,7 +149,7 @@ static void on_free_space_reply(void *out, const struct agent_reply *reply)
         free_bytes[reply->index] = json_integer_value(bytes);
 }
 
-void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents_free_space(void *client, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX])
 {
     query_member_agents(client, list, deadline,
@@ -179,7 +178,7 @@ static void on_termination_reply(void *out, const struct agent_reply *reply)
     report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
 }
 
-void etcd_agents_terminations(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents_terminations(void *client, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX])
 {
     memset(out, 0, MEMBERS_MAX * sizeof *out);
@@ -227,7 +226,7 @@ static void on_neighbour_reply(void *out, const struct agent_reply *reply)
         *neighbour = reported;
 }
 
-void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
+void etcd_neighbours(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct peer_agent *out_neighbours)
 {
     const struct agent_query query = {.on_reply = on_neighbour_reply, .out = out_neighbours};
@@ -266,8 +265,8 @@ static void on_identity_reply(void *self, const struct agent_reply *reply)
     }
 }
 
-void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
-                         struct deadline deadline, struct agent_identity *out)
+void etcd_identify_agent(void *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                         struct agent_identity *out)
 {
     struct identity_query query = {ours, out};
 
@@ -342,8 +341,8 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
         *out = reported;
 }
 
-void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
-                         struct deadline deadline, struct volume_report *out)
+void etcd_agents_volumes(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
+                         struct volume_report *out)
 {
     const struct agent_query query = {.on_reply = on_volume_reply, .out = out, .rereads = true};
     (void)query_agents(client, client_urls, count, deadline, query);

@@ -39,7 +39,7 @@ static void call_anonymously(struct etcd_client *client, const char *address, co
 
 /* The read comes first, because etcd logs a warning for every failed login. A read that succeeds proves nothing, since
  * the common name of our client certificate may have authenticated it. */
-enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, struct deadline deadline)
+enum tri etcd_auth_is_enabled(void *client, const char *address, struct deadline deadline)
 {
     struct result result, login;
 
@@ -53,7 +53,7 @@ enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, s
                                                      : TRI_UNKNOWN;
 }
 
-void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline)
+void etcd_auth_renew_token(void *client, const char *address, struct deadline deadline)
 {
     if (etcd_client_has_user(client, address) && etcd_auth_is_enabled(client, address, deadline) == TRI_YES)
         etcd_client_token_refused(client, address);
@@ -100,9 +100,9 @@ static bool set_password(struct etcd_client *client, const char *address, const 
 }
 
 /* Adding a user fails if it exists. The request after each add fails if it does not. */
-bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline,
-                      struct usher_error *err)
+bool etcd_auth_enable(void *self, const char *address, struct deadline deadline, struct usher_error *err)
 {
+    struct etcd_client *client = self;
     const char *user = client->settings->tls.user;
     char password[NAME_BYTES];
     bool is_done;

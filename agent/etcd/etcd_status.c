@@ -156,8 +156,8 @@ void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const ch
     request_statuses_with_login(&query, count, deadline);
 }
 
-void etcd_client_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
-                              struct member_id target, struct deadline deadline, struct peer_metrics *out_readings)
+void etcd_client_peer_metrics(void *client, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings)
 {
     struct peer_metrics_query query = {out_readings, target};
     etcd_send_all(client, addresses, count, &peer_metrics_request, deadline, parse_peer_metrics, &query);

@@ -146,7 +146,7 @@ static void on_hash_reply(void *self, size_t index, const struct http_reply *rep
         hashing->out->answer = KEYS_NOT_OFFERED;
 }
 
-void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
+void etcd_client_hash_keys(void *client, const char *address, uint64_t revision, struct deadline deadline,
                            struct key_hash *out)
 {
     struct hashing hashing = {.out = out};
@@ -174,7 +174,7 @@ static void call_interruptibly(struct etcd_client *client, const char *address, 
 /* Without "physical", etcd responds as soon as it has recorded the revision, and an immediate defragmentation keeps the
  * compacted data. Each member compacts on its own. A member that rejects the call because the revision is already
  * compacted has still waited for its own compaction to finish. */
-void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
+void etcd_client_compact(void *client, const char *address, uint64_t revision, struct deadline deadline,
                          struct etcd_answer *out)
 {
     char body[96];
@@ -183,8 +183,7 @@ void etcd_client_compact(struct etcd_client *client, const char *address, uint64
     call_interruptibly(client, address, "/v3/kv/compaction", body, deadline, out);
 }
 
-void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
-                            struct etcd_answer *out)
+void etcd_client_defragment(void *client, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     call_interruptibly(client, address, "/v3/maintenance/defragment", "{}", deadline, out);
 }

@@ -109,8 +109,8 @@ static void on_own_list_reply(void *self, size_t index, const struct http_reply 
                      etcd_wire_read_list(reply->body, reply->body_bytes, &query->header, query->list, NULL);
 }
 
-bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
-                          struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
+bool etcd_client_own_list(void *client, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
+                          struct member_id *out_from, struct member_list *out_list)
 {
     struct list_query query = {.list = out_list};
     const struct etcd_request request = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":false}"};
@@ -199,7 +199,7 @@ static void send_v2(struct etcd_client *client, const char *address, const char 
         send_once(client, address, path, NULL, NULL, deadline, out);
 }
 
-void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+void etcd_client_plain_call(void *client, const char *address, const char *path, const char *body,
                             struct deadline deadline, struct plain_response *out)
 {
     bounded_text_init(&out->text, RESPONSE_BYTES);

@@ -70,8 +70,8 @@ static void probe_pending(struct etcd_client *client, const char *const *urls, s
     http_batch_run(batch, false);
 }
 
-void etcd_probe_ports(struct etcd_client *client, const char *const *urls, size_t count,
-                      const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers)
+void etcd_probe_ports(void *client, const char *const *urls, size_t count, const struct tls_files *files_or_null,
+                      struct deadline deadline, struct port_answer *out_answers)
 {
     struct http_tls tls = {.limits_to_tls12 = true};
 
@@ -92,9 +92,10 @@ static void ignore_reply(void *self, size_t index, const struct http_reply *repl
     (void)self, (void)index, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
-void etcd_read_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
+void etcd_read_certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
                             struct certificate_times *out)
 {
+    struct etcd_client *client = self;
     /* is_write forces a new connection: a reused one may predate the certificate file. */
     const struct etcd_request request = {
         .path = "/version", .is_anonymous = true, .is_write = true, .can_be_interrupted = true};
@@ -144,7 +145,7 @@ static void on_vars_reply(void *self, size_t index, const struct http_reply *rep
         (void)etcd_read_command(reply->body, reply->body_bytes, &members[index]);
 }
 
-void etcd_read_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
+void etcd_read_flags(void *client, const char *const *addresses, size_t count, struct deadline deadline,
                      struct member_settings *out)
 {
     const struct etcd_request metrics = {.path = "/metrics", .is_anonymous = true, .max_body_bytes = METRICS_BYTES};
@@ -170,8 +171,8 @@ static void on_cluster_version_reply(void *self, size_t index, const struct http
     json_decref(root);
 }
 
-void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
-                          struct deadline deadline, char out[VERSION_BYTES])
+void etcd_cluster_version(void *client, const char *const *addresses, size_t count, struct deadline deadline,
+                          char out[VERSION_BYTES])
 {
     struct version_range versions = {0};
     const struct etcd_request request = {.path = "/version", .is_anonymous = true};
@@ -198,8 +199,7 @@ static void on_keys_reply(void *self, size_t index, const struct http_reply *rep
     json_decref(root);
 }
 
-enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
-                          struct deadline deadline)
+enum tri etcd_has_v2_keys(void *client, const char *const *addresses, size_t count, struct deadline deadline)
 {
     enum tri has = TRI_UNKNOWN;
 
@@ -230,8 +230,7 @@ static void on_members_reply(void *self, size_t index, const struct http_reply *
     json_decref(members);
 }
 
-bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
-                        struct deadline deadline)
+bool etcd_knows_members(void *client, const char *peer_url, const struct member_list *list, struct deadline deadline)
 {
     struct search search = {.list = list};
     const struct etcd_request request = {.path = "/members", .is_anonymous = true};

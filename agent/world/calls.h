@@ -1,9 +1,12 @@
-/* The implementations of the I/O interfaces. In all of them, `self` is struct real_world. */
+/* The implementations of the I/O interfaces. `self` is struct real_world, which starts with the etcd client, so the
+ * functions of etcd/ take it too. */
 #pragma once
 
 #include "usher/io/world.h"
 #include "usher/settings/settings.h"
 #include "usher/world/real_world.h"
+
+_Static_assert(offsetof(struct real_world, client) == 0, "`self` must also point to the etcd client");
 
 extern const struct etcd_api etcd_calls;
 extern const struct maintenance_api maintenance_calls;
@@ -11,8 +14,6 @@ extern const struct network_api network_calls;
 extern const struct agents_api agents_calls;
 extern const struct kube_api kube_calls;
 extern const struct host_api host_calls;
-
-static inline struct etcd_client *client_of(void *self) { return &((struct real_world *)self)->client; }
 
 /* Sets `has_kubernetes`, and the set record's store if that is a ConfigMap. A missing API is an error only if the
  * record needs one. */

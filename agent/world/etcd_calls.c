@@ -82,43 +82,17 @@ static bool poll_cluster(void *self, const struct poll_request *request, struct 
 static void read_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                           struct etcd_status *out_statuses, bool *out_known)
 {
-    struct real_world *real = self;
-    etcd_client_statuses(&real->client, addresses, count, deadline, out_statuses, out_known);
-    report_statuses(real, addresses, count, out_statuses, out_known);
-}
-
-static bool read_local_members(void *self, const char *address, struct deadline deadline,
-                               struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
-{
-    return etcd_client_own_list(client_of(self), address, deadline, out_cluster, out_from, out_list);
-}
-
-static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
-                              struct deadline deadline, struct peer_metrics *out_readings)
-{
-    etcd_client_peer_metrics(client_of(self), addresses, count, target, deadline, out_readings);
+    etcd_client_statuses(self, addresses, count, deadline, out_statuses, out_known);
+    report_statuses(self, addresses, count, out_statuses, out_known);
 }
 
 static void read_statuses_and_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
                                       struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
                                       struct peer_metrics *out_readings)
 {
-    struct real_world *real = self;
-    etcd_client_statuses_with_peer_metrics(&real->client, addresses, count, target, deadline, out_statuses, out_known,
+    etcd_client_statuses_with_peer_metrics(self, addresses, count, target, deadline, out_statuses, out_known,
                                            out_readings);
-    report_statuses(real, addresses, count, out_statuses, out_known);
-}
-
-static void read_cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                                 char out[VERSION_BYTES])
-{
-    etcd_cluster_version(client_of(self), addresses, count, deadline, out);
-}
-
-static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                       struct member_settings *out)
-{
-    etcd_read_flags(client_of(self), addresses, count, deadline, out);
+    report_statuses(self, addresses, count, out_statuses, out_known);
 }
 
 static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
@@ -155,8 +129,7 @@ static void update_peer_urls(void *self, const char *address, struct member_id i
     snprintf(prefix, sizeof prefix, "{\"ID\":\"%llu\",\"peerURLs\":", (unsigned long long)id.value);
     bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
     etcd_wire_write_urls(&body, prefix, peer_urls, "}");
-    etcd_client_call(client_of(self), address, "/v3/cluster/member/update", bounded_text_c(&body), REPLY_HEADER,
-                     deadline, out);
+    etcd_client_call(self, address, "/v3/cluster/member/update", bounded_text_c(&body), REPLY_HEADER, deadline, out);
     bounded_text_done(&body);
 }
 
@@ -168,18 +141,17 @@ static void move_leader(void *self, const char *address, struct member_id to, st
 
 static void propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
-    etcd_client_call(client_of(self), address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_HEADER, deadline,
-                     out);
+    etcd_client_call(self, address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_HEADER, deadline, out);
 }
 
 const struct etcd_api etcd_calls = {
     .poll = poll_cluster,
     .read_statuses = read_statuses,
-    .read_local_members = read_local_members,
-    .read_peer_metrics = read_peer_metrics,
+    .read_local_members = etcd_client_own_list,
+    .read_peer_metrics = etcd_client_peer_metrics,
     .read_statuses_and_metrics = read_statuses_and_metrics,
-    .read_cluster_version = read_cluster_version,
-    .read_flags = read_flags,
+    .read_cluster_version = etcd_cluster_version,
+    .read_flags = etcd_read_flags,
     .add_learner = add_learner,
     .add_voter = add_voter,
     .promote = promote,
@@ -189,35 +161,18 @@ const struct etcd_api etcd_calls = {
     .propose_noop = propose_noop,
 };
 
-static bool snapshot(void *self, const char *address, const struct snapshot_sink *taker, struct deadline deadline,
+static bool snapshot(void *self, const char *address, const struct snapshot_sink *sink, struct deadline deadline,
                      struct usher_error *err)
 {
     struct real_world *real = self;
     const struct snapshot_limits limits = {deadline, SNAPSHOT_SILENCE_MS, real->world.clock.is_stopping, real};
 
-    return etcd_client_snapshot(&real->client, address, taker, &limits, err);
-}
-
-static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline,
-                      struct key_hash *out)
-{
-    etcd_client_hash_keys(client_of(self), address, revision, deadline, out);
-}
-
-static void compact(void *self, const char *address, uint64_t revision, struct deadline deadline,
-                    struct etcd_answer *out)
-{
-    etcd_client_compact(client_of(self), address, revision, deadline, out);
+    return etcd_client_snapshot(&real->client, address, sink, &limits, err);
 }
 
 static void refresh_free_pages(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
-    etcd_client_call(client_of(self), address, "/v3/lease/grant", "{\"TTL\":\"1\"}", REPLY_HEADER, deadline, out);
-}
-
-static void defragment(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
-{
-    etcd_client_defragment(client_of(self), address, deadline, out);
+    etcd_client_call(self, address, "/v3/lease/grant", "{\"TTL\":\"1\"}", REPLY_HEADER, deadline, out);
 }
 
 static void disarm_alarm(void *self, const char *address, struct alarm alarm, struct deadline deadline,
@@ -228,45 +183,19 @@ static void disarm_alarm(void *self, const char *address, struct alarm alarm, st
     snprintf(body, sizeof body, "{\"action\":\"DEACTIVATE\",\"memberID\":\"%llu\",\"alarm\":\"%s\"}",
              (unsigned long long)alarm.member.value, alarm_type_name(alarm.type));
     /* etcd 3.4 answers without a header. */
-    etcd_client_call(client_of(self), address, "/v3/maintenance/alarm", body, REPLY_BARE, deadline, out);
-}
-
-static enum tri has_v2_keys(void *self, const char *const *addresses, size_t count, struct deadline deadline)
-{
-    return etcd_has_v2_keys(client_of(self), addresses, count, deadline);
-}
-
-static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
-                        struct plain_response *out)
-{
-    etcd_client_plain_call(client_of(self), address, path, body, deadline, out);
-}
-
-static enum tri auth_is_enabled(void *self, const char *address, struct deadline deadline)
-{
-    return etcd_auth_is_enabled(client_of(self), address, deadline);
-}
-
-static bool enable_auth(void *self, const char *address, struct deadline deadline, struct usher_error *err)
-{
-    return etcd_auth_enable(client_of(self), address, deadline, err);
-}
-
-static void renew_token(void *self, const char *address, struct deadline deadline)
-{
-    etcd_auth_renew_token(client_of(self), address, deadline);
+    etcd_client_call(self, address, "/v3/maintenance/alarm", body, REPLY_BARE, deadline, out);
 }
 
 const struct maintenance_api maintenance_calls = {
     .snapshot = snapshot,
-    .hash_keys = hash_keys,
-    .compact = compact,
+    .hash_keys = etcd_client_hash_keys,
+    .compact = etcd_client_compact,
     .refresh_free_pages = refresh_free_pages,
-    .defragment = defragment,
+    .defragment = etcd_client_defragment,
     .disarm_alarm = disarm_alarm,
-    .has_v2_keys = has_v2_keys,
-    .raw_request = raw_request,
-    .auth_is_enabled = auth_is_enabled,
-    .enable_auth = enable_auth,
-    .renew_token = renew_token,
+    .has_v2_keys = etcd_has_v2_keys,
+    .raw_request = etcd_client_plain_call,
+    .auth_is_enabled = etcd_auth_is_enabled,
+    .enable_auth = etcd_auth_enable,
+    .renew_token = etcd_auth_renew_token,
 };

@@ -74,9 +74,8 @@ static void flatten_message(const struct message *message, char out_text[RESTORE
     struct message_parts parts = message_parts(message);
 
     snprintf(out_text, RESTORE_STATUS_BYTES, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
-             parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.bytes > 0 ? parts.seen.at : "",
-             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes,
-             parts.next.bytes > 0 ? parts.next.at : "");
+             parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.at,
+             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes, parts.next.at);
 }
 
 enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct settings *settings, const char *path,

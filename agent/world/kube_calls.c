@@ -59,17 +59,16 @@ const struct kube_api kube_calls = {
     .set_interruptible = set_interruptible,
 };
 
+/* In these two, `self` is struct kube_record. */
 static bool config_map_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
-    struct real_world *real = self;
-    return kube_record_read(&real->config_map, deadline, out, err);
+    return kube_record_read(self, deadline, out, err);
 }
 
 static bool config_map_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
                             struct usher_error *err)
 {
-    struct real_world *real = self;
-    return kube_record_swap(&real->config_map, record, deadline, out_conflict, err);
+    return kube_record_swap(self, record, deadline, out_conflict, err);
 }
 
 /* A pod without a token (the chart's `usher.api: false`) is treated as having no API. Otherwise its failing calls would
@@ -82,7 +81,6 @@ static bool has_token(const struct settings *settings)
     return access(token, F_OK) == 0 || errno != ENOENT;
 }
 
-/* The API is optional, unless the set record is a ConfigMap. */
 bool world_init_kube(struct real_world *real, const struct settings *settings, struct usher_error *err)
 {
     bool needs_it = strncmp(settings->set_record, "configmap:", 10) == 0;
@@ -110,7 +108,7 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
     if (needs_it) {
         kube_record_init(&real->config_map, &real->kube, settings->set_record + 10);
         real->store = (struct record_store){
-            .self = real, .keep_ms = RECORD_KEPT_MS, .read = config_map_read, .swap = config_map_swap};
+            .self = &real->config_map, .keep_ms = RECORD_KEPT_MS, .read = config_map_read, .swap = config_map_swap};
     }
     return true;
 }

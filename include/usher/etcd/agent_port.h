@@ -10,19 +10,18 @@
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
 /* These functions implement struct world. An agent counts only if its /status reports that member's ID. */
-void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                 bool out_has[MEMBERS_MAX]);
-void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents(void *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]);
+void etcd_agents_snapshots(void *client, const struct member_list *list, struct deadline deadline,
                            struct reported_snapshot out[MEMBERS_MAX]);
-void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents_free_space(void *client, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX]);
-void etcd_agents_terminations(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+void etcd_agents_terminations(void *client, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX]);
-void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
-                         struct deadline deadline, struct volume_report *out);
-void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
+void etcd_agents_volumes(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
+                         struct volume_report *out);
+void etcd_neighbours(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct peer_agent *out_neighbours);
 
 /* Implements identify_agent() of struct world. */
-void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
-                         struct deadline deadline, struct agent_identity *out);
+void etcd_identify_agent(void *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                         struct agent_identity *out);

@@ -1,5 +1,6 @@
 /* The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
- * makes no decisions, and is not thread-safe. */
+ * makes no decisions, and is not thread-safe. Functions in etcd/ that go directly into the tables of struct world take
+ * their struct etcd_client as `void *client`. */
 #pragma once
 
 #include "usher/http/http_client.h"
@@ -85,11 +86,11 @@ USHER_MUST_CHECK bool etcd_client_poll(struct etcd_client *client, const struct 
 void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
                           struct deadline deadline, struct etcd_status *out_statuses, bool *out_known);
 /* These functions implement struct world. */
-USHER_MUST_CHECK bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
+USHER_MUST_CHECK bool etcd_client_own_list(void *client, const char *address, struct deadline deadline,
                                            struct cluster_id *out_cluster, struct member_id *out_from,
                                            struct member_list *out_list);
-void etcd_client_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
-                              struct member_id target, struct deadline deadline, struct peer_metrics *out_readings);
+void etcd_client_peer_metrics(void *client, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings);
 void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
                                             struct member_id target, struct deadline deadline,
                                             struct etcd_status *out_statuses, bool *out_known,
@@ -120,5 +121,5 @@ struct http_request etcd_client_request(struct etcd_client *client, const char *
                                         const char *body, char *url);
 
 /* Sends a request whose path and body the caller supplies. */
-void etcd_client_plain_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+void etcd_client_plain_call(void *client, const char *address, const char *path, const char *body,
                             struct deadline deadline, struct plain_response *out);

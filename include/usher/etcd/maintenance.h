@@ -15,26 +15,25 @@ struct snapshot_limits {
 USHER_MUST_CHECK bool etcd_client_snapshot(struct etcd_client *client, const char *address,
                                            const struct snapshot_sink *sink, const struct snapshot_limits *limits,
                                            struct usher_error *err);
-void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
+void etcd_client_hash_keys(void *client, const char *address, uint64_t revision, struct deadline deadline,
                            struct key_hash *out);
 
 enum { SNAPSHOT_SILENCE_MS = 30 * 1000 };
 
-void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
+void etcd_client_compact(void *client, const char *address, uint64_t revision, struct deadline deadline,
                          struct etcd_answer *out);
-void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
-                            struct etcd_answer *out);
+void etcd_client_defragment(void *client, const char *address, struct deadline deadline, struct etcd_answer *out);
 
 /* Finds out whether authentication is enabled: 3.4 has no AuthStatus call, and later versions require the role root for
  * it. Sends no password or token, and appends no Raft entry. TRI_UNKNOWN if no response decides it. */
-enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, struct deadline deadline);
+enum tri etcd_auth_is_enabled(void *client, const char *address, struct deadline deadline);
 
 /* `address` is our own etcd. Gives our user our password and the role root, and enables authentication. etcd also
  * requires a user `root`: if ours is another and that one is missing, it gets the same password. Safe to repeat. Sends
  * no token, so it fails once authentication is enabled. */
-USHER_MUST_CHECK bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline,
+USHER_MUST_CHECK bool etcd_auth_enable(void *client, const char *address, struct deadline deadline,
                                        struct usher_error *err);
 
 /* Recovers from requests that hang because their token is from another cluster. If etcd rejects an anonymous request in
  * time, the next login goes to that address. */
-void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline);
+void etcd_auth_renew_token(void *client, const char *address, struct deadline deadline);

@@ -8,12 +8,12 @@
 #define PREFLIGHT_GREETING_KEY "etcd-usher-preflight" /* key in the JSON that a listening preflight returns */
 
 /* These functions implement struct world. */
-void etcd_probe_ports(struct etcd_client *client, const char *const *urls, size_t count,
-                      const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers);
-void etcd_read_flags(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
+void etcd_probe_ports(void *client, const char *const *urls, size_t count, const struct tls_files *files_or_null,
+                      struct deadline deadline, struct port_answer *out_answers);
+void etcd_read_flags(void *client, const char *const *addresses, size_t count, struct deadline deadline,
                      struct member_settings *out);
 
-void etcd_read_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
+void etcd_read_certificates(void *client, const char *const *urls, size_t count, struct deadline deadline,
                             struct certificate_times *out);
 
 /* Parses the command line in a member's /debug/vars. Returns false, with *out untouched, if there is none. */
@@ -23,14 +23,12 @@ bool etcd_read_command(const char *text, size_t bytes, struct member_settings *o
 int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms);
 
 /* Reads the cluster version. No member runs an older version, including members that are unreachable. */
-void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
-                          struct deadline deadline, char out[VERSION_BYTES]);
+void etcd_cluster_version(void *client, const char *const *addresses, size_t count, struct deadline deadline,
+                          char out[VERSION_BYTES]);
 
 /* Detects keys in the v2 store, on members up to 3.5 that still serve the v2 API (--enable-v2). */
-enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
-                          struct deadline deadline);
+enum tri etcd_has_v2_keys(void *client, const char *const *addresses, size_t count, struct deadline deadline);
 
 /* Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another
  * cluster, a load balancer without backends, or a rejected certificate. */
-bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
-                        struct deadline deadline);
+bool etcd_knows_members(void *client, const char *peer_url, const struct member_list *list, struct deadline deadline);

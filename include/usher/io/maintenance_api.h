@@ -28,7 +28,7 @@ struct maintenance_api {
     /* Streams a snapshot, byte for byte what `etcdctl snapshot save` writes. For admin commands only. Aborts after 30 s
      * without data, or on a stop request. Returns true only if the checksum is correct; otherwise sets err, and the
      * received data is not a snapshot. */
-    USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *taker,
+    USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *sink,
                                       struct deadline deadline, struct usher_error *err);
     /* Hashes the keys at `revision`. The member reads all keys and applies no writes meanwhile, so never ask a quorum
      * at once. */

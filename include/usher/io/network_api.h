@@ -17,7 +17,7 @@ struct network_api {
     void (*probe)(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach);
     /* Resolves each URL, in parallel. A name that does not resolve in time has no address. */
     void (*resolve_urls)(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                         struct resolved_url *out_places);
+                         struct resolved_url *out_addresses);
     /* Does a TCP connect succeed? TRI_NO only for a refusal; a time-out is TRI_UNKNOWN. */
     enum tri (*port_accepts)(void *self, const char *address, struct deadline deadline);
     /* True if an etcd responds at this peer URL and knows one of these members. Has no side effects. */
