@@ -16,7 +16,7 @@ enum { STATUS_LIMIT_MS = 5000 };
 
 static bool has_text(const json_t *object, const char *key, const char *expected)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_get_text(object, key);
     return text != NULL && strcmp(text, expected) == 0;
 }
 
@@ -24,7 +24,7 @@ static bool has_text(const json_t *object, const char *key, const char *expected
  * restore has replaced. */
 static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
 {
-    const char *sentence = json_string_value(json_object_get(status, "ready_sentence"));
+    const char *sentence = json_get_text(status, "ready_sentence");
     char member[ID_TEXT_BYTES];
     struct wal_facts wal;
 
@@ -40,10 +40,9 @@ static bool check_status(const struct settings *settings, const json_t *status, 
 static bool is_serving_voter(const struct settings *settings, struct usher_error *err)
 {
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES};
     bool is_serving;
 
-    bounded_text_init(&text, CONTROL_ANSWER_BYTES);
     is_serving = control_ask(settings->plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, &verdict,
                              &text, err);
     if (is_serving) {

@@ -20,7 +20,7 @@ static bool install(const char *directory, struct usher_error *err)
 {
     char own[PATH_BYTES], from[PATH_BYTES + 32], to[PATH_BYTES + 32];
     ssize_t length = readlink("/proc/self/exe", own, sizeof own - 1);
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = LAUNCHER_BYTES};
     struct stat entry;
     char *slash;
     bool is_done = false;
@@ -35,7 +35,6 @@ static bool install(const char *directory, struct usher_error *err)
         *slash = '\0';
     snprintf(from, sizeof from, "%s/etcd-usher-exec", own);
     snprintf(to, sizeof to, "%s/etcd-usher-exec", directory);
-    bounded_text_init(&text, LAUNCHER_BYTES);
     switch (text_file_read(from, LAUNCHER_BYTES, &text, err)) {
     case TEXT_FILE_READ:
         is_done = text_file_write(to, bounded_text_c(&text), text.length_bytes, INSTALLED_MODE, false, err);

@@ -85,9 +85,8 @@ static enum usher_exit explain_file(const char *path)
     struct join_facts *facts = calloc(1, sizeof *facts);
     enum usher_exit exit_code = USHER_EXIT_USAGE;
     struct usher_error err = {0};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = FACTS_FILE_BYTES};
 
-    bounded_text_init(&text, FACTS_FILE_BYTES);
     if (storage == NULL || facts == NULL) {
         usher_error_set(&err, "out of memory");
     } else {

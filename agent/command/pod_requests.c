@@ -28,9 +28,8 @@ static enum usher_exit request_leave(const struct settings *settings, const char
     struct deadline deadline = deadline_in_ms(settings->leave_timeout_ms + LEAVE_SLACK_MS);
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
     struct usher_error err = {0};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES};
 
-    bounded_text_init(&text, CONTROL_ANSWER_BYTES);
     if (!control_ask(settings->plan_dir, CONTROL_LEAVE_ADMIN, deadline, print_progress, NULL, &verdict, &text, &err)) {
         bounded_text_done(&text);
         return command_end(name, err.exit, &err);
@@ -50,10 +49,9 @@ enum usher_exit command_leave(int argc, char *argv[])
 static enum usher_exit print_question(const struct settings *settings, const char *name)
 {
     struct usher_error err = {0};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = QUESTION_FILE_BYTES};
     enum text_file_state state;
 
-    bounded_text_init(&text, QUESTION_FILE_BYTES);
     state = question_read(settings, &text, &err);
     if (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT)
         puts(state == TEXT_FILE_READ ? bounded_text_c(&text) : "{\"permit\":null}");

@@ -22,10 +22,9 @@ static void print_progress(void *self, const char *line)
 
 static bool print(const struct parts *parts, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = REPORT_BYTES};
     bool is_done = true;
 
-    bounded_text_init(&text, REPORT_BYTES);
     if (parts->settings->output == STATUS_OUTPUT_JSON)
         is_done = preflight_report_json(&parts->preflight, &text);
     else

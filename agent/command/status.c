@@ -92,11 +92,10 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
                            struct usher_error *err)
 {
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES};
     enum usher_exit result;
 
     err->exit = USHER_EXIT_FAILED;
-    bounded_text_init(&text, CONTROL_ANSWER_BYTES);
     if (!ask_sidecar(settings->plan_dir, &verdict, &text, err)) {
         result = err->exit;
     } else if (wants_json(settings) || verdict.exit != USHER_EXIT_DONE) {
@@ -114,10 +113,9 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
  * pod terminates meanwhile. */
 static void paint(const char *text, const struct screen *screen, bool is_first)
 {
-    struct bounded_text frame;
+    struct bounded_text frame = {.max_bytes = 2 * TABLE_BYTES};
     size_t row = 1;
 
-    bounded_text_init(&frame, 2 * TABLE_BYTES);
     (void)bounded_text_add_c(&frame, is_first ? "\033[H\033[2J" : "\033[H");
     for (const char *end; (end = strchr(text, '\n')) != NULL && (screen->rows == 0 || row < screen->rows);
          text = end + 1, row++) {
@@ -182,12 +180,11 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
 
 static enum usher_exit show_once(const struct settings *settings, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES + 1};
     struct screen screen;
     enum usher_exit result;
 
     read_screen(&screen);
-    bounded_text_init(&text, CONTROL_ANSWER_BYTES + 1);
     result = ask(settings, &screen, &text, err);
     fputs(bounded_text_c(&text), stdout);
     bounded_text_done(&text);

@@ -6,6 +6,7 @@
 
 #include "client_parts.h"
 #include "usher/record/record_json.h"
+#include "usher/util/json_fields.h"
 
 enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
 
@@ -23,7 +24,7 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
 /* Returns 0 if the ID is missing or invalid. */
 static uint64_t status_id(const json_t *status, const char *key)
 {
-    const char *text = json_string_value(json_object_get(status, key));
+    const char *text = json_get_text(status, key);
     uint64_t id = 0;
 
     return text != NULL && id_from_hex(text, &id) ? id : 0;
@@ -158,7 +159,7 @@ void etcd_agents_free_space(void *client, const struct member_list *list, struct
 
 static void copy_text(const json_t *status, const char *key, char *out, size_t out_bytes)
 {
-    const char *text = json_string_value(json_object_get(status, key));
+    const char *text = json_get_text(status, key);
 
     if (text != NULL && strlen(text) < out_bytes)
         memcpy(out, text, strlen(text) + 1);
@@ -188,7 +189,7 @@ void etcd_agents_terminations(void *client, const struct member_list *list, stru
 /* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
 static enum peer_agent_state neighbour_state_of(const json_t *status)
 {
-    const char *volume = json_string_value(json_object_get(status, "volume"));
+    const char *volume = json_get_text(status, "volume");
 
     if (status_id(status, "cluster_id") != 0)
         return PEER_AGENT_HAS_CLUSTER;
@@ -251,7 +252,7 @@ static void on_identity_reply(void *self, const struct agent_reply *reply)
     struct agent_identity *out = query->out;
     const json_t *status = reply->status;
     const json_t *former = json_object_get(status, "former_cluster_ids");
-    const char *ready_reason = json_string_value(json_object_get(status, "ready_reason"));
+    const char *ready_reason = json_get_text(status, "ready_reason");
     struct cluster_id cluster = {status_id(status, "cluster_id")};
 
     if (cluster_id_differs(cluster, query->ours)) {
@@ -286,7 +287,7 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
         return;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
-        const char *role = json_string_value(json_object_get(member, "role"));
+        const char *role = json_get_text(member, "role");
         out->members[i].id.value = status_id(member, "id");
         if (out->members[i].id.value == 0 || role == NULL) /* discard a partial list */
             return;
@@ -321,7 +322,7 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
 {
     struct volume_report *out = (struct volume_report *)reports + reply->index, reported = {0};
     const json_t *status = reply->status;
-    const char *volume = json_string_value(json_object_get(status, "volume"));
+    const char *volume = json_get_text(status, "volume");
     const json_t *quorum_age = json_object_get(json_object_get(status, "age_seconds"), "quorum_read");
 
     reported.cluster.value = status_id(status, "cluster_id");

@@ -5,6 +5,7 @@
 
 #include "client_parts.h"
 #include "usher/etcd/etcd_wire.h"
+#include "usher/util/json_fields.h"
 
 /* etcd's error messages. A longer text must precede any text that it contains. */
 static const struct {
@@ -55,10 +56,10 @@ static const struct {
 static const char *message_of(const json_t *root)
 {
     const json_t *error = json_object_get(root, "error");
-    const char *message = json_string_value(json_object_get(root, "message"));
+    const char *message = json_get_text(root, "message");
 
     if (message == NULL)
-        message = json_string_value(json_object_get(error, "message"));
+        message = json_get_text(error, "message");
     return message != NULL ? message : json_string_value(error);
 }
 

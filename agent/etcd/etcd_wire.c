@@ -281,7 +281,7 @@ bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *ou
 bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_t token_bytes, struct usher_error *err)
 {
     json_t *root = load(text, bytes, err);
-    const char *token = json_string_value(json_object_get(root, "token"));
+    const char *token = json_get_text(root, "token");
     bool is_read = token != NULL && token[0] != '\0' && strlen(token) < token_bytes;
 
     if (is_read)
@@ -296,7 +296,7 @@ bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *ou
 {
     json_t *root = load(text, bytes, NULL);
     const json_t *hash = json_object_get(root, "hash"); /* 32 bits, so a JSON number; omitted when 0 */
-    const char *history = json_string_value(json_object_get(root, "compact_revision"));
+    const char *history = json_get_text(root, "compact_revision");
     bool was_never_compacted = history != NULL && strcmp(history, "-1") == 0;
     struct etcd_header header = {{0}, {0}};
     uint64_t compacted = 0;

@@ -6,6 +6,7 @@
 
 #include "client_parts.h"
 #include "usher/core/cluster/version.h"
+#include "usher/util/json_fields.h"
 
 static int64_t clock_ms(void)
 {
@@ -45,7 +46,7 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
         return;
     }
     body = json_loadb(reply->body, reply->body_bytes, 0, NULL);
-    greeting = json_string_value(json_object_get(body, PREFLIGHT_GREETING_KEY));
+    greeting = json_get_text(body, PREFLIGHT_GREETING_KEY);
     answer->word = greeting != NULL                                      ? PORT_PREFLIGHT
                    : json_is_string(json_object_get(body, "etcdserver")) ? PORT_ETCD
                                                                          : PORT_OTHER;
@@ -163,7 +164,7 @@ static void on_cluster_version_reply(void *self, size_t index, const struct http
 {
     struct version_range *versions = self;
     json_t *root = etcd_reply_json(reply, 0);
-    const char *text = json_string_value(json_object_get(root, "etcdcluster"));
+    const char *text = json_get_text(root, "etcdcluster");
 
     (void)index;
     if (text != NULL)

@@ -233,11 +233,10 @@ static json_t *begin_object(struct response_part **parts, const ProtobufCMessage
 static json_t *blob_to_json(const void *at)
 {
     ProtobufCBinaryData blob;
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = 2 * (size_t)PROTOBUF_MEMORY_BYTES};
     json_t *value;
 
     memcpy(&blob, at, sizeof blob);
-    bounded_text_init(&text, 2 * (size_t)PROTOBUF_MEMORY_BYTES);
     value = base64_add(&text, (const char *)blob.data, blob.len) ? json_stringn(text.data, text.length_bytes) : NULL;
     bounded_text_done(&text);
     return value;

@@ -6,6 +6,7 @@
 
 #include "usher/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
+#include "usher/util/json_fields.h"
 
 bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_sink *sink, struct usher_error *err)
 {
@@ -25,7 +26,7 @@ void snapshot_stream_done(struct snapshot_stream *stream)
 
 static uint64_t remaining_bytes_of(const json_t *result)
 {
-    const char *text = json_string_value(json_object_get(result, "remaining_bytes"));
+    const char *text = json_get_text(result, "remaining_bytes");
     return text != NULL ? strtoull(text, NULL, 10) : 0; /* the checksum is what proves completeness */
 }
 

@@ -135,10 +135,9 @@ static bool set_blob(CURL *easy, CURLoption option, const struct bounded_text *t
  * only the old CA. */
 static bool use_previous(CURL *easy, const struct tls_set *set)
 {
-    struct bounded_text both;
+    struct bounded_text both = {.max_bytes = 2 * PEM_BYTES + 1};
     bool is_done;
 
-    bounded_text_init(&both, 2 * PEM_BYTES + 1);
     is_done = bounded_text_add(&both, bounded_text_c(&set->now.ca), set->now.ca.length_bytes) &&
               bounded_text_add_c(&both, "\n") &&
               bounded_text_add(&both, bounded_text_c(&set->previous.ca), set->previous.ca.length_bytes) &&

@@ -79,10 +79,9 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
 /* Writes "Bearer <token>". Returns false if the token cannot be read. */
 static bool read_token(const struct kube_client *client, char *out, size_t out_bytes, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = TOKEN_FILE_BYTES};
     bool is_read;
 
-    bounded_text_init(&text, TOKEN_FILE_BYTES);
     is_read =
         text_file_read(client->token_file, TOKEN_FILE_BYTES, &text, err) == TEXT_FILE_READ && text.length_bytes > 0;
     if (is_read) {
@@ -130,10 +129,8 @@ static bool call_once(struct kube_client *client, const char *method, const char
 bool kube_status_is_not_found(const json_t *body, const char *path)
 {
     const json_t *details = json_object_get(body, "details");
-    const char *kind = json_string_value(json_object_get(body, "kind")),
-               *reason = json_string_value(json_object_get(body, "reason"));
-    const char *resource = json_string_value(json_object_get(details, "kind")),
-               *name = json_string_value(json_object_get(details, "name"));
+    const char *kind = json_get_text(body, "kind"), *reason = json_get_text(body, "reason");
+    const char *resource = json_get_text(details, "kind"), *name = json_get_text(details, "name");
     char end[HTTP_URL_BYTES];
     int length;
 
@@ -152,7 +149,7 @@ static bool has_cause(const json_t *status, const char *wanted)
 
     json_array_foreach(json_object_get(json_object_get(status, "details"), "causes"), i, cause)
     {
-        const char *reason = json_string_value(json_object_get(cause, "reason"));
+        const char *reason = json_get_text(cause, "reason");
         if (reason != NULL && strcmp(reason, wanted) == 0)
             return true;
     }
@@ -162,7 +159,7 @@ static bool has_cause(const json_t *status, const char *wanted)
 /* Sets err from the message of the server's Status object. */
 static bool set_api_error(const char *method, const char *path, const struct kube_reply *reply, struct usher_error *err)
 {
-    const char *message = json_string_value(json_object_get(reply->body, "message"));
+    const char *message = json_get_text(reply->body, "message");
 
     if (reply->status == 403)
         return usher_error_set(

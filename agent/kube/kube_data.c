@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "usher/util/base64.h"
+#include "usher/util/json_fields.h"
 
 enum { VALUE_BYTES = 1024 * 1024 };
 
@@ -45,7 +46,7 @@ void kube_data_done(struct kube_data *data)
 
 static const char *value_of(const struct kube_data *data, const char *key)
 {
-    return json_string_value(json_object_get(json_object_get(data->object, "data"), key));
+    return json_get_text(json_object_get(data->object, "data"), key);
 }
 
 bool kube_data_has(const struct kube_data *data, const char *key) { return value_of(data, key) != NULL; }
@@ -65,11 +66,10 @@ void kube_data_get(const struct kube_data *data, const char *key, char *out, siz
 
 bool kube_data_put(struct kube_data *data, const char *key, const char *text, struct usher_error *err)
 {
-    struct bounded_text value;
+    struct bounded_text value = {.max_bytes = VALUE_BYTES};
     bool is_put = json_is_object(json_object_get(data->object, "data")) ||
                   json_object_set_new(data->object, "data", json_object()) == 0;
 
-    bounded_text_init(&value, VALUE_BYTES);
     is_put =
         is_put &&
         (data->kind == KUBE_CONFIG_MAP ? bounded_text_add_c(&value, text) : base64_add(&value, text, strlen(text))) &&

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "usher/record/record_json.h"
+#include "usher/util/json_fields.h"
 
 #define ANNOTATION "etcd-usher.io/cluster-id"
 
@@ -13,12 +14,8 @@ enum { RECORD_BYTES = 512 * 1024 };
 /* Returns true for keys whose value is parsed as JSON here. The others are passed on as text. */
 static bool is_json_key(const char *key)
 {
-    static const char *const keys[] = {"claim", "slots", "endpoints", "forgotten"};
-
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-        if (strcmp(keys[i], key) == 0)
-            return true;
-    return false;
+    return strcmp(key, "claim") == 0 || strcmp(key, "slots") == 0 || strcmp(key, "endpoints") == 0 ||
+           strcmp(key, "forgotten") == 0;
 }
 
 void kube_record_init(struct kube_record *store, struct kube_client *client, const char *name)
@@ -36,7 +33,7 @@ void kube_record_done(struct kube_record *store)
 /* Rejects other kinds and malformed data. A ConfigMapList also has a resourceVersion, and would look empty. */
 static bool is_valid_config_map(const json_t *config_map, struct usher_error *err)
 {
-    const char *kind = json_string_value(json_object_get(config_map, "kind"));
+    const char *kind = json_get_text(config_map, "kind");
     json_t *data = json_object_get(config_map, "data"), *value;
     const char *key;
 
@@ -102,8 +99,7 @@ static bool apply_annotation(const json_t *config_map, struct set_record *record
 
 bool kube_record_from_json(const json_t *config_map, struct set_record *out, struct usher_error *err)
 {
-    const char *version =
-        json_string_value(json_object_get(json_object_get(config_map, "metadata"), "resourceVersion"));
+    const char *version = json_get_text(json_object_get(config_map, "metadata"), "resourceVersion");
     struct set_record *record = calloc(1, sizeof *record);
     json_t *document = document_of(config_map, err);
     char *text = document == NULL ? NULL : json_dumps(document, JSON_COMPACT);
@@ -128,6 +124,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
 /* Stores each key of the document as text, and deletes keys that are no longer set. */
 static bool put_data(json_t *config_map, json_t *document)
 {
+    static const char *const optional[] = {"cluster-id", "claim", "permit"};
     json_t *data = json_object_get(config_map, "data"), *value;
     const char *key;
     bool is_put = true;
@@ -137,12 +134,9 @@ static bool put_data(json_t *config_map, json_t *document)
         if (json_object_set_new(config_map, "data", data) != 0)
             return false;
     }
-    if (json_object_get(document, "cluster-id") == NULL)
-        json_object_del(data, "cluster-id");
-    if (json_object_get(document, "claim") == NULL)
-        json_object_del(data, "claim");
-    if (json_object_get(document, "permit") == NULL)
-        json_object_del(data, "permit");
+    for (size_t i = 0; i < sizeof optional / sizeof optional[0]; i++)
+        if (json_object_get(document, optional[i]) == NULL)
+            json_object_del(data, optional[i]);
     json_object_foreach(document, key, value)
     {
         if (json_is_string(value)) {
@@ -159,7 +153,6 @@ static bool put_data(json_t *config_map, json_t *document)
 static bool put_annotation(json_t *config_map, struct cluster_id cluster)
 {
     json_t *metadata = json_object_get(config_map, "metadata"), *annotations = json_object_get(metadata, "annotations");
-    char text[ID_TEXT_BYTES];
 
     if (!json_is_object(metadata))
         return false;
@@ -172,17 +165,15 @@ static bool put_annotation(json_t *config_map, struct cluster_id cluster)
         json_object_del(annotations, ANNOTATION);
         return true;
     }
-    id_to_hex(cluster.value, text);
-    return json_object_set_new(annotations, ANNOTATION, json_string(text)) == 0;
+    return json_object_set_new(annotations, ANNOTATION, json_hex_id(cluster.value)) == 0;
 }
 
 bool kube_record_onto_json(const struct set_record *record, json_t *config_map, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = RECORD_BYTES};
     json_t *document = NULL;
     bool is_put = false;
 
-    bounded_text_init(&text, RECORD_BYTES);
     if (record_json_write(record, NULL, 0, &text, err)) {
         document = json_loadb(bounded_text_c(&text), text.length_bytes, 0, NULL);
         is_put = document != NULL && put_data(config_map, document) && put_annotation(config_map, record->cluster);
@@ -195,11 +186,6 @@ bool kube_record_onto_json(const struct set_record *record, json_t *config_map, 
     return is_put;
 }
 
-static bool path_of(const struct kube_record *store, char path[HTTP_URL_BYTES], struct usher_error *err)
-{
-    return kube_path(path, "/api/v1", store->client->namespace, "configmaps", store->name, err);
-}
-
 bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out,
                       struct usher_error *err)
 {
@@ -209,7 +195,7 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
 
     json_decref(store->seen);
     store->seen = NULL;
-    if (!path_of(store, path, err))
+    if (!kube_path(path, "/api/v1", store->client->namespace, "configmaps", store->name, err))
         return false;
     if (!kube_call(store->client, "GET", path, NULL, deadline, &reply, err)) {
         if (reply.is_missing)
@@ -233,8 +219,7 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
 bool kube_record_swap(struct kube_record *store, const struct set_record *record, struct deadline deadline,
                       bool *out_conflict, struct usher_error *err)
 {
-    const char *version =
-        json_string_value(json_object_get(json_object_get(store->seen, "metadata"), "resourceVersion"));
+    const char *version = json_get_text(json_object_get(store->seen, "metadata"), "resourceVersion");
     char path[HTTP_URL_BYTES], *body = NULL;
     struct kube_reply reply = {0};
     bool is_written;
@@ -242,7 +227,7 @@ bool kube_record_swap(struct kube_record *store, const struct set_record *record
     *out_conflict = version == NULL || strcmp(version, record->version) != 0;
     if (*out_conflict)
         return usher_error_set(err, "the set record has changed since it was read");
-    if (!path_of(store, path, err))
+    if (!kube_path(path, "/api/v1", store->client->namespace, "configmaps", store->name, err))
         return false;
     json_object_del(json_object_get(store->seen, "metadata"), "managedFields");
     if (kube_record_onto_json(record, store->seen, err))

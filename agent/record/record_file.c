@@ -56,13 +56,12 @@ static bool read_bytes(const char *path, struct bounded_text *out_text, char out
 
 bool record_file_read(const char *path, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = RECORD_FILE_BYTES};
     char version[64] = "";
     bool is_read;
 
     if (deadline_is_over(deadline))
         return usher_error_set(err, "timed out before reading the set record");
-    bounded_text_init(&text, RECORD_FILE_BYTES);
     is_read = read_bytes(path, &text, version, err);
     if (is_read && text.length_bytes == 0)
         *out = (struct set_record){.state = RECORD_EMPTY};

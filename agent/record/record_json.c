@@ -15,6 +15,11 @@ static bool read_text(const json_t *object, const char *key, char *out, size_t o
     return json_is_null(json_object_get(object, key)) || json_read_text(object, key, out, out_bytes) || bad(err, key);
 }
 
+static bool read_id(const json_t *value, uint64_t *out)
+{
+    return json_is_string(value) && id_from_hex(json_string_value(value), out);
+}
+
 static bool read_slots(json_t *slots, struct set_record *out, struct usher_error *err)
 {
     const char *name;
@@ -25,8 +30,7 @@ static bool read_slots(json_t *slots, struct set_record *out, struct usher_error
     json_object_foreach(slots, name, value)
     {
         struct record_slot *slot = &out->slots[out->slot_count];
-        if (out->slot_count >= SLOTS_MAX || strlen(name) >= NAME_BYTES || !json_is_string(value) ||
-            !id_from_hex(json_string_value(value), &slot->id.value))
+        if (out->slot_count >= SLOTS_MAX || strlen(name) >= NAME_BYTES || !read_id(value, &slot->id.value))
             return bad(err, "slots");
         memcpy(slot->name, name, strlen(name) + 1);
         out->slot_count++;
@@ -52,10 +56,8 @@ static bool read_arrays(const json_t *root, struct set_record *out, struct usher
     }
     json_array_foreach(forgotten, i, value)
     {
-        if (!json_is_string(value) ||
-            !id_from_hex(json_string_value(value), &out->forgotten[out->forgotten_count].value))
+        if (!read_id(value, &out->forgotten[out->forgotten_count++].value))
             return bad(err, "forgotten");
-        out->forgotten_count++;
     }
     return true;
 }
@@ -92,18 +94,16 @@ static void add_empty_slot(struct set_record *record, const char *name)
 bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record)
 {
     bool is_read = true;
-    const json_t *name;
-    size_t i;
 
-    json_array_foreach(names, i, name)
-    {
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
         bool is_listed = false;
-        is_read &= json_is_string(name);
-        for (size_t k = 0; json_is_string(name) && k < record->slot_count; k++)
-            if (strcmp(record->slots[k].name, json_string_value(name)) == 0)
+        is_read &= name != NULL;
+        for (size_t k = 0; name != NULL && k < record->slot_count; k++)
+            if (strcmp(record->slots[k].name, name) == 0)
                 is_listed = *(is_left ? &record->slots[k].has_left : &record->slots[k].is_empty) = true;
-        if (json_is_string(name) && !is_listed && !is_left)
-            add_empty_slot(record, json_string_value(name));
+        if (name != NULL && !is_listed && !is_left)
+            add_empty_slot(record, name);
     }
     return is_read;
 }
@@ -122,7 +122,7 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
  * left the mark in place. */
 static void clear_stale_mark(struct record_slot *slot, const json_t *members)
 {
-    const char *text = json_string_value(json_object_get(members, slot->name));
+    const char *text = json_get_text(members, slot->name);
     struct member_id marked = {0};
 
     if (text == NULL || (text[0] != '\0' && !id_from_hex(text, &marked.value)) || marked.value != slot->id.value)
@@ -156,12 +156,9 @@ static bool read_replaced(const json_t *root, struct set_record *out, struct ush
 {
     json_t *list = part_of(root, "replaced");
     bool is_read = is_absent(root, "replaced") || (json_is_array(list) && json_array_size(list) <= FORGOTTEN_MAX);
-    const json_t *value;
-    size_t i;
 
-    json_array_foreach(list, i, value) is_read =
-        is_read && json_is_string(value) &&
-        id_from_hex(json_string_value(value), &out->replaced[out->replaced_count++].value);
+    for (size_t i = 0; is_read && i < json_array_size(list); i++)
+        is_read = read_id(json_array_get(list, i), &out->replaced[out->replaced_count++].value);
     json_decref(list);
     return is_read || bad(err, "replaced");
 }
@@ -201,11 +198,11 @@ static const char restore_claim[] = "restore-awaited";
 static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
 {
     json_t *claim = json_object_get(root, "claim");
-    const json_t *cluster = json_object_get(root, "cluster-id"), *permit = json_object_get(root, "permit");
+    const json_t *permit = json_object_get(root, "permit");
 
     if (claim != NULL && !json_is_object(claim))
         return bad(err, "claim");
-    if (cluster != NULL && (!json_is_string(cluster) || !id_from_hex(json_string_value(cluster), &out->cluster.value)))
+    if (!json_read_id(root, "cluster-id", &out->cluster.value))
         return bad(err, "cluster-id");
     if (permit != NULL && !json_is_string(permit))
         return bad(err, "permit");
@@ -250,27 +247,18 @@ bool record_json_read(const char *text, size_t length_bytes, struct set_record *
     return is_read;
 }
 
-static json_t *hex(uint64_t id)
+static json_t *permits_json(const struct permit_list *permits)
 {
-    char text[ID_TEXT_BYTES];
+    char text[PERMITS_MAX * (PERMIT_NAME_BYTES + 16) + 1] = "";
 
-    id_to_hex(id, text);
+    for (size_t i = 0; i < permits->count; i++)
+        text_append(text, sizeof text, ",", "%s=%s", permit_kind_name(permits->permits[i].kind),
+                    permits->permits[i].name);
     return json_string(text);
 }
 
-static json_t *permits_json(const struct permit_list *permits)
-{
-    struct bounded_text text;
-    json_t *value;
-
-    bounded_text_init(&text, PERMITS_MAX * (PERMIT_NAME_BYTES + 16));
-    for (size_t i = 0; i < permits->count; i++)
-        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_kind_name(permits->permits[i].kind),
-                            permits->permits[i].name);
-    value = json_string(bounded_text_c(&text));
-    bounded_text_done(&text);
-    return value;
-}
+/* Takes ownership of `value`. Returns false if that is NULL, or memory is short. */
+static bool put(json_t *object, const char *key, json_t *value) { return json_object_set_new(object, key, value) == 0; }
 
 static bool put_lists(json_t *root, const struct set_record *record)
 {
@@ -279,19 +267,19 @@ static bool put_lists(json_t *root, const struct set_record *record)
 
     for (size_t i = 0; i < record->slot_count; i++)
         is_put &= !member_id_is_known(record->slots[i].id) ||
-                  json_object_set_new(slots, record->slots[i].name, hex(record->slots[i].id.value)) == 0;
+                  put(slots, record->slots[i].name, json_hex_id(record->slots[i].id.value));
     for (size_t i = 0; i < record->endpoint_count; i++)
         is_put &= json_array_append_new(endpoints, json_string(record->endpoints[i])) == 0;
     for (size_t i = 0; i < record->forgotten_count; i++)
-        is_put &= json_array_append_new(forgotten, hex(record->forgotten[i].value)) == 0;
+        is_put &= json_array_append_new(forgotten, json_hex_id(record->forgotten[i].value)) == 0;
     for (size_t i = 0; i < record->replaced_count; i++)
-        is_put &= json_array_append_new(replaced, hex(record->replaced[i].value)) == 0;
+        is_put &= json_array_append_new(replaced, json_hex_id(record->replaced[i].value)) == 0;
     if (record->replaced_count > 0 || json_object_get(root, "replaced") != NULL)
         is_put &= json_object_set(root, "replaced", replaced) == 0;
     json_decref(replaced);
-    is_put &= json_object_set_new(root, "slots", slots) == 0;
-    is_put &= json_object_set_new(root, "endpoints", endpoints) == 0;
-    is_put &= json_object_set_new(root, "forgotten", forgotten) == 0;
+    is_put &= put(root, "slots", slots);
+    is_put &= put(root, "endpoints", endpoints);
+    is_put &= put(root, "forgotten", forgotten);
     return is_put;
 }
 
@@ -306,14 +294,13 @@ static bool put_marks(json_t *root, const struct set_record *record)
         is_put &= !slot->has_left || json_array_append_new(left, json_string(slot->name)) == 0;
         is_put &= !slot->is_empty || json_array_append_new(empty, json_string(slot->name)) == 0;
         is_put &= !(slot->has_left || slot->is_empty) ||
-                  json_object_set_new(marked, slot->name,
-                                      member_id_is_known(slot->id) ? hex(slot->id.value) : json_string("")) == 0;
+                  put(marked, slot->name, member_id_is_known(slot->id) ? json_hex_id(slot->id.value) : json_string(""));
     }
-    is_put &= json_object_set_new(root, "marked", marked) == 0;
-    is_put &= json_object_set_new(root, "left", left) == 0;
-    is_put &= json_object_set_new(root, "empty", empty) == 0;
-    is_put &= json_object_set_new(root, "moved-away", json_string(record->has_migrated_away ? "true" : "false")) == 0;
-    return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
+    is_put &= put(root, "marked", marked);
+    is_put &= put(root, "left", left);
+    is_put &= put(root, "empty", empty);
+    is_put &= put(root, "moved-away", json_string(record->has_migrated_away ? "true" : "false"));
+    return put(root, "others", json_string(record->has_others ? "true" : "false")) && is_put;
 }
 
 /* Overwrites the known keys, and preserves the others. Returns false if a value cannot be encoded (invalid UTF-8, out
@@ -326,20 +313,19 @@ static bool put_all(json_t *root, const struct set_record *record)
     json_object_del(root, "cluster-id");
     json_object_del(root, "permit");
     if (record->claim.slot[0] != '\0')
-        is_put &= json_object_set_new(root, "claim",
-                                      json_pack("{s:s, s:s, s:s}", "slot", record->claim.slot, "nonce",
-                                                record->claim.nonce, "time", record->claim.time)) == 0;
+        is_put &= put(root, "claim",
+                      json_pack("{s:s, s:s, s:s}", "slot", record->claim.slot, "nonce", record->claim.nonce, "time",
+                                record->claim.time));
     else if (set_record_awaits_restore(record))
-        is_put &= json_object_set_new(root, "claim",
-                                      json_pack("{s:s, s:s}", "slot", restore_claim, "nonce", restore_claim)) == 0;
+        is_put &= put(root, "claim", json_pack("{s:s, s:s}", "slot", restore_claim, "nonce", restore_claim));
     if (cluster_id_is_known(record->cluster))
-        is_put &= json_object_set_new(root, "cluster-id", hex(record->cluster.value)) == 0;
+        is_put &= put(root, "cluster-id", json_hex_id(record->cluster.value));
     if (record->snapshot.at_s != 0)
-        is_put &= json_object_set_new(root, "snapshot", taken_snapshot_new(&record->snapshot)) == 0;
+        is_put &= put(root, "snapshot", taken_snapshot_new(&record->snapshot));
     if (record->restore.state != REQUEST_NONE || record->restore.min_revision > 0)
-        is_put &= json_object_set_new(root, "restore", restore_request_new(&record->restore)) == 0;
+        is_put &= put(root, "restore", restore_request_new(&record->restore));
     if (record->permits.count > 0)
-        is_put &= json_object_set_new(root, "permit", permits_json(&record->permits)) == 0;
+        is_put &= put(root, "permit", permits_json(&record->permits));
     return is_put;
 }
 

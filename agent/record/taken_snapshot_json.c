@@ -9,26 +9,14 @@ enum { TIME_BYTES = 32 };
 /* Parses RFC 3339 in UTC, the format of the snapshot command's output. */
 static bool read_time(const json_t *object, int64_t *out_s)
 {
-    const char *text = json_string_value(json_object_get(object, "time")), *end;
+    const char *text = json_get_text(object, "time");
     struct tm parts = {0};
+    const char *end = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts) : NULL;
 
-    end = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts) : NULL;
     if (end == NULL || *end != '\0')
         return false;
     *out_s = timegm(&parts);
     return *out_s > 0;
-}
-
-static bool read_count(const json_t *object, const char *key, uint64_t *out)
-{
-    const json_t *value = json_object_get(object, key);
-
-    if (value == NULL)
-        return true;
-    if (!json_is_integer(value) || json_integer_value(value) < 0)
-        return false;
-    *out = (uint64_t)json_integer_value(value);
-    return true;
 }
 
 bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
@@ -37,7 +25,7 @@ bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
 
     if (!read_time(object, &read.at_s) || !json_read_text(object, "place", read.place, sizeof read.place) ||
         read.place[0] == '\0' || !json_read_text(object, "sha256", read.sha256, sizeof read.sha256) ||
-        !read_count(object, "revision", &read.revision) || !read_count(object, "bytes", &read.bytes) ||
+        !json_read_count(object, "revision", &read.revision) || !json_read_count(object, "bytes", &read.bytes) ||
         !json_read_id(object, "member", &read.member.value) || !json_read_id(object, "cluster-id", &read.cluster.value))
         return false;
     *out = read;
@@ -46,12 +34,7 @@ bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
 
 static bool put_id(json_t *object, const char *key, uint64_t id)
 {
-    char text[ID_TEXT_BYTES];
-
-    if (id == 0)
-        return true;
-    id_to_hex(id, text);
-    return json_object_set_new(object, key, json_string(text)) == 0;
+    return id == 0 || json_object_set_new(object, key, json_hex_id(id)) == 0;
 }
 
 json_t *taken_snapshot_new(const struct taken_snapshot *snapshot)

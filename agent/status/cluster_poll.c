@@ -12,6 +12,7 @@
 
 #include "usher/etcd/agent_port.h"
 #include "usher/etcd/etcd_wire.h"
+#include "usher/util/json_fields.h"
 
 enum { POLL_TIMEOUT_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
 enum request_kind { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
@@ -115,7 +116,7 @@ static void take_etcd(struct cluster_poll *poller, struct http_batch *batch, siz
 
 static bool is_id(const json_t *status, const char *key, uint64_t id)
 {
-    const char *text = json_string_value(json_object_get(status, key));
+    const char *text = json_get_text(status, key);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(id, hex);

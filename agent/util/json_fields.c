@@ -24,6 +24,31 @@ bool json_read_id(const json_t *object, const char *key, uint64_t *out)
     return value == NULL || (json_is_string(value) && id_from_hex(json_string_value(value), out));
 }
 
+bool json_read_count(const json_t *object, const char *key, uint64_t *out)
+{
+    const json_t *value = json_object_get(object, key);
+
+    if (value == NULL)
+        return true;
+    if (!json_is_integer(value) || json_integer_value(value) < 0)
+        return false;
+    *out = (uint64_t)json_integer_value(value);
+    return true;
+}
+
+const char *json_get_text(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+json_t *json_hex_id(uint64_t id)
+{
+    char text[ID_TEXT_BYTES];
+
+    id_to_hex(id, text);
+    return json_string(text);
+}
+
 json_t *foreign_text(const char *text)
 {
     json_t *value = json_string(text);

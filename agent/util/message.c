@@ -276,13 +276,12 @@ static bool read_terminal(FILE *to, struct terminal *out)
 void message_print(FILE *to, const char *before, const struct message *message, const char *after)
 {
     struct terminal terminal;
-    struct bounded_text screen;
+    struct bounded_text screen = {.max_bytes = SCREEN_BYTES};
 
     if (strchr(message->text, '\n') != NULL || !read_terminal(to, &terminal)) {
         fprintf(to, "%s%s%s\n", before, message->text, after);
         return;
     }
-    bounded_text_init(&screen, SCREEN_BYTES);
     message_wrap(&terminal, before, message, after, &screen);
     fputs(bounded_text_c(&screen), to); /* one call, because other threads also write */
     bounded_text_done(&screen);

@@ -51,9 +51,8 @@ static void report_statuses(const struct real_world *real, const char *const *ad
 static void add_member(struct real_world *real, const char *address, const struct url_list *peer_urls, const char *end,
                        struct deadline deadline, struct etcd_answer *out, struct member_list *out_list)
 {
-    struct bounded_text body;
+    struct bounded_text body = {.max_bytes = MEMBER_URLS_MAX * URL_BYTES + 128};
 
-    bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
     etcd_wire_write_urls(&body, "{\"peerURLs\":", peer_urls, end);
     etcd_client_add(&real->client, address, bounded_text_c(&body), deadline, out, out_list);
     bounded_text_done(&body);
@@ -122,12 +121,11 @@ static void remove_member(void *self, const char *address, struct member_id id, 
 static void update_peer_urls(void *self, const char *address, struct member_id id, const struct url_list *peer_urls,
                              struct deadline deadline, struct etcd_answer *out)
 {
-    struct bounded_text body;
+    struct bounded_text body = {.max_bytes = MEMBER_URLS_MAX * URL_BYTES + 128};
     char prefix[96];
 
     assert(peer_urls->count > 0); /* an empty list makes etcd panic, also on every restart */
     snprintf(prefix, sizeof prefix, "{\"ID\":\"%llu\",\"peerURLs\":", (unsigned long long)id.value);
-    bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
     etcd_wire_write_urls(&body, prefix, peer_urls, "}");
     etcd_client_call(self, address, "/v3/cluster/member/update", bounded_text_c(&body), REPLY_HEADER, deadline, out);
     bounded_text_done(&body);

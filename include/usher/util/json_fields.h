@@ -13,8 +13,11 @@
  * caller must then reject the whole object. */
 bool json_read_text(const json_t *object, const char *key, char *out, size_t out_bytes);
 
-/* Likewise for a member or cluster ID in hex. */
+/* Likewise for a member or cluster ID in hex, and for an integer that is not negative. */
 bool json_read_id(const json_t *object, const char *key, uint64_t *out);
+bool json_read_count(const json_t *object, const char *key, uint64_t *out);
+const char *json_get_text(const json_t *object, const char *key); /* borrowed; NULL unless the field is a string */
+json_t *json_hex_id(uint64_t id);                                 /* a new string; NULL without memory */
 
 /* Converts untrusted text (from etcd, a proxy, or a file path) to a new JSON string; NULL without memory. If `text` is
  * not valid UTF-8, each non-ASCII byte becomes '?', so that the enclosing document can still be written. */
