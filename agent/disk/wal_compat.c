@@ -96,7 +96,7 @@ static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadlin
             compat = worse(compat, classify_entry(record.data, after_index));
         at += (off_t)(FRAME_WORD_BYTES + frame.padded_bytes);
     }
-    return compat;
+    return count < 0 ? WAL_COMPAT_UNKNOWN : compat;
 }
 
 /* Returns the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. */

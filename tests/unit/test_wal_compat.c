@@ -1,4 +1,4 @@
-/* Requests in etcd's log that newer versions end on. */
+/* Detection of v2 requests in the WAL, on which newer versions of etcd exit. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -113,7 +113,7 @@ static void each_request_is_judged(void **state)
 {
     static const struct {
         const char *method, *path;
-        enum wal_compat language;
+        enum wal_compat compat;
     } rows[] = {
         {"PUT", "/0/members/8e9e05c52164694d/attributes", WAL_COMPAT_UP_TO_3_6},
         {"PUT", "/0/version", WAL_COMPAT_UP_TO_3_6},
@@ -132,7 +132,7 @@ static void each_request_is_judged(void **state)
         write_record(file, ENTRY, 2, &one);
         write_record(file, ENTRY, 3, &usual);
         fclose(file);
-        if (read_it() != rows[i / 2].language)
+        if (read_it() != rows[i / 2].compat)
             fail_msg("%s %s: %d", rows[i / 2].method, rows[i / 2].path, (int)read_it());
     }
 }
@@ -163,6 +163,16 @@ static void without_a_log_nothing_is_known(void **state)
     assert_int_equal(wal_compat_read(data, "/nonexistent", deadline_in_ms(1000)), WAL_COMPAT_UNKNOWN);
 }
 
+/* A directory can be opened like a segment, but reading it fails. */
+static void a_read_error_gives_unknown(void **state)
+{
+    (void)state;
+    fclose(open_in("wal", "0000000000000000-0000000000000000.wal"));
+    assert_int_equal(read_it(), WAL_COMPAT_ALL);
+    scratch_mkdir(scratch_path("%s/member/wal/0000000000000001-0000000000000009.wal", data));
+    assert_int_equal(read_it(), WAL_COMPAT_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -170,6 +180,7 @@ int main(void)
         TEST(each_request_is_judged),
         TEST(what_a_snapshot_holds_is_not_read_again),
         TEST(without_a_log_nothing_is_known),
+        TEST(a_read_error_gives_unknown),
     };
-    return cmocka_run_group_tests_name("log_language", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("wal_compat", tests, NULL, NULL);
 }
