@@ -16,8 +16,6 @@
 
 enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 
-bool is_etcd(const char *program) { return strcmp(base_name(program), "etcd") == 0; }
-
 static _Noreturn void exec_version_query(const char *program, int out)
 {
     char *const argv[] = {(char *)(unsigned long)program, (char *)(unsigned long)"--version", NULL};

@@ -64,9 +64,6 @@ char *join3(const char *a, const char *b, const char *c);
 /* Returns the program that argv runs, also through `sh -c '...'`; NULL if that cannot be determined. */
 const char *program_of(char **argv);
 
-/* True if the program's base name is `etcd`. */
-bool is_etcd(const char *program);
-
 /* Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
  * if it was not saved. */
 bool report_etcd_version(const char *program);
@@ -139,6 +136,7 @@ void print_message(const char *first, ...) __attribute__((sentinel));
 /* Concatenates the strings up to END. Returns false if they do not all fit. */
 bool concatenate(char *out, size_t out_bytes, ...) __attribute__((sentinel));
 const char *base_name(const char *path);
+bool is_etcd(const char *program); /* its base name is `etcd` */
 /* Formats a value that is not negative. The result points into `buffer`. */
 const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES]);
 /* Removes a directory recursively, without following symbolic links. */

@@ -71,6 +71,8 @@ const char *base_name(const char *path)
     return slash == NULL ? path : slash + 1;
 }
 
+bool is_etcd(const char *program) { return strcmp(base_name(program), "etcd") == 0; }
+
 const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES])
 {
     char *at = buffer + NUMBER_TEXT_BYTES - 1;

@@ -56,7 +56,7 @@ enum column {
     COLUMNS,
 };
 
-enum { CELL_BYTES = 256 };
+enum { CELL_BYTES = 256, SUMMARY_BYTES = 4096 };
 
 struct cell {
     char text[CELL_BYTES]; /* "-" = unknown */

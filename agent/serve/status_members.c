@@ -1,4 +1,5 @@
-/* Builds the member rows of the status display: their text, colours and order. */
+/* Builds the member rows of the status display (text, colours and order), and formats the lines of its summary. */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -138,4 +139,15 @@ void display_name(const struct display *display, size_t row, char out[CELL_BYTES
         snprintf(out, CELL_BYTES, "%.100s (%s)", name, display->sites.names[display->rows[row].site]);
     else
         snprintf(out, CELL_BYTES, "%.100s", name);
+}
+
+void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
+{
+    char text[SUMMARY_BYTES];
+    va_list values;
+
+    va_start(values, format);
+    (void)vsnprintf(text, sizeof text, format, values);
+    va_end(values);
+    sink->on_line(sink->self, label, tone, text);
 }

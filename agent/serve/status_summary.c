@@ -1,24 +1,12 @@
 /* The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
  * come from the reasons. */
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "status_display.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/message.h"
 
-enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
-
-void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
-{
-    char text[TEXT_BYTES];
-    va_list values;
-
-    va_start(values, format);
-    (void)vsnprintf(text, sizeof text, format, values);
-    va_end(values);
-    sink->on_line(sink->self, label, tone, text);
-}
+enum { CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
 static void print_part(const struct summary_sink *sink, const char *label, enum tone tone, struct message_part part)
 {
@@ -97,7 +85,7 @@ static void print_quorum(const struct display *display, const json_t *status, co
 static bool print_missing_voters(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
-    char names[TEXT_BYTES / 2] = "";
+    char names[SUMMARY_BYTES / 2] = "";
 
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member, *is_healthy = json_object_get(member, "is_healthy");
@@ -211,7 +199,7 @@ static void print_clients(const json_t *status, const struct summary_sink *sink)
 {
     const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
                  *client;
-    char text[TEXT_BYTES] = "";
+    char text[SUMMARY_BYTES] = "";
     size_t i;
 
     if (json_array_size(addresses) == 0) /* the table has the counts; addresses are not served over HTTP */

@@ -1,33 +1,14 @@
 #include "usher/store/store.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "s3.h"
 #include "usher/disk/snapshot_file.h"
-
-bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
-{
-    if (limits->is_over != NULL && limits->is_over(limits->self))
-        return !usher_error_set(err, "the operation was interrupted");
-    if (!deadline_is_over(limits->deadline))
-        return false;
-    usher_error_set(err, "the operation timed out");
-    if (err != NULL)
-        err->exit = USHER_EXIT_TIMEOUT;
-    return true;
-}
-
-bool store_refuse(struct usher_error *err, const char *what, const char *next)
-{
-    usher_error_set(err, "%s", what);
-    usher_error_next(err, "%s", next);
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
-}
 
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[],
                     struct usher_error *err)
@@ -126,6 +107,37 @@ bool store_write_may_restart(struct store *store)
 
     return store->s3 != NULL ? s3_write_may_restart(store->s3)
                              : !store->location.is_single && lstat(store->target.path, &entry) == 0;
+}
+
+static bool delete_snapshot(const struct store *store, const struct snapshot_name *snapshot, struct usher_error *err)
+{
+    char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
+
+    snapshot_name_write(snapshot, name);
+    snprintf(path, sizeof path, "%s/%s", store->location.path, name);
+    return unlink(path) == 0 || errno == ENOENT ||
+           usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
+}
+
+bool store_prune(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
+{
+    struct name_list list = {0};
+    bool is_done, *deletes;
+
+    if (store->location.kind != STORE_FILE || store->location.is_single || retention->keep == 0)
+        return true;
+    is_done = store_list_names(store, &list, err);
+    deletes = calloc(list.count + 1, sizeof *deletes);
+    if (deletes == NULL) {
+        free(list.names);
+        return usher_error_set(err, "out of memory");
+    }
+    snapshot_retention_decide(retention, list.names, list.count, deletes);
+    for (size_t i = 0; i < list.count && is_done; i++)
+        is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
+    free(deletes);
+    free(list.names);
+    return is_done;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */

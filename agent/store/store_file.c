@@ -145,34 +145,3 @@ bool store_file_read(const struct store *store, const char *path, struct snapsho
     close(from);
     return is_done;
 }
-
-static bool delete_snapshot(const struct store *store, const struct snapshot_name *snapshot, struct usher_error *err)
-{
-    char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
-
-    snapshot_name_write(snapshot, name);
-    snprintf(path, sizeof path, "%s/%s", store->location.path, name);
-    return unlink(path) == 0 || errno == ENOENT ||
-           usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
-}
-
-bool store_prune(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
-{
-    struct name_list list = {0};
-    bool is_done, *deletes;
-
-    if (store->location.kind != STORE_FILE || store->location.is_single || retention->keep == 0)
-        return true;
-    is_done = store_list_names(store, &list, err);
-    deletes = calloc(list.count + 1, sizeof *deletes);
-    if (deletes == NULL) {
-        free(list.names);
-        return usher_error_set(err, "out of memory");
-    }
-    snapshot_retention_decide(retention, list.names, list.count, deletes);
-    for (size_t i = 0; i < list.count && is_done; i++)
-        is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
-    free(deletes);
-    free(list.names);
-    return is_done;
-}

@@ -1,0 +1,22 @@
+#include "store_parts.h"
+
+bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
+{
+    if (limits->is_over != NULL && limits->is_over(limits->self))
+        return !usher_error_set(err, "the operation was interrupted");
+    if (!deadline_is_over(limits->deadline))
+        return false;
+    usher_error_set(err, "the operation timed out");
+    if (err != NULL)
+        err->exit = USHER_EXIT_TIMEOUT;
+    return true;
+}
+
+bool store_refuse(struct usher_error *err, const char *what, const char *next)
+{
+    usher_error_set(err, "%s", what);
+    usher_error_next(err, "%s", next);
+    if (err != NULL)
+        err->exit = USHER_EXIT_USAGE;
+    return false;
+}
