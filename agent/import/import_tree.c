@@ -137,8 +137,8 @@ static bool visit(void *self, const json_t *json, bool was_entered)
     const struct import_node *entered = was_entered ? &reader->directories[reader->depth--].node : NULL;
     const struct import_node node = describe(json, &reader->directories[reader->depth].node);
 
-    if (entered != NULL && (entered->ttl_s != node.ttl_s ||
-                            entered->expiry_digest != node.expiry_digest)) { /* its keys would not expire */
+    /* With a TTL that arrives late, the directory's keys would not expire. */
+    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->expiry_digest != node.expiry_digest)) {
         usher_error_set(reader->err, "the v2 API sent the TTL of %.200s after its keys", pair_of(json).name.text);
         return usher_error_next(reader->err, "connect to etcd without a proxy");
     }

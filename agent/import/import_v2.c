@@ -163,8 +163,7 @@ static enum usher_exit follow(struct import *import, const char *flags, struct u
     int64_t report_at_ms = 0;
 
     admin_print(admin, "following v2 changes. When no client writes through v2 any more, run the same command with "
-                       "--writers-moved: it "
-                       "compares every key, and this process then exits");
+                       "--writers-moved: it compares every key, and this process then exits");
     while (!is_stopped(admin)) {
         if (import->claim != 0 && !import_holds_claim(import))
             return report_taken_over(admin);

@@ -91,8 +91,7 @@ static bool was_queried, was_saved;
 
 static struct etcd_version our_version(const char *program)
 {
-    if (!was_queried && program != NULL &&
-        is_etcd(program)) { /* a script that does not know --version would start etcd */
+    if (!was_queried && program != NULL && is_etcd(program)) { /* a script might ignore --version, and start etcd */
         version = query_version(program);
         was_saved = save_version(version);
     }
@@ -115,8 +114,7 @@ static const char *advice_for(enum version_conflict conflict)
     switch (conflict) {
     case VERSION_TOO_NEW:
         return ". Next: start this member with the version that the others run, then upgrade all members one minor "
-               "version at a time; "
-               "older members would panic on this version's first log entry, and on every restart";
+               "version at a time; older members would panic on this version's first log entry, and on every restart";
     case VERSION_NEEDS_PATCH:
         return ". Next: first upgrade every 3.5 member to " ETCD_3_5
                " or later: with older members, etcd 3.6 and later mistake voters for learners";

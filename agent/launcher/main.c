@@ -47,10 +47,8 @@ static const char help[] =
 
 static int usage(void)
 {
-    print_message(
-        "usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | etcd-usher-exec ask-version "
-        "ETCD",
-        END);
+    print_message("usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | ",
+                  "etcd-usher-exec ask-version ETCD", END);
     return EXIT_USAGE;
 }
 
@@ -211,21 +209,16 @@ int main(int argc, char *argv[])
         announce_stop_hook();
         code = control_leave();
         if (code < 0)
-            print_message(
-                "the sidecar did not respond to the leave request; check the member list to see whether the member was "
-                "removed",
-                END);
+            print_message("the sidecar did not respond to the leave request; ",
+                          "check the member list to see whether the member was removed", END);
         return code < 0 ? EXIT_FAILED : code;
     }
     if (argc >= 3 && strcmp(argv[1], "ask-version") == 0) {
         run_trial_before_init(argv + 2);
         if (report_etcd_version(argv[2]))
             return EXIT_DONE;
-        print_message(
-            argv[2],
-            " did not report its version, or the plan directory is not writable; set --etcd-version for the agent "
-            "instead",
-            END);
+        print_message(argv[2], " did not report its version, or the plan directory is not writable; ",
+                      "set --etcd-version for the agent instead", END);
         return EXIT_FAILED;
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {

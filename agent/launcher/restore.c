@@ -44,9 +44,8 @@ static bool find_paths(const struct launch_plan *plan, struct paths *out)
 static void drop_revision_bump(char **flag)
 {
     *flag = NULL;
-    print_message(
-        "the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers",
-        END);
+    print_message("the restore does not raise the revision: ",
+                  "restart clients that watch keys, such as Kubernetes controllers", END);
 }
 
 static _Noreturn void exec_tool(const struct launch_plan *plan, const char *program, const struct paths *paths)
@@ -142,16 +141,12 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
         return false;
     if (exists(join3(paths.member, "/snap/db", "")))
         return true;
-    if (strcmp(plan->restore_bump, "0") != 0 &&
-        version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
-        print_message(
-            "`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be "
-            "restarted",
-            END);
+    if (strcmp(plan->restore_bump, "0") != 0 && version_query_timed_out(program)) { /* it cannot be raised later */
+        print_message("`etcd --version` timed out, and the restore needs the version to raise the revision: ",
+                      "exiting, to be restarted", END);
         return false;
     }
-    lock = open(plan->restore_from,
-                O_RDONLY | O_CLOEXEC); /* The lock tells the agent that the volume is no longer empty. */
+    lock = open(plan->restore_from, O_RDONLY | O_CLOEXEC); /* tells the agent that the volume is no longer empty */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
               (exists(paths.done) || run_restore_tool(plan, program, &paths, stop_signal, out_is_final)) &&
               move_into_place(plan, &paths);

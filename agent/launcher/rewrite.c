@@ -171,12 +171,10 @@ static bool fits_quota(const struct launch_plan *plan, const char *actual, bool 
     quota_bytes = etcd_flags_quota(&flags);
     if (database_bytes <= 0 || quota_bytes == 0 || quota_bytes > database_bytes)
         return true;
-    print_message(
-        "refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database "
-        "is ",
-        plan->database_bytes, " bytes, and --quota-backend-bytes is ",
-        actual != NULL && strcmp(actual, "0") != 0 ? actual : "not set (2 GiB)",
-        ". Next: start this etcd with the same quota as the other members", END);
+    print_message("refused: etcd's quota is below the database size, which would stop all writes (NOSPACE)",
+                  ". Seen: the database is ", plan->database_bytes, " bytes, and --quota-backend-bytes is ",
+                  actual != NULL && strcmp(actual, "0") != 0 ? actual : "not set (2 GiB)",
+                  ". Next: start this etcd with the same quota as the other members", END);
     return false;
 }
 
@@ -187,11 +185,9 @@ static bool refuse_override(const char *setting, const char *where)
 
     memcpy(name, setting, strnlen(setting, sizeof name - 1));
     name[strcspn(name, "=")] = '\0';
-    print_message(
-        "refused: ", name,
-        " would bootstrap or discover a cluster outside the start plan, or start no member. Next: remove it from "
-        "etcd's ",
-        where, END);
+    print_message("refused: ", name,
+                  " would bootstrap or discover a cluster outside the start plan, or start no member",
+                  ". Next: remove it from etcd's ", where, END);
     return false;
 }
 

@@ -34,8 +34,7 @@ static void await_stop_signal(void)
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
     sigaddset(&stop, SIGINT);
-    (void)sigtimedwait(&stop, NULL,
-                       &(struct timespec){.tv_sec = STOP_SIGNAL_WAIT_S}); /* a timeout: the hook was run by hand */
+    (void)sigtimedwait(&stop, NULL, &(struct timespec){.tv_sec = STOP_SIGNAL_WAIT_S}); /* times out if run by hand */
 }
 
 static pid_t start_child(char **argv, const sigset_t *old_mask)

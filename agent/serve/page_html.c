@@ -6,41 +6,37 @@
 #include "status_display.h"
 
 static const char style[] =
-    ":root{color-scheme:light "
-    "dark;--page:#fff;--text:#1b1f24;--soft:#59636e;--line:#d5dae0;--card:#f6f7f9;--good:#12692c;--bad:#b3261e;"
-    "--care:#855600;--strong:#1b1f24}\n"
-    "@media(prefers-color-scheme:dark){:root{--page:#13161a;--text:#e4e7eb;--soft:#98a2ad;--line:#333a42;--card:#"
-    "1b2026;--good:#62d083;"
-    "--bad:#ff9289;--care:#e8b95a;--strong:#fff}}\n"
-    "html{background:var(--page)}body{margin:0;color:var(--text);font:1rem/1.45 "
-    "system-ui,sans-serif;overflow-wrap:anywhere}\n"
+    ":root{color-scheme:light dark;--page:#fff;--text:#1b1f24;--soft:#59636e;--line:#d5dae0;--card:#f6f7f9;"
+    "--good:#12692c;--bad:#b3261e;--care:#855600;--strong:#1b1f24}\n"
+    "@media(prefers-color-scheme:dark){:root{--page:#13161a;--text:#e4e7eb;--soft:#98a2ad;--line:#333a42;"
+    "--card:#1b2026;--good:#62d083;--bad:#ff9289;--care:#e8b95a;--strong:#fff}}\n"
+    "html{background:var(--page)}body{margin:0;color:var(--text);font:1rem/1.45 system-ui,sans-serif;"
+    "overflow-wrap:anywhere}\n"
     "main{max-width:70rem;margin:auto;padding:1rem}\n"
     "h1{font-size:1.2rem;margin:0 0 .6rem}h2{font-size:1rem;margin:1.2rem 0 .4rem}\n"
-    "dl{display:grid;grid-template-columns:max-content 1fr;gap:.2rem "
-    ".8rem;margin:0}dt{color:var(--soft);font-weight:600}dd{margin:0}\n"
+    "dl{display:grid;grid-template-columns:max-content 1fr;gap:.2rem .8rem;margin:0}dt{color:var(--soft);"
+    "font-weight:600}dd{margin:0}\n"
     "ul{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,19rem),1fr));gap:.6rem;list-style:none;"
-    "margin:1rem "
-    "0;padding:0}\n"
-    "h2+ul{margin-top:0}li{background:var(--card);border:1px solid var(--line);border-radius:.4rem;padding:.5rem "
-    ".7rem}\n"
-    "li p{display:flex;flex-wrap:wrap;align-items:baseline;gap:0 .8rem;margin:0}li b{flex:1 1 "
-    "auto}b,dd,code{unicode-bidi:isolate}\n"
-    "progress{flex:1;align-self:center;accent-color:var(--care)}code,small,footer{color:var(--soft);font-size:.85rem}\n"
-    ".good{color:var(--good)}.bad{color:var(--bad)}.care{color:var(--care)}.strong{color:var(--strong);font-weight:600}"
-    ".faint{color:var(--"
-    "soft)}\n"
-    "a{color:inherit}footer{margin-top:1.2rem}body.lost:before{content:'This pod is not responding: the data below is "
-    "stale.';display:block;"
-    "padding:.5rem 1rem;background:var(--bad);color:var(--page)}";
+    "margin:1rem 0;padding:0}\n"
+    "h2+ul{margin-top:0}li{background:var(--card);border:1px solid var(--line);border-radius:.4rem;"
+    "padding:.5rem .7rem}\n"
+    "li p{display:flex;flex-wrap:wrap;align-items:baseline;gap:0 .8rem;margin:0}li b{flex:1 1 auto}b,dd,"
+    "code{unicode-bidi:isolate}\n"
+    "progress{flex:1;align-self:center;accent-color:var(--care)}code,small,footer{color:var(--soft);"
+    "font-size:.85rem}\n"
+    ".good{color:var(--good)}.bad{color:var(--bad)}.care{color:var(--care)}.strong{color:var(--strong);"
+    "font-weight:600}.faint{color:var(--soft)}\n"
+    "a{color:inherit}footer{margin-top:1.2rem}"
+    "body.lost:before{content:'This pod is not responding: the data below is stale.';display:block;padding:.5rem 1rem;"
+    "background:var(--bad);color:var(--page)}";
 
 /* The page is not replaced while text is selected, or if nothing has changed. */
 static const char script[] =
-    "setInterval(async()=>{if(document.hidden||String(getSelection()))return;try{"
-    "const answer=await fetch(location.href,{headers:{Accept:'text/html'}}),"
-    "page=new DOMParser().parseFromString(await "
-    "answer.text(),'text/html'),now=page.querySelector('main'),old=document.querySelector('main');"
-    "if(now.innerHTML!==old.innerHTML)old.replaceWith(now);document.title=page.title;document.body.className=''}"
-    "catch{document.body.className='lost'}},2000)";
+    "setInterval(async()=>{if(document.hidden||String(getSelection()))return;"
+    "try{const answer=await fetch(location.href,{headers:{Accept:'text/html'}}),"
+    "page=new DOMParser().parseFromString(await answer.text(),'text/html'),now=page.querySelector('main'),"
+    "old=document.querySelector('main');if(now.innerHTML!==old.innerHTML)old.replaceWith(now);"
+    "document.title=page.title;document.body.className=''}catch{document.body.className='lost'}},2000)";
 
 static const char *const classes[] = {[TONE_PLAIN] = "",       [TONE_GOOD] = "good",     [TONE_BAD] = "bad",
                                       [TONE_WARNING] = "care", [TONE_STRONG] = "strong", [TONE_FAINT] = "faint"};

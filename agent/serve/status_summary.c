@@ -141,8 +141,7 @@ static void print_wait(const json_t *status, const json_t *waiting, const struct
     const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
     double seconds = value_seconds(waiting, "seconds");
 
-    if (strcmp(reason, value_text(last, "reason")) == 0 &&
-        value_text(last, "text")[0] != '\0') /* the same text, but not truncated */
+    if (strcmp(reason, value_text(last, "reason")) == 0 && value_text(last, "text")[0] != '\0') /* not truncated */
         text = value_text(last, "text");
     print_message(sink, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     if (seconds >= 0)

@@ -130,8 +130,7 @@ static bool select_container(char *const environment[], struct s3_identity *out,
         return store_refuse(
             err, "neither AWS_CONTAINER_CREDENTIALS_FULL_URI nor AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is set",
             "on EKS, create a Pod Identity association for the ServiceAccount, then restart the pods: the variables "
-            "are "
-            "injected only when a pod is created. On ECS, give the task a role");
+            "are injected only when a pod is created. On ECS, give the task a role");
     if (relative[0] != '\0' && relative[0] != '/')
         return store_refuse(err, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI does not start with a slash",
                             "set it to a path");
@@ -359,8 +358,7 @@ void s3_identity_parse_refusal(long status, const char *body, const char *sent_t
     (void)s3_element(body, "Message", message, sizeof message);
     copy_either(object, "Code", "code", code, sizeof code);
     copy_either(object, "Message", "message", message, sizeof message);
-    if (status >= 400 && object == NULL &&
-        strchr(body, '<') == NULL) /* the Pod Identity agent and GKE respond in plain text */
+    if (status >= 400 && object == NULL && strchr(body, '<') == NULL) /* Pod Identity and GKE use plain text */
         snprintf(message, sizeof message, "%s", body);
     cleanse_and_release(object);
     snprintf(out, S3_REFUSAL_BYTES, "%s%s%s", code, code[0] != '\0' && message[0] != '\0' ? ": " : "", message);

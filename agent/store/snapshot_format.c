@@ -10,8 +10,7 @@ static const struct {
     struct format format;
 } signatures[] = {
     {MAGIC(16, "\xed\xda\x0c\xed"), {FORMAT_BBOLT, "bbolt", ""}},
-    {MAGIC(257, "ustar"),
-     {FORMAT_FOREIGN, "tar", "tar -xf FILE"}}, /* early: it starts with a file name, which may look like anything */
+    {MAGIC(257, "ustar"), {FORMAT_FOREIGN, "tar", "tar -xf FILE"}}, /* early: it starts with an arbitrary name */
     {MAGIC(0, "\x1f\x8b"), {FORMAT_DEFLATE, "gzip", "gzip -dc FILE >snapshot.db"}},
     {MAGIC(0, "\x78\x01"), {FORMAT_DEFLATE, "zlib", "pigz -dzc FILE >snapshot.db"}},
     {MAGIC(0, "\x78\x5e"), {FORMAT_DEFLATE, "zlib", "pigz -dzc FILE >snapshot.db"}},
@@ -20,7 +19,7 @@ static const struct {
     {MAGIC(0, "PK\x03\x04"), {FORMAT_ZIP, "zip", "unzip FILE"}},
     {MAGIC(0, "\x28\xb5\x2f\xfd"), {FORMAT_FOREIGN, "zstd", "zstd -dc FILE >snapshot.db"}},
     {MAGIC(0, "\x50\x2a\x4d\x18"),
-     {FORMAT_FOREIGN, "zstd", "zstd -dc FILE >snapshot.db"}}, /* pzstd starts with a skippable frame */
+     {FORMAT_FOREIGN, "zstd", "zstd -dc FILE >snapshot.db"}}, /* pzstd's skippable frame */
     {MAGIC(0, "\xfd\x37\x7a\x58\x5a\x00"), {FORMAT_FOREIGN, "xz", "xz -dc FILE >snapshot.db"}},
     {MAGIC(0, "BZh"), {FORMAT_FOREIGN, "bzip2", "bzip2 -dc FILE >snapshot.db"}},
     {MAGIC(0, "\x04\x22\x4d\x18"), {FORMAT_FOREIGN, "lz4", "lz4 -dc FILE >snapshot.db"}},

@@ -19,8 +19,7 @@ struct folder_item {
 
 struct folder_visitor {
     const char *prefix; /* only names that start with it are visited; "" = all */
-    bool (*visit)(void *self, const struct folder_item *item,
-                  struct usher_error *err); /* false ends the listing with err */
+    bool (*visit)(void *self, const struct folder_item *item, struct usher_error *err); /* false aborts, with err */
     void *self;
 };
 
