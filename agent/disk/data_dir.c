@@ -111,9 +111,7 @@ int64_t data_dir_free_bytes(const char *data_dir)
 {
     struct statvfs volume;
 
-    if (statvfs(data_dir, &volume) != 0)
-        return -1;
-    return (int64_t)(volume.f_bavail * volume.f_frsize);
+    return statvfs(data_dir, &volume) == 0 ? (int64_t)(volume.f_bavail * volume.f_frsize) : -1;
 }
 
 int64_t data_dir_snap_bytes(const char *data_dir)
@@ -336,19 +334,14 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
 
 static int remove_entry(const char *path, const struct stat *entry, int type, struct FTW *where)
 {
-    (void)entry;
-    (void)type;
-    (void)where;
+    (void)entry, (void)type, (void)where;
     return remove(path);
 }
 
 bool data_dir_remove_tree(const char *path, struct usher_error *err)
 {
-    if (is_absent(path))
-        return true;
-    if (nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0)
-        return usher_error_errno(err, errno, "cannot delete %s", path);
-    return true;
+    return is_absent(path) || nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0 ||
+           usher_error_errno(err, errno, "cannot delete %s", path);
 }
 
 /* Removes the WAL first, and atomically: otherwise etcd could start on a partial log with a valid member ID. */

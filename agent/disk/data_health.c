@@ -131,7 +131,7 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
 
 enum data_health data_pages_read(const char *data_dir, struct deadline deadline, struct usher_error *err)
 {
-    enum data_health health = DATA_HEALTH_UNKNOWN;
+    enum data_health health;
     char path[PATH_TEXT_BYTES];
     int fd;
 
@@ -139,7 +139,7 @@ enum data_health data_pages_read(const char *data_dir, struct deadline deadline,
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         usher_error_errno(err, errno, "cannot open the database %s", path);
-        return health;
+        return DATA_HEALTH_UNKNOWN;
     }
     health = bolt_pages_read(fd, deadline, err);
     close(fd);

@@ -10,14 +10,13 @@
 
 bool password_read(const struct tls_settings *settings, char out[NAME_BYTES])
 {
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = NAME_BYTES - 1};
     bool is_read;
 
     if (settings->password_file[0] == '\0') {
         memcpy(out, settings->password, NAME_BYTES);
         return out[0] != '\0';
     }
-    bounded_text_init(&text, NAME_BYTES - 1);
     is_read = text_file_read(settings->password_file, NAME_BYTES - 1, &text, NULL) == TEXT_FILE_READ;
     if (is_read) {
         size_t length = strcspn(bounded_text_c(&text), "\r\n");

@@ -97,13 +97,12 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
 {
     struct state_file *file = calloc(1, sizeof *file);
     enum state_file_result state = STATE_FILE_UNREADABLE;
-    struct bounded_text text;
+    struct bounded_text text = {.max_bytes = FILE_BYTES};
     json_error_t problem;
     json_t *root = NULL;
     char path[PATH_TEXT_BYTES];
 
     path_of(data_dir, path);
-    bounded_text_init(&text, FILE_BYTES);
     switch (file == NULL ? TEXT_FILE_UNREADABLE : text_file_read(path, FILE_BYTES, &text, err)) {
     case TEXT_FILE_ABSENT: state = STATE_FILE_ABSENT; break;
     case TEXT_FILE_READ:

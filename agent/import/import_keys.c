@@ -48,8 +48,7 @@ bool import_refuse(enum reason reason, const struct import_key_list *keys, struc
     usher_error_seen(err, "%s", keys->text);
     if (keys->count > IMPORT_NAMES_SHOWN)
         usher_error_seen(err, " and %zu more", keys->count - IMPORT_NAMES_SHOWN);
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 /* Applies --dest-prefix. NULL without memory. */

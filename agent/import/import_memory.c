@@ -61,9 +61,9 @@ void import_usage_add(struct import_usage *usage, size_t name_bytes, size_t valu
 
 bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, struct usher_error *err)
 {
-    if (usage->entries * ENTRY_BYTES + 2 * usage->name_bytes + usage->largest_value_bytes * VALUE_COPIES +
-            usage->file_bytes <=
-        budget_of(limit_bytes))
+    uint64_t key_bytes = usage->entries * ENTRY_BYTES + 2 * usage->name_bytes;
+
+    if (key_bytes + usage->largest_value_bytes * VALUE_COPIES + usage->file_bytes <= budget_of(limit_bytes))
         return true;
     usher_error_set(err, "the import does not fit into the memory limit of %" PRIu64 " MiB", limit_bytes / MIB);
     usher_error_seen(err, "reading stopped at %" PRIu64 " keys, with values of up to %" PRIu64 " kB", usage->entries,
@@ -73,8 +73,7 @@ bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, s
     usher_error_next(
         err,
         "raise the container's memory limit, run the command on another machine, or import in parts with --prefix");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 size_t import_largest_node_bytes(uint64_t limit_bytes)
@@ -154,8 +153,7 @@ static bool cannot_write(const struct import_spool *spool, int number, struct us
     usher_error_seen(err, "%" PRIu64 " MiB were written, and %d MiB must stay free", spool->bytes / MIB,
                      ATOMIC_FILE_SPARE_BYTES / MIB);
     usher_error_next(err, "set TMPDIR to a directory with more space, or import in parts with --prefix");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 static bool sync_if_due(struct import_spool *spool, struct usher_error *err)
@@ -174,7 +172,7 @@ static bool sync_if_due(struct import_spool *spool, struct usher_error *err)
 
 bool import_spool_add(struct import_spool *spool, const char *data, size_t bytes, struct usher_error *err)
 {
-    if (!spool->is_open && !import_spool_open(spool, err))
+    if (!import_spool_open(spool, err))
         return false;
     if (!text_file_write_all(spool->fd, data, bytes))
         return cannot_write(spool, errno, err);

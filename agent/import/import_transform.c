@@ -121,8 +121,7 @@ static bool malformed_output(struct usher_error *err)
 {
     usher_error_set(
         err, "the transformer's output is truncated or is not a sequence of key-value pairs; nothing was written");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 static bool add_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed,
@@ -204,8 +203,7 @@ static bool failed(const struct admin_command *admin, const struct child *child,
                      child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
                      child->errors + from);
     usher_error_next(err, "fix the transformer, and run the same command again");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 /* The files of one run of the transformer. */
@@ -271,8 +269,7 @@ static bool check_has_output(size_t values, const struct import_tree *tree, stru
         return true;
     usher_error_set(err, "the transformer produced no key-value pairs from %zu keys; nothing was written", values);
     usher_error_next(err, "fix the transformer, and run the same command again");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err)

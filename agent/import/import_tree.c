@@ -22,8 +22,7 @@ static bool read_failed(const struct plain_response *response, const json_t *rep
         usher_error_set(err, "the v2 API denies read access to its keys: %.100s", message != NULL ? message : "");
         usher_error_next(err,
                          "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API");
-        err->exit = USHER_EXIT_REFUSED;
-        return false;
+        return import_mark_refused(err);
     }
     return usher_error_set(err, "cannot read the keys from the v2 API: %.100s %.100s",
                            message != NULL ? message : bounded_text_c(&response->text), cause != NULL ? cause : "");
@@ -165,8 +164,7 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
         usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", duplicate);
     else
         return true;
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return import_mark_refused(err);
 }
 
 static bool finish_keys(struct tree_reader *reader, struct usher_error *err)
@@ -195,8 +193,7 @@ static bool check_response(const struct tree_reader *reader, const struct plain_
         usher_error_seen(err, "its JSON exceeds %zu kB",
                          import_largest_node_bytes(reader->import->memory_limit_bytes) / 1000);
         usher_error_next(err, "raise the container's memory limit, or run the command on another machine");
-        err->exit = USHER_EXIT_REFUSED;
-        return false;
+        return import_mark_refused(err);
     }
     if (state == V2_STREAM_MALFORMED || response->status == 200)
         return state == V2_STREAM_COMPLETE ||

@@ -266,11 +266,8 @@ static bool add_record(struct import_records *records, const char *key, size_t k
 
 static bool add_records(struct import_records *records, const json_t *page, struct usher_error *err)
 {
-    const json_t *entry;
-    size_t i;
-
-    json_array_foreach(page, i, entry)
-    {
+    for (size_t i = 0; i < json_array_size(page); i++) {
+        const json_t *entry = json_array_get(page, i);
         size_t key_bytes = 0, value_bytes = 0;
         char *key = decode(json_object_get(entry, "key"), &key_bytes),
              *value = decode(json_object_get(entry, "value"), &value_bytes);

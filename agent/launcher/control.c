@@ -27,10 +27,8 @@ static int connect_to_sidecar(void)
 /* Handles one response line. Returns the exit code, or -2 to keep reading. */
 static int handle_line(const char *line)
 {
-    if (strncmp(line, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0) {
+    if (strncmp(line, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0)
         print_message(line + strlen(CONTROL_PROGRESS), END);
-        return -2;
-    }
     if (strncmp(line, CONTROL_DONE, strlen(CONTROL_DONE)) != 0)
         return -2;
     line += strlen(CONTROL_DONE);
@@ -48,9 +46,7 @@ static int read_responses(int fd, long long until_ms)
         long long left_ms = until_ms - now_ms();
         ssize_t count;
         char *newline;
-        if (left_ms <= 0)
-            return -1;
-        if (poll(&poll_fd, 1, (int)left_ms) < 0 && errno != EINTR)
+        if (left_ms <= 0 || (poll(&poll_fd, 1, (int)left_ms) < 0 && errno != EINTR))
             return -1;
         if (poll_fd.revents == 0)
             continue;

@@ -52,7 +52,7 @@ static struct etcd_version query_version(const char *program)
 {
     char output[OUTPUT_BYTES], *line;
     int pipe_fds[2];
-    pid_t child, ended;
+    pid_t child;
 
     if (pipe2(pipe_fds, O_CLOEXEC) != 0)
         return (struct etcd_version){0};
@@ -63,9 +63,8 @@ static struct etcd_version query_version(const char *program)
     if (child > 0) {
         has_timed_out = !read_output(pipe_fds[0], output);
         kill(child, SIGKILL); /* our own child, and its output has been read */
-        do
-            ended = waitpid(child, NULL, 0);
-        while (ended < 0 && errno == EINTR);
+        while (waitpid(child, NULL, 0) < 0 && errno == EINTR) {
+        }
     }
     close(pipe_fds[0]);
     line = child > 0 ? strstr(output, "etcd Version: ") : NULL;
@@ -75,25 +74,19 @@ static struct etcd_version query_version(const char *program)
     return version_parse(line);
 }
 
-/* Saves the version for the agent, which checks it before adding a member. Best effort: the check below does not depend
- * on it. */
-static bool save_version(struct etcd_version version)
-{
-    char text[VERSION_TEXT_BYTES];
-
-    version_text(version, text, sizeof text);
-    return text[0] != '\0' && write_in_plan_directory("etcd-version", text);
-}
-
 /* Queried once: the container's binary does not change. */
 static struct etcd_version version;
 static bool was_queried, was_saved;
 
+/* Also saves the version for the agent, which checks it before adding a member. Our own check does not need that. */
 static struct etcd_version our_version(const char *program)
 {
+    char text[VERSION_TEXT_BYTES];
+
     if (!was_queried && program != NULL && is_etcd(program)) { /* a script might ignore --version, and start etcd */
         version = query_version(program);
-        was_saved = save_version(version);
+        version_text(version, text, sizeof text);
+        was_saved = text[0] != '\0' && write_in_plan_directory("etcd-version", text);
     }
     was_queried = true;
     return version;

@@ -150,9 +150,7 @@ static bool wait_for_plan(char **argv)
             print_message("etcd start on hold for ", format_number((logged_ms - began_ms) / 1000, seconds),
                           " s: ", reason, ": ", message, END);
         }
-        if (has_plan && !run_trial_if_requested(argv))
-            return false;
-        if (stop_signal != 0)
+        if ((has_plan && !run_trial_if_requested(argv)) || stop_signal != 0)
             return false;
         poll(NULL, 0, POLL_MS);
         if (stop_signal != 0)

@@ -53,8 +53,7 @@ bool write_in_plan_directory(const char *name, const char *text)
     return false;
 }
 
-static void parse_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format,
-                       bool *out_has_end)
+static void parse_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format)
 {
     const struct {
         const char *key;
@@ -83,8 +82,6 @@ static void parse_line(struct launch_plan *plan, const char *key, const char *va
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
         if (strcmp(fields[i].key, key) == 0)
             *fields[i].target = value;
-    if (strcmp(key, "end") == 0 && strcmp(value, "1") == 0)
-        *out_has_end = true;
 }
 
 void plan_clear(struct launch_plan *plan)
@@ -98,20 +95,16 @@ static bool parse(struct launch_plan *plan)
 {
     const char *format = "";
     bool has_end = false;
-    char *line = plan->text;
 
     plan_clear(plan);
-    while (*line != '\0') {
-        char *end = strchr(line, '\n'), *equals;
-        if (end == NULL)
-            break; /* ignore a truncated line */
+    for (char *line = plan->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) { /* skips a partial line */
+        char *equals = memchr(line, '=', (size_t)(end - line));
         *end = '\0';
-        equals = strchr(line, '=');
         if (equals != NULL) {
             *equals = '\0';
-            parse_line(plan, line, equals + 1, &format, &has_end);
+            parse_line(plan, line, equals + 1, &format);
+            has_end |= strcmp(line, "end") == 0 && strcmp(equals + 1, "1") == 0;
         }
-        line = end + 1;
     }
     return has_end && strcmp(format, plan->restore_from[0] == '\0' ? "1" : "2") == 0;
 }

@@ -231,10 +231,10 @@ static size_t script_index(char **argv)
 static char **split_literal_script(const char *script)
 {
     size_t count = 0, length = strlen(script);
-    char *copy = join3(script, "", ""), *at = copy;
+    char *rest = join3(script, "", "");
     char **args = arena_alloc((length / 2 + 2) * sizeof *args);
 
-    if (copy == NULL || args == NULL)
+    if (rest == NULL || args == NULL)
         return NULL;
     memset(args, 0, (length / 2 + 2) * sizeof *args);
     if (strpbrk(script, "$`\"'\\*?[]{}()<>|&;~#!") != NULL) {
@@ -243,15 +243,9 @@ static char **split_literal_script(const char *script)
             script, " . Next: call etcd without a shell: etcd-usher-exec -- etcd FLAGS...", END);
         return NULL;
     }
-    while (*at != '\0') {
-        at += strspn(at, " \t\n");
-        if (*at == '\0')
-            break;
-        args[count++] = at;
-        at += strcspn(at, " \t\n");
-        if (*at != '\0')
-            *at++ = '\0';
-    }
+    for (char *word; (word = strsep(&rest, " \t\n")) != NULL;)
+        if (word[0] != '\0')
+            args[count++] = word;
     if (count > 0 && strcmp(args[0], "exec") == 0)
         args++;
     return args;

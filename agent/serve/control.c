@@ -175,10 +175,7 @@ static void client_run(struct control *control, struct client *client)
 
 static void accept_all(struct control *control)
 {
-    for (;;) {
-        int fd = accept4(control->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0)
-            return;
+    for (int fd; (fd = accept4(control->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0;) {
         struct client *entry = NULL;
         for (size_t i = 0; i < CONTROL_CLIENTS_MAX && !entry; i++)
             if (control->clients[i].state == CLIENT_FREE)
@@ -421,13 +418,12 @@ bool control_ask(const char *plan_dir, const char *line, struct deadline deadlin
     bounded_text_init(&connection.line, CONTROL_ANSWER_BYTES);
     if (!send_request(&connection, &address, line, err))
         return false;
-    for (;;) {
-        if (!read_line(&connection, err))
-            return false;
+    while (read_line(&connection, err)) {
         char *text = connection.line.data;
         if (text && strncmp(text, CONTROL_DONE, strlen(CONTROL_DONE)) == 0)
             return read_done(text + strlen(CONTROL_DONE), out_verdict, out_text_or_null, err);
         if (text && strncmp(text, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0 && on_progress_or_null)
             on_progress_or_null(progress_self, text + strlen(CONTROL_PROGRESS));
     }
+    return false;
 }

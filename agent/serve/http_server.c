@@ -37,8 +37,7 @@ static enum MHD_Result on_request(void *self, struct MHD_Connection *connection,
 {
     static char is_begun;
     struct http_server *server = self;
-    (void)http_version;
-    (void)upload;
+    (void)http_version, (void)upload;
     bool is_head = strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
     if (!is_head && strcmp(method, MHD_HTTP_METHOD_GET) != 0)
         return http_answer_bad_method(server, connection, "GET, HEAD");

@@ -73,16 +73,6 @@ static int open_ipv4(const struct listen_address *address)
     return open_bound(AF_INET, (const struct sockaddr *)&where, sizeof where);
 }
 
-static bool port_of(int fd, uint16_t *out_port)
-{
-    struct sockaddr_in6 where = {0}; /* a sockaddr_in fits too, and has its port at the same offset */
-    socklen_t where_bytes = sizeof where;
-    if (getsockname(fd, (struct sockaddr *)&where, &where_bytes) != 0)
-        return false;
-    *out_port = ntohs(where.sin6_port);
-    return true;
-}
-
 int listen_address_bind(const struct listen_address *address)
 {
     bool is_every = !address->host[0];
@@ -96,16 +86,19 @@ int listen_address_bind(const struct listen_address *address)
 bool listen_address_open(const struct listen_address *address, int *out_socket, uint16_t *out_port,
                          struct usher_error *err)
 {
+    struct sockaddr_in6 bound = {0}; /* a sockaddr_in fits too, and has its port at the same offset */
+    socklen_t bound_bytes = sizeof bound;
     int fd = listen_address_bind(address);
     if (fd < 0)
         return usher_error_errno(err, errno, "cannot listen on %s%s%s:%u for probes and metrics (--listen)",
                                  address->is_ipv6 ? "[" : "", address->host, address->is_ipv6 ? "]" : "",
                                  (unsigned)address->port);
-    if (!port_of(fd, out_port)) {
+    if (getsockname(fd, (struct sockaddr *)&bound, &bound_bytes) != 0) {
         int number = errno;
         close(fd);
         return usher_error_errno(err, number, "cannot determine the port that was bound for --listen");
     }
     *out_socket = fd;
+    *out_port = ntohs(bound.sin6_port);
     return true;
 }

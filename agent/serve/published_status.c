@@ -46,16 +46,13 @@ void published_status_add_warning(struct published_status *published, const stru
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
                                     size_t *out_healthy_voters)
 {
-    size_t voters = 0, learners = 0, healthy_voters = 0;
+    *out_voters = *out_learners = *out_healthy_voters = 0;
     for (size_t i = 0; i < published->member_count; i++) {
         const struct published_member *member = &published->members[i];
-        learners += member->is_learner;
-        voters += !member->is_learner;
-        healthy_voters += !member->is_learner && member->is_healthy == TRI_YES;
+        *out_learners += member->is_learner;
+        *out_voters += !member->is_learner;
+        *out_healthy_voters += !member->is_learner && member->is_healthy == TRI_YES;
     }
-    *out_voters = voters;
-    *out_learners = learners;
-    *out_healthy_voters = healthy_voters;
 }
 
 const char *published_membership_name(enum published_membership membership)
@@ -173,12 +170,11 @@ static void warn_of_version(struct published_status *out, size_t first)
     if (bug == NULL)
         return;
     for (size_t i = 0; i < out->member_count; i++) {
-        size_t used = strlen(names);
         if (strcmp(out->members[i].version, version) != 0)
             continue;
         if (i < first)
             return;
-        snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
+        text_append(names, sizeof names, ", ", "%s", out->members[i].name);
     }
     message_set(&warning, "etcd %s (%s): %s", version, names, bug->description);
     message_next(&warning, "%s", bug->remedy);

@@ -29,14 +29,11 @@ static void print_message(const struct summary_sink *sink, const char *label, en
 
 static bool check_passes(const json_t *status, const char *name)
 {
-    const json_t *check;
-    size_t i;
+    const json_t *checks = json_object_get(status, "ready_checks");
 
-    json_array_foreach(json_object_get(status, "ready_checks"), i, check)
-    {
-        if (strcmp(value_text(check, "name"), name) == 0)
-            return value_is_true(check, "ok");
-    }
+    for (size_t i = 0; i < json_array_size(checks); i++)
+        if (strcmp(value_text(json_array_get(checks, i), "name"), name) == 0)
+            return value_is_true(json_array_get(checks, i), "ok");
     return false;
 }
 
@@ -196,18 +193,15 @@ static void print_pod(const struct display *display, const json_t *status, bool 
 
 static void print_clients(const json_t *status, const struct summary_sink *sink)
 {
-    const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
-                 *client;
+    const json_t *addresses = json_object_get(json_object_get(status, "clients"), "addresses");
     char text[SUMMARY_BYTES] = "";
-    size_t i;
 
     if (json_array_size(addresses) == 0) /* the table has the counts; addresses are not served over HTTP */
         return;
-    json_array_foreach(addresses, i, client)
-    {
-        if (i < CLIENTS_SHOWN)
-            text_append(text, sizeof text, ", ", "%.64s (%lld)", value_text(client, "address"),
-                        value_count(client, "connections"));
+    for (size_t i = 0; i < json_array_size(addresses) && i < CLIENTS_SHOWN; i++) {
+        const json_t *client = json_array_get(addresses, i);
+        text_append(text, sizeof text, ", ", "%.64s (%lld)", value_text(client, "address"),
+                    value_count(client, "connections"));
     }
     if (json_array_size(addresses) > CLIENTS_SHOWN)
         text_append(text, sizeof text, " ", "and %zu more addresses", json_array_size(addresses) - CLIENTS_SHOWN);
@@ -217,20 +211,18 @@ static void print_clients(const json_t *status, const struct summary_sink *sink)
 /* Formats an age as "40 s", "12 min", "3 h" or "5 days". -1 means unknown. */
 static void write_age(json_int_t seconds, char out[32])
 {
-    static const struct {
-        json_int_t seconds;
-        const char *name;
-    } units[] = {{2 * 24 * 3600, "days"}, {2 * 3600, "h"}, {2 * 60, "min"}, {0, "s"}};
-    size_t unit = 0;
+    enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
-    if (seconds < 0) {
+    if (seconds < 0)
         snprintf(out, 32, "an unknown time");
-        return;
-    }
-    while (seconds < units[unit].seconds)
-        unit++;
-    snprintf(out, 32, "%lld %s", (units[unit].seconds > 0 ? seconds / (units[unit].seconds / 2) : seconds),
-             units[unit].name);
+    else if (seconds < 2 * MINUTE)
+        snprintf(out, 32, "%lld s", seconds);
+    else if (seconds < 2 * HOUR)
+        snprintf(out, 32, "%lld min", seconds / MINUTE);
+    else if (seconds < 2 * DAY)
+        snprintf(out, 32, "%lld h", seconds / HOUR);
+    else
+        snprintf(out, 32, "%lld days", seconds / DAY);
 }
 
 /* Skips our own member, whose failure is among the warnings. */
@@ -312,9 +304,8 @@ static void print_other_learners(const struct display *display, const json_t *st
 
 void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
-    const json_t *warning;
+    const json_t *warnings = json_object_get(status, "warnings");
     bool next_is_printed;
-    size_t i;
 
     if (value_is_true(status, "split_brain"))
         summary_printf(sink, "cluster", TONE_BAD,
@@ -328,9 +319,7 @@ void display_summarize(const struct display *display, const json_t *status, cons
     print_clients(status, sink);
     print_snapshots(display, status, sink);
     print_archives(status, sink);
-    json_array_foreach(json_object_get(status, "warnings"), i, warning)
-    {
-        if (json_is_string(warning))
-            print_message(sink, "warning", TONE_WARNING, json_string_value(warning));
-    }
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        if (json_is_string(json_array_get(warnings, i)))
+            print_message(sink, "warning", TONE_WARNING, json_string_value(json_array_get(warnings, i)));
 }

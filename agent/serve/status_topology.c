@@ -42,14 +42,13 @@ void display_summarize_sites(const struct display *display, const json_t *status
     const json_t *cluster = json_object_get(status, "cluster");
     json_int_t healthy = value_count(cluster, "healthy_voters"), quorum = value_count(cluster, "quorum");
     struct site_count sites[SITES_MAX] = {{0}};
-    struct bounded_text text, expendable;
+    struct bounded_text text = {.max_bytes = SITES_BYTES};
+    char expendable[SITES_BYTES] = "";
     size_t with_voters = 0, majority = sites_find_majority(&display->sites);
     bool are_all_checked, has_quorum = majority < display->sites.count;
 
     if (display->sites.count < 2)
         return;
-    bounded_text_init(&text, SITES_BYTES);
-    bounded_text_init(&expendable, SITES_BYTES);
     are_all_checked = count_sites(display, sites);
     for (size_t i = 0; i < display->sites.count; i++) {
         const struct site_count *site = &sites[i];
@@ -58,19 +57,17 @@ void display_summarize_sites(const struct display *display, const json_t *status
         add_count(&text, site->voters > 0 ? " and " : "", site->learners, "learner");
         with_voters += site->voters > 0 ? 1 : 0;
         if (site->voters > 0 && healthy - (json_int_t)site->healthy >= quorum)
-            (void)bounded_text_printf(&expendable, "%s%s", expendable.length_bytes > 0 ? " or " : "",
-                                      display->sites.names[i]);
+            text_append(expendable, sizeof expendable, " or ", "%s", display->sites.names[i]);
     }
     if (are_all_checked && with_voters > 1)
         (void)bounded_text_printf(&text, ": quorum survives the loss of %s",
-                                  expendable.length_bytes > 0 ? bounded_text_c(&expendable)
-                                  : with_voters > 2           ? "no site"
-                                                              : "neither site");
+                                  expendable[0] != '\0' ? expendable
+                                  : with_voters > 2     ? "no site"
+                                                        : "neither site");
     if (has_quorum)
         (void)bounded_text_printf(&text, "; losing %s stops all writes", display->sites.names[majority]);
     sink->on_line(sink->self, "sites", has_quorum ? TONE_WARNING : TONE_PLAIN, bounded_text_c(&text));
     bounded_text_done(&text);
-    bounded_text_done(&expendable);
 }
 
 /* --- network ------------------------------------------------------------------------------------------------------ */

@@ -39,13 +39,10 @@ static void write_address(const struct endpoint *endpoint, const char *bucket, b
 
 static const char *domain_of_aws(const char *region)
 {
-    static const struct {
-        const char *prefix, *domain;
-    } partitions[] = {{"cn-", "amazonaws.com.cn"}, {"eusc-", "amazonaws.eu"}};
-
-    for (size_t i = 0; i < sizeof partitions / sizeof partitions[0]; i++)
-        if (strncmp(region, partitions[i].prefix, strlen(partitions[i].prefix)) == 0)
-            return partitions[i].domain;
+    if (strncmp(region, "cn-", 3) == 0)
+        return "amazonaws.com.cn";
+    if (strncmp(region, "eusc-", 5) == 0)
+        return "amazonaws.eu";
     return "amazonaws.com";
 }
 
@@ -251,20 +248,12 @@ static bool refuse_empty_profile(const char *path, const char *profile, struct u
 static bool read_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
 {
     struct bounded_text text = {.max_bytes = CREDENTIALS_BYTES};
-    bool is_read = false;
+    enum text_file_state state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
+    bool is_read = state == TEXT_FILE_READ && parse_profile(bounded_text_c(&text), profile, out, err) &&
+                   (out->key[0] != '\0' || out->secret[0] != '\0' || refuse_empty_profile(path, profile, err));
 
-    switch (text_file_read(path, CREDENTIALS_BYTES, &text, err)) {
-    case TEXT_FILE_READ:
-        is_read = parse_profile(bounded_text_c(&text), profile, out, err) &&
-                  (out->key[0] != '\0' || out->secret[0] != '\0' || refuse_empty_profile(path, profile, err));
-        break;
-    case TEXT_FILE_ABSENT:
-        is_read =
-            usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
-        break;
-    case TEXT_FILE_UNKNOWN:
-    case TEXT_FILE_UNREADABLE: break;
-    }
+    if (state == TEXT_FILE_ABSENT)
+        usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
     s3_secret_text_done(&text);
     return is_read;
 }

@@ -292,9 +292,9 @@ static bool set_transport_options(struct s3_call *call)
 bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const struct store_limits *limits,
                    const struct s3_request *request, struct usher_error *err)
 {
-    *call = (struct s3_call){.access = access, .limits = limits, .request = *request};
+    *call =
+        (struct s3_call){.access = access, .limits = limits, .request = *request, .last_progress_ms = monotonic_ms()};
     bounded_text_init(&call->reply, request->max_reply_bytes);
-    call->last_progress_ms = monotonic_ms();
     call->multi = curl_multi_init();
     call->easy = curl_easy_init();
     call->has_local_error = call->multi == NULL || call->easy == NULL || !set_transport_options(call) ||

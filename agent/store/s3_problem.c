@@ -284,8 +284,7 @@ static const char *proxy_variable(const struct s3_call *call)
     static const char *const for_https[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY", NULL};
     static const char *const for_http[] = {"http_proxy", "all_proxy", "ALL_PROXY", NULL};
 
-    for (const char *const *name = strncmp(call->access->base, "https", 5) == 0 ? for_https : for_http; *name != NULL;
-         name++) {
+    for (const char *const *name = url_is_https(call->access->base) ? for_https : for_http; *name != NULL; name++) {
         const char *value = getenv(*name);
         if (value != NULL && value[0] != '\0')
             return *name;

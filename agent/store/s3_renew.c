@@ -130,10 +130,7 @@ static int check_limits(void *self, curl_off_t to_download, curl_off_t downloade
 {
     const struct attempt *attempt = self;
 
-    (void)to_download;
-    (void)downloaded;
-    (void)to_upload;
-    (void)uploaded;
+    (void)to_download, (void)downloaded, (void)to_upload, (void)uploaded;
     return store_should_abort(attempt->limits, NULL) ? 1 : 0;
 }
 
@@ -216,10 +213,9 @@ static bool read_token_file(struct attempt *attempt, struct usher_error *err)
 {
     const char *path = attempt->access->identity.token_file;
     struct bounded_text text = {.max_bytes = RESPONSE_BYTES};
-    enum text_file_state state;
+    enum text_file_state state = text_file_read(path, RESPONSE_BYTES, &text, err);
     bool is_read;
 
-    state = text_file_read(path, RESPONSE_BYTES, &text, err);
     if (state == TEXT_FILE_ABSENT) {
         usher_error_set(err, "the token file %.1000s does not exist", path);
         usher_error_next(err, "mount the projected ServiceAccount token there");

@@ -330,14 +330,19 @@ static enum unpack_step read_descriptor(struct unpack *unpack, struct usher_erro
     return end_entry(unpack, err);
 }
 
+static enum unpack_step read_deflated(struct unpack *unpack, struct usher_error *err)
+{
+    enum unpack_step step = unpack_inflate(unpack, err);
+
+    return step == STEP_DONE ? end_data(unpack, err) : step;
+}
+
 static enum unpack_step unpack_zip_step(struct unpack *unpack, struct usher_error *err)
 {
-    enum unpack_step step;
-
     switch (unpack->zip.phase) {
     case ZIP_RECORD: return read_record(unpack, err);
     case ZIP_SKIP: return skip_record(unpack);
-    case ZIP_DEFLATED: step = unpack_inflate(unpack, err); return step == STEP_DONE ? end_data(unpack, err) : step;
+    case ZIP_DEFLATED: return read_deflated(unpack, err);
     case ZIP_STORED: return read_stored(unpack, err);
     case ZIP_STORED_UNSIZED: return read_stored_unsized(unpack, err);
     case ZIP_DESCRIPTOR: return read_descriptor(unpack, err);
