@@ -12,8 +12,7 @@
 #include "usher/join/wait_details.h"
 #include "usher/util/log.h"
 
-/* When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
- * connected for 5 s. */
+/* etcd needs each voter connected for 5 s. After that, identify the unavailable one, and repeat periodically. */
 enum { UNAVAILABLE_AFTER_MS = 8000, UNAVAILABLE_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
@@ -58,8 +57,7 @@ static void note_learner_limit(struct usher *usher, struct usher_error *err)
     usher_error_seen(err, "%s", text);
 }
 
-/* A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10
- * s. */
+/* The check is slow, and a restarting voter is back in seconds, so it runs only for a lasting refusal, every 10 s. */
 static void describe_unavailable_voters(struct usher *usher, const char *address, struct usher_error *err)
 {
     int64_t now_ms = world_now_ms(usher->world);
@@ -252,8 +250,7 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
         cluster_id_is_known(decision->cluster)) /* so that this membership does not block a bootstrap */
         usher->state_file.cluster = decision->cluster;
-    /* Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
-     * or the join record. */
+    /* After our own aborted first start (J6), keep the claim's nonce and the join record for the next attempt. */
     if (decision->action != JOIN_DELETE_REMAINS && !clear_member_state(usher, err))
         return APPLY_FAILED;
     if (decision->action == JOIN_ARCHIVE)
@@ -298,8 +295,7 @@ static void save_state_at_start(struct usher *usher)
         log_failure(LOG_LEVEL_WARN, &err, "cannot update the member state file usher.json; continuing");
 }
 
-/* START and START_JOINING: removes a start= permit, writes the plan, then updates the set record, which never delays
- * the start. */
+/* START, START_JOINING: removes a start= permit, writes the plan, then the set record, which never delays a start. */
 static bool apply_start(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     struct usher_error record_error = {0};

@@ -116,8 +116,7 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
         member_versions_text(&usher->view, plan->etcd_versions);
     plan->database_bytes =
         plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
-    /* Each bootstrap gets its own token. The same token and URLs would give the same IDs, and a second bootstrap would
-     * go unnoticed. */
+    /* Each bootstrap gets its own token: the same token and URLs give the same IDs, hiding a second bootstrap. */
     length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
                                      usher->state_file.nonce)
                           : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);

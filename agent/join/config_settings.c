@@ -1,5 +1,4 @@
-/* The setting types are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings lists
- * them for each version. */
+/* Types as in etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go), listed by version in tests/unit/etcd-settings. */
 #include "config_settings.h"
 
 #include <errno.h>

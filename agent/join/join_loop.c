@@ -47,8 +47,7 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
                     "cannot save the facts of this decision for `etcd-usher explain`; continuing without them");
 }
 
-/* J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
- * such decisions. */
+/* Times consecutive decisions that observe: J3 and J14 for 10 s, and J13 at another address for minutes. */
 static void update_observation_timer(struct usher *usher, const struct join_decision *decision)
 {
     bool is_observing = decision->reason == REASON_COPY_CONNECTED_WAIT ||
@@ -62,8 +61,7 @@ static void update_observation_timer(struct usher *usher, const struct join_deci
         usher->progress.observing_since_ms = world_now_ms(usher->world);
 }
 
-/* The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
- * another. */
+/* Nothing outside the volumes records that the cluster exists, so the same flag could bootstrap another. */
 static void warn_of_bootstrap_once(const struct join_settings *settings)
 {
     struct message warning;

@@ -55,8 +55,7 @@ bool message_offered_permit(const struct join_decision *decision, char out[PERMI
     return true;
 }
 
-/* Before a cluster is abandoned: the keys may still be on a disk that is mounted late or, in an older state, on the
- * volume of a removed member. */
+/* Before abandoning a cluster: its keys may be on a disk that mounts late, older ones on a removed member's volume. */
 static void add_data_hint(const struct join_facts *facts, struct bounded_text *text)
 {
     const char *before =
@@ -75,8 +74,7 @@ static void add_data_hint(const struct join_facts *facts, struct bounded_text *t
         bounded_text_add_c(text, ". ");
 }
 
-/* Before a member is removed as this machine's previous one: it may belong to another machine whose --peer-url was
- * copied. */
+/* The member that is taken for this machine's previous one may be another machine's, whose --peer-url was copied. */
 static void add_owner_warning(const struct join_facts *facts, const struct join_decision *decision,
                               struct bounded_text *text)
 {
@@ -99,9 +97,8 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
     bounded_text_printf(text, "A permit (one-time approval) would %s. ", cost_of(facts, decision));
 }
 
-/* A pod's images may have no shell, so there the permit goes into the set record. The patch is YAML, because operators
- * copy it from the log, and a JSON log would escape its quotes. The permit file works wherever the data directory is
- * writable. */
+/* A pod may have no shell, so there the permit goes into the set record. The patch is YAML: operators copy it from the
+ * log, and a JSON log would escape its quotes. The permit file works wherever the data directory is writable. */
 static void add_permit_command(struct message *message, const char *permit, const struct message_details *details)
 {
     static const char in_configmap[] = "configmap:";
@@ -117,8 +114,7 @@ static void add_permit_command(struct message *message, const char *permit, cons
     message_next_command(message, command);
 }
 
-/* Appends the slots whose volumes may still hold the recorded cluster, optionally with member IDs. Returns false if
- * none is known. */
+/* Appends the slots whose volumes may hold the recorded cluster, optionally with member IDs. False if none is known. */
 static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before,
                               bool with_ids)
 {
@@ -167,8 +163,7 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
             idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
 }
 
-/* Finds the smallest scale-up that gives a pod to each slot that may hold the data. Returns false if none is needed, or
- * that is unknown. */
+/* Finds the smallest scale-up that gives a pod to each slot that may hold the data. False if unneeded or unknown. */
 static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64_t *out_replicas)
 {
     const struct stateful_set_facts *set = &facts->set;
@@ -245,8 +240,7 @@ static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct
     return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
 }
 
-/* Names the members that must start while the recorded cluster is unavailable. Returns false if the record names
- * none. */
+/* Names the members that must start while the recorded cluster is unavailable. False if the record names none. */
 static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
 {
     if (add_scale_for_recorded_slots(text, facts))
@@ -257,8 +251,7 @@ static bool add_members_to_start(struct bounded_text *text, const struct join_fa
     return true;
 }
 
-/* The slot that claimed the bootstrap may have completed it. Returns false if its pod was not scaled down, or that is
- * unknown. */
+/* The slot that claimed the bootstrap may have completed it. False unless its pod is known to be scaled down. */
 static bool add_claimant(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct stateful_set_facts *set = &facts->set;

@@ -328,14 +328,12 @@ bool plan_was_removed(const struct settings *settings)
     return plan_dir_read_text(settings, "removed", uid, sizeof uid) && strcmp(uid, pod_uid(settings)) == 0;
 }
 
-/* --render-config: a complete etcd config file. With a config file etcd ignores flags and environment, so a partial one
- * would silently drop TLS: every ETCD_* setting of this container's environment goes in, and one that we do not know
- * how to write is refused. */
+/* --render-config: with a config file etcd ignores flags and environment, so a partial one would silently drop TLS.
+ * Every ETCD_* variable of this container goes into the file, and one that we cannot write is refused. */
 
 enum { VARIABLE_BYTES = 128, VARIABLES_BYTES = 60 * 1024 };
 
-/* Reports all problems at once. `out_used_or_null` receives the variables that went into `root`, each followed by a
- * zero byte. */
+/* Reports all problems at once. `out_used_or_null` receives the variables put into `root`, each zero-terminated. */
 static bool put_environment(json_t *root, const struct settings *settings, char *const environment[],
                             struct bounded_text *out_used_or_null, struct usher_error *err)
 {

@@ -9,8 +9,7 @@
 
 enum { FIRST_POLL_MS = 5000, MEMBERS_POLL_MS = 2000, STATUS_MS = 2000 };
 
-/* Adds the configured endpoints and the local member's client URLs. The local endpoint is used only if there are
- * none. */
+/* Adds the configured endpoints and the local member's client URLs or, if there are none, the local endpoint. */
 static void add_configured_endpoints(const struct admin_command *admin, struct poll_request *request)
 {
     const struct settings *settings = admin->settings;

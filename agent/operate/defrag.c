@@ -6,8 +6,7 @@
 #include "maintenance_lock.h"
 #include "usher/core/operate/defrag_decision.h"
 
-/* The timeout allows a slow disk to read, write and sync the data in use. A defragmentation that takes longer may still
- * succeed (SHRINK_OPEN). */
+/* Allows a slow disk to read, write and sync the data in use. A slower run may still succeed (SHRINK_OPEN). */
 enum { SLOW_BYTES_PER_MS = 4 * 1000, MIN_TIMEOUT_MS = 60 * 1000 };
 enum { FREE_SPACE_MS = 1000, RECOUNT_MS = 5000, COUNTED_MS = 200, SIZES_BYTES = 64 };
 
@@ -96,8 +95,7 @@ static void simulate_compaction(struct admin_command *admin)
         admin->usher.view.endpoints[i].db_in_use_bytes = 0;
 }
 
-/* Calls every voter, so that the space is freed inside each one's database file (world.h). The first call replicates
- * the compaction to the others. */
+/* Calls every voter, to free the space inside each database file (world.h). The first call replicates to the others. */
 static bool compact(struct admin_command *admin)
 {
     struct run *run = admin->state;
@@ -126,8 +124,7 @@ static bool compact(struct admin_command *admin)
     return true;
 }
 
-/* Each member commits a write within a tenth of a second. It takes two commits if a reader still held the freed pages
- * during the first. */
+/* Each member commits a write within 0.1 s. It takes two if a reader held the freed pages during the first. */
 static bool refresh_free_pages(struct admin_command *admin)
 {
     struct run *run = admin->state;

@@ -23,8 +23,7 @@ struct maintenance_lock { /* zeroed = not held */
 
 /* Tries once, after releasing what this run still holds. Reports a failure like admin_step_succeeded(). */
 bool maintenance_lock_acquire(struct maintenance_lock *lock, struct admin_command *admin);
-/* True if it is held, and recent enough that a step started now is visible before the lock expires. Always true for
- * --dry-run. */
+/* True with --dry-run, or if it is held and so recent that a step started now is visible before it expires. */
 bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct admin_command *admin);
 /* Best effort: a lock that stays behind expires. */
 void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_command *admin);

@@ -1,5 +1,4 @@
-/* `etcd-usher migrate`: prints the next step of a migration, or all steps with --dry-run, for the kubectl plugin. It
- * changes nothing. */
+/* `etcd-usher migrate`: prints the next step, or all with --dry-run, for the kubectl plugin. It changes nothing. */
 #include "usher/operate/migrate.h"
 
 #include <jansson.h>

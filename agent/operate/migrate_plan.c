@@ -62,8 +62,7 @@ static bool simulate_join(struct admin_command *admin, const struct migrate_fact
     return add_voter(admin, !facts->we_are_source);
 }
 
-/* Replaces what was observed by one healthy voter for each replica of the two StatefulSets, so that the plan continues
- * after a wait. */
+/* Replaces the observation by one healthy voter per replica of both StatefulSets, so that the plan gets past a wait. */
 static bool assume_healthy_cluster(struct admin_command *admin, struct migrate_facts *facts)
 {
     struct cluster_view *view = &admin->usher.view;

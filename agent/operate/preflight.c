@@ -149,8 +149,7 @@ static void announce_port(const struct preflight *preflight)
                     (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
 }
 
-/* Waits until as many hosts have connected as there are members, the time is up, the user interrupts, or etcd needs the
- * port. */
+/* Waits for as many hosts to connect as there are members. Ends on timeout, interrupt, or if etcd needs the port. */
 static void wait_for_callers(struct preflight *preflight, struct deadline end)
 {
     const struct settings *settings = preflight->admin.settings;
@@ -346,8 +345,7 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_lineariza
     cluster_correct_learner_flags(&usher->view, (struct member_id){0});
 }
 
-/* `kubectl usher migrate` runs preflight in a helper pod that has the first member's name and settings, but its own
- * volume. */
+/* `kubectl usher migrate` runs this in a helper pod with the first member's name and settings, but its own volume. */
 static bool is_on_another_volume(const struct world *world)
 {
     struct pod_facts pod = {0};

@@ -22,8 +22,7 @@ extern const struct preflight_placeholder preflight_limit_placeholders[];
 static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->admin.usher.view; }
 static inline const struct settings *settings_of(const struct writer *to) { return to->preflight->admin.settings; }
 
-/* Appends untrusted text. In a shell command, any character that is not part of a name, address, number or path becomes
- * '?'. */
+/* Appends untrusted text. In a shell command, characters that no name, address, number or path has become '?'. */
 void preflight_add(struct writer *to, const char *text);
 void preflight_add_item(struct writer *to, const char *text); /* appends a list item */
 

@@ -1,5 +1,4 @@
-/* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members that have no running agent, one at a
- * time. */
+/* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members without a running agent, one at a time. */
 
 #include "usher/core/operate/remove_member_decision.h"
 #include "usher/join/observe.h"
@@ -39,8 +38,7 @@ static bool check_objections(const struct admin_command *admin, const struct rem
     return reason == REASON_UNKNOWN;
 }
 
-/* An ID that is not in the list is accepted, so that the command can be repeated. It may also be a typo, so it is
- * reported. */
+/* An unlisted ID is accepted, so that the command can be repeated, but reported, because it may be a typo. */
 static void print_absent_members(const struct admin_command *admin)
 {
     char text[ADMIN_TEXT_BYTES];

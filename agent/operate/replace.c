@@ -1,5 +1,4 @@
-/* `etcd-usher replace POD`: removes the member of a pod of this StatefulSet. `kubectl usher replace` then deletes the
- * pod, which joins again. */
+/* `etcd-usher replace POD`: removes our pod's member. `kubectl usher replace` then deletes the pod, which rejoins. */
 #include <jansson.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
-/* `etcd-usher restore`: checks a restore while the cluster still runs, writes the request into the set record, and
- * follows it. */
+/* `etcd-usher restore`: checks while the cluster still runs, writes the request into the set record, and follows it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -46,8 +45,7 @@ static enum usher_exit end_with_error(const struct restore_run *run, enum reason
                           err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
 }
 
-/* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has
- * changed. err has the message. */
+/* A failed write may have been applied, whereas a refusal promises that nothing has changed. err has the message. */
 static enum usher_exit end_after_failed_write(const struct restore_run *run, struct usher_error *err)
 {
     struct restore_decision decision = {.step = STEP_FAIL, .reason = REASON_RECORD_NOT_READABLE};
@@ -70,8 +68,7 @@ static bool edit_record(struct restore_run *run, const struct restore_request *r
                                            : set_record_supersede_restore(record, request);
 }
 
-/* On failure the caller must read everything again: the write may still have been applied, and the next decision is
- * then to follow the request. */
+/* On failure the caller must observe again: the write may have been applied, and the request is then followed. */
 static bool write_request(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->admin->usher;
@@ -213,8 +210,7 @@ static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_r
     return end_after_failed_write(run, err);
 }
 
-/* A lost `kubectl exec` leaves its command running, so a second one may arrive while the first still downloads. Returns
- * the lock, or -1. */
+/* Returns the lock, or -1. A lost `kubectl exec` leaves its command downloading, so a second one may arrive. */
 static int lock_staging(const struct restore_run *run, struct usher_error *err)
 {
     char path[PATH_BYTES + 32];

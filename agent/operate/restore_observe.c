@@ -77,8 +77,7 @@ static void add_own_answer(struct restore_run *run)
     asked->urls[asked->count++] = settings->local_endpoint;
 }
 
-/* The Kubernetes API is reached by another route than the pods, so it also knows about pods behind a network
- * partition. */
+/* The Kubernetes API is reached by another route than the pods, so it also knows pods behind a network partition. */
 static void check_unresponsive_pods(struct restore_run *run)
 {
     const struct world *world = run->admin->world;

@@ -39,8 +39,7 @@ USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_erro
 USHER_MUST_CHECK bool restore_open_source(struct restore_run *run, struct usher_error *err);
 /* Copies the source to the data volume as a verified snapshot, and lists the backup locations. Sets facts.is_staged. */
 USHER_MUST_CHECK bool restore_stage(struct restore_run *run, struct usher_error *err);
-/* Lists the backup locations. One that cannot be listed causes a warning and no error, because its credentials may be
- * write-only. */
+/* Lists the backup locations. A failure is only a warning, because the credentials may be write-only. */
 void restore_list_backups(struct restore_run *run);
 
 /* -- restore_watch.c -- */
@@ -58,7 +57,6 @@ enum { RESTORE_PLAN_ID_BYTES = 48 };
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* Builds the message for a decision: what happened, the evidence, and what to do. */
 void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out);
-/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `message` is printed for exit 0, and
- * else copied to err. */
+/* Ends the run, prints the JSON line if wanted and returns `exit`. Prints `message` for exit 0, else puts it in err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,
                                const struct message *message, enum usher_exit exit, struct usher_error *err);

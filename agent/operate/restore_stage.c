@@ -91,8 +91,7 @@ static void add_backup(struct restore_run *run, const struct store_entry *entry)
     run->backup_count++;
 }
 
-/* Two snapshots matter: the newest of our cluster, and the one with the highest revision, which the new cluster has to
- * exceed. */
+/* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed. */
 static void list_location(struct restore_run *run, struct store *store, const char *location)
 {
     const struct store_limits limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));

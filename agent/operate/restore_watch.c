@@ -1,5 +1,4 @@
-/* Follows a restore request to its verified result. The agents carry the request out by themselves, so this may be
- * interrupted at any time. */
+/* Follows a restore request to its verified result. The agents do the work, so this may be interrupted at any time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,8 +24,7 @@ static void find_unwanted(struct restore_run *run)
     }
 }
 
-/* The pods of other sites have the same names. A slot without a member in the record is one that has not joined the new
- * cluster yet. */
+/* Other sites' pods have the same names. A slot without a member in the record has not joined the new cluster yet. */
 static bool agent_answers(struct restore_run *run, const char *slot)
 {
     const struct set_record *record = &run->admin->usher.record;
@@ -57,8 +55,7 @@ static void note_lost(struct restore_run *run)
     }
 }
 
-/* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and expires without a
- * trace. */
+/* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and leaves no trace. */
 static enum tri probe_write(struct restore_run *run)
 {
     const struct world *world = run->admin->world;
@@ -99,8 +96,7 @@ static struct restore_decision decide(struct restore_run *run)
     return restore_follow(progress);
 }
 
-/* The member that joined last is writing the record at about this time, so conflicts are usual. If all tries fail, the
- * next run verifies again. */
+/* Conflicts with the last member to join are usual at this time. If all tries fail, the next run verifies again. */
 static void note_verified(struct restore_run *run)
 {
     struct usher *usher = &run->admin->usher;

@@ -164,8 +164,7 @@ bool snapshot_target_restart(struct snapshot_target *target)
     return atomic_file_begin(&target->file, target->path, &ignored);
 }
 
-/* A snapshot is taken again if its upload has to restart, or if another one of the same second and revision has its
- * name. */
+/* A snapshot is taken again if its upload must restart, or another of the same second and revision has its name. */
 bool snapshot_target_rename(struct snapshot_target *target)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};

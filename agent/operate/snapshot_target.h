@@ -39,8 +39,7 @@ USHER_MUST_CHECK bool snapshot_target_commit(struct snapshot_target *target, str
 
 /* Discards what was written, for another attempt. False if that is impossible, as on standard output. */
 USHER_MUST_CHECK bool snapshot_target_restart(struct snapshot_target *target);
-/* After a failed write: true if another snapshot had the same name, or the upload has to restart. The target is then
- * restarted with a later name. */
+/* After a failed write: if the name was taken or the upload must restart, restarts under a later name; true if so. */
 bool snapshot_target_rename(struct snapshot_target *target);
 void snapshot_target_clear_progress(const struct snapshot_target *target);
 

@@ -1,6 +1,5 @@
-/* Measures the archives of old data for status and metrics. Creating or deleting one changes the data directory's
- * modification time, so the archives are walked only then, and at a long interval in case files inside them were
- * deleted by hand. */
+/* Measures the archives of old data for status and metrics. They are walked when the data directory's modification time
+ * changes (one was created or deleted), and at a long interval in case files in them were deleted by hand. */
 #include <sys/stat.h>
 
 #include "usher/disk/archives.h"

@@ -1,5 +1,4 @@
-/* Without a set record, only its volume keeps a member with --bootstrap=once from bootstrapping a second cluster: warn
- * about that. */
+/* Warns that, without a set record, only its volume keeps a --bootstrap=once member from creating a second cluster. */
 #include <string.h>
 
 #include "usher/sidecar/task.h"
@@ -8,8 +7,7 @@ struct memory {
     bool may_bootstrap_again;
 };
 
-/* While our member is the only voter, its volume is the whole cluster, and a new bootstrap after its loss is
- * intended. */
+/* The only voter's volume is the whole cluster, so a new bootstrap after its loss is intended. */
 static bool may_bootstrap_again(const struct iteration *iteration)
 {
     const struct join_settings *join = &iteration->usher->settings->join;

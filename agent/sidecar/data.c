@@ -20,8 +20,7 @@ struct memory {
     char log_tail[EXIT_LOG_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
 };
 
-/* An etcd that replays a long WAL holds its lock, so it does not count as down. The kubelet's first restarts take only
- * seconds. */
+/* The kubelet's first restarts take seconds. An etcd that replays a long WAL holds its lock, and is not down. */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
 static bool is_down(struct memory *memory, const struct iteration *iteration)
@@ -46,8 +45,7 @@ static bool is_down(struct memory *memory, const struct iteration *iteration)
     return now_ms >= memory->again_at_ms;
 }
 
-/* Describes the damage. Without damage, quotes etcd's log, and adds low disk space, which etcd may not have
- * mentioned. */
+/* Describes the damage. Otherwise quotes etcd's log, and adds low disk space, which etcd may not have mentioned. */
 static void describe(const struct memory *memory, const struct usher *usher, struct message *message)
 {
     if (memory->health == DATA_DAMAGED) {

@@ -27,8 +27,7 @@ enum {
 
 #define MB(bytes) ((double)(bytes) / 1e6)
 
-/* Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,
- * clears the warning and returns false. */
+/* True if it is time to poll all members for the alarm. Without an alarm or the leadership, clears the warning. */
 static bool no_space_is_due(struct no_space_memory *memory, const struct iteration *iteration, bool leads,
                             int64_t now_ms)
 {
@@ -148,8 +147,7 @@ static bool snapshot_is_in_progress(const struct usher *usher)
     return is_read;
 }
 
-/* Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
- * be defragmented now. */
+/* Disarms the alarm, or reports why it stays, after a poll of all members. True if they should be defragmented now. */
 static bool no_space_handle(struct no_space_memory *memory, const struct iteration *iteration,
                             const struct cluster_facts *cluster, int64_t leader_for_ms, int64_t since_defrag_ms)
 {

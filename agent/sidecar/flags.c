@@ -1,5 +1,4 @@
-/* After a join, compares our etcd's flags with those of the other members once, and warns about differences, which etcd
- * itself does not report. */
+/* After a join, warns once if our etcd's flags differ from the other members', which etcd itself does not report. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -5,8 +5,7 @@
 
 enum { AGAIN_MS = 500 };
 
-/* A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a new plan that says
- * `existing`. */
+/* A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a plan that says `existing`. */
 static bool comes_back_by_itself(const struct iteration *iteration)
 {
     return iteration->usher->facts.wal.state == WAL_IDS && iteration->plan == PLAN_START &&
@@ -37,8 +36,7 @@ static int64_t join(const struct iteration *iteration)
         iteration_change_state(iteration, joined.decision.action == JOIN_BOOTSTRAP && usher->record_store.read != NULL
                                               ? MEMBER_STATE_BOOTSTRAPS
                                               : MEMBER_STATE_JOINS);
-    /* While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
-     * second. */
+    /* The loop probes etcd's port while a bootstrap waits for its container, so do not call the API twice a second. */
     if (joined.is_finished && joined.decision.action == JOIN_BOOTSTRAP && usher->record_store.keep_ms > 0)
         return usher->record_store.keep_ms;
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;

@@ -14,8 +14,7 @@ struct memory {
     struct last_data data;
 };
 
-/* A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
- * until they pass once. */
+/* A damaged database must not be chosen, nor count as a surviving volume. Reads all pages until they pass once. */
 static bool has_intact_database(struct memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};

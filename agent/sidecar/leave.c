@@ -12,13 +12,11 @@
 
 /* --- a dead peer --- */
 /* Before our member leaves, removes a dead peer that should have left with it. Otherwise the quorum rule would block
- * our leave until the pod is killed anyway, or a terminating StatefulSet would leave a dead member to the remaining
- * sites. */
+ * our leave until the pod is killed, or a terminating StatefulSet would leave a dead member to the other sites. */
 
 enum { API_MS = 1000, POD_AGAIN_MS = 1000, OPTIONAL_WAIT_MS = 10 * 1000 };
 
-/* Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
- * "connected". */
+/* One read of the peer metrics per call, 2 s apart. The gauge can leak, so only the second may report "connected". */
 static enum peer_connectivity read_connectivity(struct leaving *leaving, const struct iteration *iteration,
                                                 struct member_id dead)
 {
@@ -62,8 +60,7 @@ static bool has_time(const struct leaving *leaving, const struct iteration *iter
            iteration_now_ms(iteration) - iteration->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
-/* Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
- * Kubernetes API fails. */
+/* Caches the pod, as the loop runs 20 times a second during a leave. The cache stays valid while the API fails. */
 static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct iteration *iteration,
                                            struct member_id dead, const char *pod_name)
 {
@@ -210,8 +207,7 @@ bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *it
     return answer.outcome == CALL_OK;
 }
 
-/* etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
- * etcd exits. */
+/* Marks the data before our etcd learns of the acknowledged removal, because the pod may terminate when etcd exits. */
 static void mark_as_left(const struct iteration *iteration)
 {
     struct usher_error err = {0};
@@ -222,8 +218,7 @@ static void mark_as_left(const struct iteration *iteration)
         log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
 }
 
-/* Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
- * stops. */
+/* Sends the removal through another member while our etcd runs: with two voters, there is no quorum once it stops. */
 static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
@@ -266,9 +261,8 @@ static void read_record_sometimes(struct leaving *leaving, const struct iteratio
     leaving->record_again_at_ms = iteration_now_ms(iteration) + RECORD_AGAIN_MS;
 }
 
-/* A member that joined just before the request is missing from our copy of the record. It would pass for a member of
- * another site: it would not be removed when dead, and it would count as a voter that carries on after our StatefulSet
- * is scaled to 0. */
+/* A member that joined just before the request is missing from our copy of the record, and would pass for another
+ * site's: it would not be removed when dead, and would count as a voter that remains after a scale-down to 0. */
 static void refresh_record(struct leaving *leaving, const struct iteration *iteration)
 {
     if (leaving->record_read_for_ms == iteration->leaving_since_ms ||

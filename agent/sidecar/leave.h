@@ -95,16 +95,13 @@ enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iter
 bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
                              struct deadline deadline);
 
-/* proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
- * means that our pod lacks the permissions. */
+/* proof.c: true if our pod lacks permissions: the API has denied access for longer than an API server's start takes. */
 bool leaving_is_forbidden(const struct leaving *leaving);
 
-/* restart.c: call this when the decision is STAY. Returns true if the answer must wait, because stopping etcd now would
- * lose the quorum. */
+/* restart.c: after a STAY, returns true if the answer must wait, because stopping etcd now would lose the quorum. */
 bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
 
-/* restart.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
- */
+/* restart.c: true if a member is missing from the set record. Only its own agent can report on its pod. */
 bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
 /* restart.c: NULL if nothing is known about this member's pod. */

@@ -140,8 +140,7 @@ static void run_tasks(struct sidecar *sidecar, enum when when)
             run_task(sidecar, i);
 }
 
-/* Any of these tasks may block on an unresponsive member. The next iteration resumes after the one that did, so that
- * none starves. */
+/* These tasks may block on a silent member. The next iteration resumes after the one that did, so none starves. */
 static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;

@@ -79,8 +79,7 @@ struct reached { /* zeroed = nothing proven yet */
     bool was_reported; /* for the owner: the failure was reported */
 };
 
-/* Reads the voters' peer metrics, unless reachability is already proven. Also returns UNKNOWN while the member list is
- * unknown. */
+/* Reads the voters' peer metrics, unless reachability is proven. Also returns UNKNOWN without a member list. */
 enum tri reached_ask(struct reached *reached, const struct iteration *iteration, struct member_id target);
 /* Like reached_ask(), but uses the responses in `member_poll` instead of querying the voters. */
 enum tri reached_evaluate(struct reached *reached, const struct iteration *iteration,

@@ -104,8 +104,7 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
     usher_warn(iteration->usher, last->reason, "LearnerStalled", &message);
 }
 
-/* Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
- * sends to a voter. */
+/* Our etcd learns of the promotion half a round trip after the leader, and until then rejects a voter's poll. */
 static bool wait_until_it_votes(const struct iteration *iteration)
 {
     const char *own = iteration->usher->settings->local_endpoint;
@@ -150,8 +149,7 @@ static void promote_now(const struct memory *memory, const struct iteration *ite
     iteration_again_in(iteration, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
-/* A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which
- * URL. */
+/* A learner that has caught up can still wait forever. After a long wait, reports which voters cannot reach its URL. */
 static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms, struct message *out)
 {
     struct reached *reached = &memory->reached;

@@ -140,8 +140,7 @@ static bool update_state_file(const struct iteration *iteration)
     struct usher_error err = {0};
 
     apply_state_set_members(usher, iteration->id);
-    /* For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
-     * a restart. */
+    /* The bootstrap member must not be ready until its cluster is recorded, even after a restart. */
     state_file->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
                             (state_file->was_voter || state_file->nonce[0] == '\0' || iteration->state.is_recorded);
     if (apply_state(usher, &err))

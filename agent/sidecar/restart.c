@@ -128,8 +128,7 @@ static bool other_pods_read(struct other_pods *others, const struct leaving *lea
 static void other_pods_fill(struct other_pods *others, const struct iteration *iteration, struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->cluster.view->list;
-    /* The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is
-     * slow. */
+    /* The health is as old as this iteration's linearizable read: seconds, if the API server is slow. */
     int64_t observed_at_ms = iteration->list_read_at_ms > iteration->quorum_read_at_ms ? iteration->list_read_at_ms
                                                                                        : iteration->quorum_read_at_ms;
     bool is_any_ending = false;
@@ -160,8 +159,7 @@ static void begin(struct restart_hold *hold, int64_t asked_since_ms)
     *hold = (struct restart_hold){.is_holding = true, .asked_since_ms = asked_since_ms, .others.end_since_ms = -1};
 }
 
-/* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods
- * are read. */
+/* Reports each new text once. Building it probes the peer URLs, so it is refreshed only as often as the pods. */
 static void report_hold(struct leaving *leaving, const struct iteration *iteration, const struct restart_facts *facts,
                         const struct restart_decision *decision)
 {
@@ -214,8 +212,7 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
     return view;
 }
 
-/* Returns true if any response from the other members or the API could delay the restart. If not, they are not
- * queried. */
+/* True if any response from the other members or the API could delay the restart. If not, they are not queried. */
 static bool may_hold(const struct restart_facts *restart)
 {
     struct leave_facts leave = *restart->leave;

@@ -37,8 +37,7 @@ static int64_t outage_ms(const struct iteration *iteration)
     return iteration_without_quorum_ms(iteration);
 }
 
-/* A healthy member reads the record only every few minutes, and a member whose etcd is down reads it in the join loop.
- */
+/* A healthy member reads the record only every few minutes, and one whose etcd is down reads it in the join loop. */
 static void refresh_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t since_ms = now_ms - memory->read_at_ms;

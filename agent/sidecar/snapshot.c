@@ -1,6 +1,5 @@
-/* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and whether this member takes it,
- * and tracks the result. A separate process reads and uploads the snapshot (world.h), so this task never waits for
- * it. */
+/* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and this member takes it, and
+ * tracks the result. A separate process reads and uploads it (world.h), so this task never waits. */
 #include <string.h>
 #include <time.h>
 
@@ -8,8 +7,7 @@
 #include "usher/join/apply.h"
 #include "usher/sidecar/task.h"
 
-/* A snapshot that takes longer than the interval is still a valid backup. Stalled transfers time out much earlier
- * (store.h, maintenance.h). */
+/* A valid snapshot may outlast the interval. Stalled transfers end much earlier (store.h, maintenance.h). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
 
 struct memory {

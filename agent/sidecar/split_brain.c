@@ -43,8 +43,7 @@ struct memory {
     struct message warning;
 };
 
-/* In Kubernetes the set record defines the cluster, and --endpoints may name a source of a migration that is long gone.
- */
+/* In Kubernetes the set record defines the cluster, and --endpoints may name a migration source that is long gone. */
 static bool is_fixed_endpoint(const struct usher *usher, const char *address)
 {
     const struct settings *settings = usher->settings;
@@ -179,8 +178,7 @@ static bool is_related_by_member_list(const struct iteration *iteration, const c
     return is_related;
 }
 
-/* An etcd that starts without a quorum answers no request, and one with other credentials refuses ours. Its agent still
- * reports the cluster ID. */
+/* An etcd started without a quorum, or with other credentials, serves us nothing. Its agent still tells its cluster. */
 static void inspect(struct memory *memory, const struct iteration *iteration, struct other_cluster candidate)
 {
     const struct usher *usher = iteration->usher;

@@ -1,5 +1,4 @@
-/* Keeps our peer URLs in the member list up to date, and warns if the other members still use an address that we no
- * longer have. */
+/* Keeps our peer URLs in the member list up to date, and warns if the other members still use a former address. */
 #include <string.h>
 
 #include "usher/core/sidecar/url_decision.h"

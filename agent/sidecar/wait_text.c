@@ -181,8 +181,7 @@ static void add_members(struct message *message, const struct iteration *iterati
     }
 }
 
-/* A missing voter with the name of a pod that was scaled away, which would be removed automatically if the set record
- * had its ID. */
+/* A missing voter named like a scaled-down pod, which would be removed automatically if the set record had its ID. */
 static const struct member *find_unproven(const struct leave_facts *facts)
 {
     const struct member_owners owners = cluster_member_owners(&facts->cluster);

@@ -18,8 +18,7 @@ enum { WRITE_CALL_MS = 7000, RECORD_SWAP_MS = 2000 };
 USHER_MUST_CHECK enum apply_result apply_join(struct usher *usher, const struct join_decision *decision,
                                               int64_t *out_again_in_ms, struct usher_error *err);
 
-/* Writes the plan for a decision that ends the join (START, START_JOINING, BOOTSTRAP) or keeps etcd from starting
- * (WAIT, REFUSE, HOLD_REMOVED). */
+/* Writes the plan that starts etcd (START, START_JOINING, BOOTSTRAP) or holds it back (WAIT, REFUSE, HOLD_REMOVED). */
 USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
 
 /* For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted
@@ -29,8 +28,7 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
 /* Writes usher->state_file to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
 
-/* Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->state_file. Does not
- * write the file. */
+/* Puts the last poll's voters, and the client URLs of all members but `ours`, in usher->state_file; writes nothing. */
 void apply_state_set_members(struct usher *usher, struct member_id ours);
 
 /* ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
@@ -48,15 +46,12 @@ USHER_MUST_CHECK bool apply_record_migrated(struct usher *usher, struct deadline
 USHER_MUST_CHECK bool apply_record_snapshot(struct usher *usher, const struct taken_snapshot *snapshot,
                                             struct usher_error *err);
 
-/* Notes in the record that our volume is empty while the recorded cluster is unavailable, so that the last pod to start
- * can tell that no data is left. */
+/* Records that our volume is empty while the cluster is unavailable, so the last pod can tell that no data is left. */
 USHER_MUST_CHECK bool apply_record_empty(struct usher *usher, struct usher_error *err);
 
-/* -- The steps from which apply.c builds a decision. Calls go one way only: apply.c, apply_record.c, apply_plan.c; all
- * three call apply_state.c. -- */
+/* -- For apply.c. Calls go one way: apply.c, apply_record.c, apply_plan.c; all three call apply_state.c. -- */
 
-/* Returns a copy of the record as last read, to edit. apply_record_swap() writes it by compare-and-swap; false: err
- * says why not. */
+/* Returns an editable copy of the last read record. apply_record_swap() writes it by compare-and-swap, or sets err. */
 struct set_record *apply_record_edit(struct usher *usher);
 USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
@@ -64,8 +59,7 @@ USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline dea
  * the plan. Returns false if the record has another claim or a cluster ID, which the next observation shows. */
 USHER_MUST_CHECK bool apply_bootstrap(struct usher *usher, const struct join_decision *decision,
                                       struct usher_error *err);
-/* Lets the launcher run a bootstrap plan again, which it otherwise does only once. Call it only right after a decision
- * has confirmed that plan. */
+/* Lets the launcher run a bootstrap plan a second time. Call it only right after a decision has confirmed that plan. */
 USHER_MUST_CHECK bool apply_rearm_bootstrap(struct usher *usher, struct usher_error *err);
 /* Applies a forget= permit: removes the permit and clears the record in one compare-and-swap. */
 USHER_MUST_CHECK bool apply_forget(struct usher *usher, const struct permit *permit, struct usher_error *err);

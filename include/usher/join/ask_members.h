@@ -1,6 +1,5 @@
-/* Queries members for their own status. A member may have several client URLs, such as an internal and an external one,
- * and some may be unreachable or lead to another member. So all are queried in parallel, and a response counts only if
- * it has the member's ID. */
+/* Queries members for their own status. Of a member's client URLs (an internal and an external one, say), some may be
+ * unreachable or lead to another member. So all are queried in parallel, and only a response with its ID counts. */
 #pragma once
 
 #include "usher/io/world.h"

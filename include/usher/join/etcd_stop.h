@@ -4,8 +4,7 @@
 
 #include <stdbool.h>
 
-/* True if an etcd holds the stop socket in `plan_dir`, or a launcher that is about to become one. Does not disturb it.
- */
+/* True if an etcd, or a launcher about to become one, holds the stop socket in `plan_dir`. Does not disturb it. */
 bool etcd_stop_is_possible(const char *plan_dir);
 
 /* Has the kernel send SIGTERM to that etcd. Write a plan that holds etcd back first, or it starts again. False if
@@ -15,6 +14,5 @@ bool etcd_stop_request(const char *plan_dir);
 /* True if a launcher is etcd's parent, and has not restarted it yet. */
 bool etcd_restart_is_possible(const char *plan_dir);
 
-/* Asks that launcher to send etcd SIGTERM and to start it again with the same arguments; the container keeps running.
- * False if none listens. */
+/* Asks it to send etcd SIGTERM and restart it, with the same arguments and container. False if none listens. */
 bool etcd_restart_request(const char *plan_dir);

@@ -8,9 +8,7 @@ enum { EXIT_LOG_BYTES = 768 };
 
 /* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. */
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES]);
-/* Reads the last error of the etcd that exited last; "" if unknown. The launcher captures it only if the previous etcd
- * never served. */
+/* Reads the error of the last etcd to exit; "" if unknown. It is captured only if the previous etcd never served. */
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES]);
-/* Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
- * captured afresh. */
+/* Once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is captured. */
 void exit_log_clear(const struct settings *settings);

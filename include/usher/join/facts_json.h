@@ -16,7 +16,6 @@ struct facts_storage {
     struct cluster_view view;
     struct set_record record;
 };
-/* Parses facts, after zeroing `out` and `storage`. On failure err names the invalid value, and `out` must not be
- * used. */
+/* Zeroes `out` and `storage`, and parses facts. On failure err names the invalid value, and `out` must not be used. */
 USHER_MUST_CHECK bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage,
                                       struct join_facts *out, struct usher_error *err);

@@ -11,8 +11,7 @@ struct join_iteration {
     int64_t again_in_ms; /* when not finished */
 };
 
-/* Runs one iteration, and leaves its message in usher->progress.message. Returns false and sets err on a local failure;
- * a retry may help. */
+/* Runs one iteration; its message is in usher->progress.message. False with err on a local failure; retry it. */
 USHER_MUST_CHECK bool join_iteration(struct usher *usher, struct join_iteration *out_iteration,
                                      struct usher_error *err);
 

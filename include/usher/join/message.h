@@ -1,5 +1,4 @@
-/* Builds the message for a join decision: what was seen, what it means, what to do next, and the exact command for a
- * permit where one would help. */
+/* Builds a join decision's message: the evidence, its meaning, the next step, and the command for a helpful permit. */
 #pragma once
 
 #include "usher/core/join/join_decision.h"

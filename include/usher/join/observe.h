@@ -42,8 +42,7 @@ void observe_log(struct usher *usher);
 void observe_v2_keys(struct usher *usher);
 /* Fills facts.bootstrap, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
 void observe_bootstrap(struct usher *usher);
-/* Fills facts.restore, if the facts so far say that this pod bootstraps from a snapshot. Starts the download and
- * reports its progress (observe_restore.c). */
+/* Fills facts.restore, if this pod is to bootstrap from a snapshot. Starts the download and reports its progress. */
 void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
 void observe_quota(struct usher *usher);
@@ -55,8 +54,7 @@ void observe_reach(struct usher *usher, struct deadline deadline);
 void observe_trial(struct usher *usher);
 /* Fills facts.voters_in_sync, if the other facts say that this pod is added as a voter (observe_before_add.c). */
 void observe_sync(struct usher *usher);
-/* Fills facts.here with the listed members that have our peer URL under another spelling. Resolves names only if no URL
- * matches exactly. */
+/* Fills facts.here: the members that have our peer URL under another spelling. Resolves only without an exact match. */
 void observe_here(struct usher *usher);
 /* True if one of `urls` resolves to the same address as one of our peer URLs. */
 bool observe_resolves_to_us(const struct usher *usher, const struct url_list *urls, struct deadline deadline);
@@ -75,18 +73,15 @@ void observe_add_known_addresses(const struct usher *usher, struct poll_request 
 
 /* Determines which listed members are healthy, for the quorum rule. Queries those that the poll missed, in parallel. */
 void observe_health(const struct usher *usher, struct quorum_health *out);
-/* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic
- * (observe_health.c). */
+/* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic. */
 void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
 
 /* Reads what the member at `address` reports about its connection to member `id`. */
 struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *address, struct member_id id);
 
-/* The launcher, which runs in etcd's container, writes etcd's version here as one line. It is more reliable than an
- * image tag. */
+/* The launcher, in etcd's container, writes etcd's version here as one line. It is more reliable than an image tag. */
 #define ETCD_VERSION_FILE "etcd-version"
 
-/* Call this after each poll. Caches the reported versions, and copies the known ones into the view's member list. With
- * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_CACHED_MS. With data it
- * sends no requests. */
+/* After each poll: caches the reported versions, and copies the known ones into the view's member list. Only with an
+ * empty volume does it send requests: in parallel, to the members that have not reported for VERSIONS_CACHED_MS. */
 void observe_member_versions(struct usher *usher);

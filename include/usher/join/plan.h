@@ -17,8 +17,7 @@ USHER_MUST_CHECK bool plan_dir_write(const struct settings *settings, const char
                                      size_t length_bytes, struct usher_error *err);
 USHER_MUST_CHECK bool plan_dir_remove(const struct settings *settings, const char *name, struct usher_error *err);
 
-/* Writes the plan. Unchanged files are not rewritten, since the launcher watches `launch`. Fails without writing if a
- * value contains a line break. */
+/* Skips unchanged files, since the launcher watches `launch`. Fails without writing if a value has a line break. */
 USHER_MUST_CHECK bool plan_write(const struct settings *settings, const struct plan *plan, struct usher_error *err);
 
 /* Creates the plan directory if only its last component is missing (a reboot empties /run). Fails if it is not
@@ -31,8 +30,7 @@ USHER_MUST_CHECK bool plan_discard(const struct settings *settings, struct usher
 /* True if the current plan bootstraps a cluster from a snapshot. */
 bool plan_restores(const struct settings *settings);
 
-/* The state of `launch`; UNREADABLE includes an incomplete file. For READ, plan_read() also returns the plan's state
- * and whether it bootstraps. */
+/* UNREADABLE includes an incomplete `launch`. For READ, the outputs are the plan's state and whether it bootstraps. */
 enum plan_file_state { PLAN_FILE_UNKNOWN = 0, PLAN_FILE_ABSENT, PLAN_FILE_READ, PLAN_FILE_UNREADABLE };
 enum plan_file_state plan_read(const struct settings *settings, enum plan_state *out_state, bool *out_is_new);
 
@@ -40,8 +38,7 @@ enum plan_file_state plan_read(const struct settings *settings, enum plan_state 
 USHER_MUST_CHECK bool plan_save_facts(const struct settings *settings, const struct join_facts *facts,
                                       struct usher_error *err);
 
-/* Records that the member was removed while this pod ran: the file `removed` in the plan directory holds the pod's UID,
- * or "-" outside Kubernetes. */
+/* Records that the member was removed while this pod ran: `removed` holds the pod's UID, or "-" outside Kubernetes. */
 USHER_MUST_CHECK bool plan_remember_removed(const struct settings *settings, struct usher_error *err);
 bool plan_was_removed(const struct settings *settings);
 

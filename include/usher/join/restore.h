@@ -1,5 +1,4 @@
-/* The facts, steps and messages of a restore that the join loop, the sidecar and `etcd-usher restore` share
- * (docs/design.md, Restore). */
+/* The parts of a restore that the join loop, the sidecar and `etcd-usher restore` share (docs/design.md, Restore). */
 #pragma once
 
 #include "usher/core/operate/restore_sources.h"
@@ -16,8 +15,7 @@ struct asked_volumes {
 };
 
 /* -- observe_restore.c -- */
-/* Fills facts.snapshot from `path`, and the limits that restore_object() compares it with. Call observe_disk() first.
- */
+/* After observe_disk(): fills facts.snapshot from `path`, and the limits that restore_object() compares it with. */
 void observe_snapshot_file(struct usher *usher, const char *path);
 /* Asks the agents at the endpoints of the last poll and of the record; 2 s at most. Being asked also makes each of them
  * read the set record in its next iteration, which is how a new request reaches them quickly. An agent at an endpoint
@@ -29,8 +27,7 @@ void observe_prompt_agents(const struct usher *usher);
  * answers. Call it before answers of other clusters are dropped from the view. */
 void observe_restored_cluster(struct usher *usher);
 
-/* -- apply_record.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: try again after a new
- * observation. -- */
+/* -- apply_record.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: observe and retry. -- */
 USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision,
                                          struct usher_error *err);
 

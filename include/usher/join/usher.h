@@ -24,8 +24,7 @@ struct learner_watch {
     struct member_id id; /* 0 = none */
     int64_t since_ms;
     bool is_started;
-    /* Times of the last probe of its peer URLs, and since when every probe has found no listener; 0 = something
-     * listens, or never probed. */
+    /* The last probe of its peer URLs, and since when none has found a listener; 0 = one listens, or never probed. */
     int64_t asked_at_ms, gone_since_ms;
 };
 
@@ -76,8 +75,7 @@ struct member_id usher_probe_learner(struct usher *usher);
 /* Returns for how long the consecutive probes of usher_probe_learner() have found no listener at that learner's
  * peer URLs; 0 if something listens, or there was no recent probe. */
 int64_t usher_learner_gone_ms(const struct usher *usher);
-/* Describes that learner: its ID, its slot or name, its URL, its state and for how long it has been seen. "" if there
- * is none. */
+/* Describes that learner: its ID, slot or name, URL and state, and how long it has been seen; "" if there is none. */
 void usher_describe_learner(const struct usher *usher, char *out, size_t out_bytes);
 
 /* Returns the member's slot in our set record, else its name. */

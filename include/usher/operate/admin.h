@@ -43,8 +43,7 @@ struct admin_command {
 struct admin_ops {
     const char *done_prefix; /* printed before the final message; NULL = none */
     bool resolves_members;   /* its arguments name members, which are resolved in the first member list */
-    /* Called once with the first member list, before any change. It may add target members. If it returns false, the
-     * command ends with err. NULL = no check. */
+    /* Runs once on the first member list, before any change; may add targets. False: end with err. NULL = no check. */
     bool (*check)(struct admin_command *admin, struct usher_error *err);
     void (*observe)(struct admin_command *admin); /* reads further facts after each poll of the members; NULL = none */
     struct admin_decision (*decide)(const struct admin_command *admin);
@@ -55,8 +54,7 @@ struct admin_ops {
     enum usher_exit (*run)(struct admin_command *admin, struct usher_error *err);
 };
 
-/* Initializes the command's state. Allocate it with calloc: it must be zeroed, and is as large as struct usher. All
- * other arguments are borrowed. */
+/* `admin` must be zeroed, and is as large as struct usher: use calloc. All other arguments are borrowed. */
 void admin_init(struct admin_command *admin, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
 
@@ -79,8 +77,7 @@ bool admin_is_interrupted(const struct admin_command *admin);
 /* Reads the status of one endpoint. Returns false if it does not respond within 2 s. */
 bool admin_read_status(const struct admin_command *admin, const char *address, struct etcd_status *out);
 
-/* For read-only commands: polls until `decide` returns anything but a wait, or the deadline expires. Returns the last
- * decision. */
+/* For read-only commands: polls until `decide` no longer waits, or the deadline expires. Returns the last decision. */
 struct admin_decision admin_await(struct admin_command *admin,
                                   struct admin_decision (*decide)(struct admin_command *admin, void *self), void *self,
                                   struct deadline by);
@@ -100,8 +97,7 @@ void admin_find_dead(const struct admin_command *admin, const bool is_unresponsi
 /* Prints a line with the unreachable URL for each disconnected pair of members, as of the last poll. Returns false if
  * none is known. Reads the voters' peer metrics once per member. */
 bool admin_print_connectivity(const struct admin_command *admin);
-/* Records that the command is waiting for `reason`. After 20 s it prints the disconnected members and a remedy,
- * once. */
+/* Records that the command waits for `reason`. After 20 s it prints the disconnected members and a remedy, once. */
 void admin_note_waiting(struct admin_command *admin, enum reason reason);
 
 /* Formats a member as "etcd-1 (2ac9077694729db1, http://etcd-1.west:2379)", and returns `out`. */
@@ -115,8 +111,7 @@ void admin_simulate_removal(struct admin_command *admin, struct member_id id);
 void admin_print(const struct admin_command *admin, const char *format, ...) USHER_PRINTF(2, 3);
 /* Returns true if the call succeeded. Otherwise prints its error, unless that repeats the previous one. */
 bool admin_step_succeeded(struct admin_command *admin, const struct etcd_answer *answer);
-/* Removes the member through another voter, or simulates that for --dry-run. True if it is gone, also if it was
- * already. */
+/* Removes the member through another voter, or simulates that for --dry-run. True if it is gone, or already was. */
 bool admin_remove_member(struct admin_command *admin, struct member_id id);
 
 /* --- --output=json: progress goes to standard error, and one JSON line reports the result --- */

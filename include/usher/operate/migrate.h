@@ -17,7 +17,6 @@
 
 enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *err);
 
-/* For --dry-run: updates the facts as if the step had succeeded or the wait had ended. Returns false at the end of the
- * plan. */
+/* For --dry-run: updates the facts as if the step had succeeded or the wait had ended. False at the end of the plan. */
 bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts,
                       const struct migrate_decision *decision);

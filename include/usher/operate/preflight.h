@@ -1,6 +1,5 @@
-/* `etcd-usher preflight`: inspects both sites of a migration and reports what would fail, without changing anything.
- * The tables in core/operate/preflight_*.c define the findings and their severity; this module collects the facts and
- * prints the report. */
+/* `etcd-usher preflight`: reports what would fail in a migration, on both sites, and changes nothing. This module
+ * collects the facts and prints the report; the tables in core/operate/preflight_*.c define findings and severities. */
 #pragma once
 
 #include "usher/core/operate/preflight_findings.h"
@@ -29,12 +28,10 @@ void preflight_init(struct preflight *preflight, const struct settings *settings
  * invalid name in --ignore-checks; these three set err. */
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err);
 
-/* Appends a text of a finding with its {placeholders} expanded. With `for_shell`, shell metacharacters in untrusted
- * values are replaced. */
+/* Appends `text` with its {placeholders} expanded. `for_shell` replaces shell metacharacters in untrusted values. */
 void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
                     struct bounded_text *out);
 
-/* Formats the findings, most severe first, each with a summary, evidence, remedy and a command to paste. The JSON
- * variant writes an array. */
+/* Formats the findings, most severe first, with summary, evidence, remedy and a command to paste; in JSON, an array. */
 void preflight_report(const struct preflight *preflight, struct bounded_text *out);
 USHER_MUST_CHECK bool preflight_report_json(const struct preflight *preflight, struct bounded_text *out);

@@ -60,8 +60,7 @@ struct own_etcd {
 struct sidecar;
 
 struct iteration {
-    /* Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is the result of this
-     * iteration's poll. */
+    /* Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is from this iteration's poll. */
     struct usher *usher;
     struct sidecar *sidecar; /* for the functions of task.h */
 

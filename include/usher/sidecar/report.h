@@ -1,5 +1,4 @@
-/* What the sidecar's tasks expose in status pages, probes and metrics. Each task fills its own fields after every
- * iteration. */
+/* What the sidecar's tasks expose in status pages, probes and metrics. Each fills its fields after every iteration. */
 #pragma once
 
 #include "usher/core/cluster/agent_report.h"

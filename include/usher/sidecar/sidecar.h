@@ -60,19 +60,16 @@ struct sidecar {
     size_t next_task;  /* where the next iteration resumes the time-boxed tasks */
 };
 
-/* Initializes `sidecar`, which must be zeroed (by calloc), as for usher_init(). Returns false if out of memory. Call
- * sidecar_done() in either case. */
+/* `sidecar` must come zeroed from calloc, as for usher_init(). False if out of memory. Always call sidecar_done(). */
 USHER_MUST_CHECK bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                                    const struct record_store *store_or_null, const struct leave_channel *channel,
                                    struct usher_error *err);
 void sidecar_done(struct sidecar *sidecar);
 
-/* Runs the loop until, after a stop signal, etcd has exited or the leave deadline has passed. Returns the exit code of
- * the process. */
+/* Runs the loop until, after a stop signal, etcd has exited or the leave deadline has passed. Returns the exit code. */
 enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
 
-/* Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view
- * (agent/sidecar/poll.c). */
+/* Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view (poll.c). */
 void sidecar_poll(struct sidecar *sidecar);
 /* Reads our member's identity from the volume, without any network request. */
 void sidecar_read_identity(struct sidecar *sidecar);

@@ -46,8 +46,7 @@ void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all);
 void iteration_poll_local_next(const struct iteration *iteration);
 /* Polls again, which refreshes `iteration` and the cluster view. Call it right before a removal. */
 void iteration_poll_again(const struct iteration *iteration);
-/* Polls again, waits for all members, including distant ones, and returns the result. Use it sparingly: an unresponsive
- * member costs a second. */
+/* Polls again, and waits for all members, even distant ones. Use it sparingly: an unresponsive one costs a second. */
 struct cluster_facts iteration_poll_all(const struct iteration *iteration);
 /* Applies a transition to our member's state. */
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change);
