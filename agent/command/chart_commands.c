@@ -23,7 +23,8 @@ static bool install(const char *directory, struct usher_error *err)
     struct bounded_text text = {.max_bytes = LAUNCHER_BYTES};
     struct stat entry;
     char *slash;
-    bool is_done = false;
+    enum text_file_state state;
+    bool is_done;
 
     if (stat(directory, &entry) == 0 && !S_ISDIR(entry.st_mode))
         return usher_error_set(err, "%s is not a directory", directory);
@@ -35,14 +36,11 @@ static bool install(const char *directory, struct usher_error *err)
         *slash = '\0';
     snprintf(from, sizeof from, "%s/etcd-usher-exec", own);
     snprintf(to, sizeof to, "%s/etcd-usher-exec", directory);
-    switch (text_file_read(from, LAUNCHER_BYTES, &text, err)) {
-    case TEXT_FILE_READ:
-        is_done = text_file_write(to, bounded_text_c(&text), text.length_bytes, INSTALLED_MODE, false, err);
-        break;
-    case TEXT_FILE_ABSENT: is_done = usher_error_set(err, "the launcher %s is missing", from); break;
-    case TEXT_FILE_UNREADABLE:
-    case TEXT_FILE_UNKNOWN: is_done = false; break;
-    }
+    state = text_file_read(from, LAUNCHER_BYTES, &text, err);
+    if (state == TEXT_FILE_ABSENT)
+        usher_error_set(err, "the launcher %s is missing", from);
+    is_done = state == TEXT_FILE_READ &&
+              text_file_write(to, bounded_text_c(&text), text.length_bytes, INSTALLED_MODE, false, err);
     bounded_text_done(&text);
     if (!is_done || access(to, X_OK) == 0 || errno != EACCES)
         return is_done;
@@ -65,7 +63,7 @@ enum usher_exit command_install(int argc, char *argv[])
 /* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/generated_secrets.h). */
 static enum usher_exit run_secrets(const struct settings *settings, const char *name)
 {
-    struct usher_error err = {0};
+    struct usher_error err = {.exit = USHER_EXIT_FAILED};
     struct kube_client client;
     bool is_done;
 
@@ -73,11 +71,7 @@ static enum usher_exit run_secrets(const struct settings *settings, const char *
     is_done =
         kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
     kube_client_done(&client);
-    return command_end(name,
-                       is_done                          ? USHER_EXIT_DONE
-                       : err.exit == USHER_EXIT_REFUSED ? USHER_EXIT_REFUSED
-                                                        : USHER_EXIT_FAILED,
-                       &err);
+    return command_end(name, is_done ? USHER_EXIT_DONE : err.exit, &err);
 }
 
 enum usher_exit command_secrets(int argc, char *argv[])

@@ -14,8 +14,7 @@ const struct command command_table[] = {
      .summary = "show the members, the leader and the fault tolerance",
      .description =
          "Show each member's role, version, database size and health, and how many voters can fail without a loss of "
-         "quorum. "
-         "The command asks the local sidecar, so run it in the agent's container or on the member's machine.",
+         "quorum. The command asks the local sidecar, so run it in the agent's container or on the member's machine.",
      .usage = "[FLAGS]",
      .examples = "# Print a table, even without a terminal\n"
                  "etcd-usher status --output=table\n"
@@ -27,10 +26,8 @@ const struct command command_table[] = {
      .group = inspect,
      .summary = "check whether this pod can join, or a migration can start",
      .description = "Check everything that would prevent this pod from joining the cluster, or a migration to its "
-                    "site: quorum, versions,"
-                    " DNS, network, certificates, disk space and etcd's flags. Takes the settings of `init`, and "
-                    "changes nothing. Exits "
-                    "with 3 if a check fails.",
+                    "site: quorum, versions, DNS, network, certificates, disk space and etcd's flags. Takes the "
+                    "settings of `init`, and changes nothing. Exits with 3 if a check fails.",
      .usage = "[FLAGS]",
      .examples = "# Check a join to an existing cluster\n"
                  "etcd-usher preflight --endpoints=http://10.0.0.1:2379\n"
@@ -43,8 +40,7 @@ const struct command command_table[] = {
      .group = inspect,
      .summary = "check that all voters have the same data",
      .description = "Compare the key-value hash, member list, cluster ID and alarms of all voters. Each voter in turn "
-                    "reads all its keys,"
-                    " and applies no writes meanwhile. Exits with 3 if they differ.",
+                    "reads all its keys, and applies no writes meanwhile. Exits with 3 if they differ.",
      .usage = "[FLAGS]",
      .examples = "# In the agent's container\n"
                  "etcd-usher verify\n"
@@ -56,8 +52,7 @@ const struct command command_table[] = {
      .group = inspect,
      .summary = "check that etcd rejects clients without credentials",
      .description = "Send a read without credentials to each endpoint, or to the local etcd if no endpoints are set. "
-                    "Exits with 3 if an "
-                    "endpoint accepts it.",
+                    "Exits with 3 if an endpoint accepts it.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher check-auth --endpoints=https://etcd-0.etcd:2379 --cacert=ca.crt",
      .settings = SETTINGS_FOR_CHECK_AUTH,
@@ -67,8 +62,7 @@ const struct command command_table[] = {
      .summary = "explain a reason from a log line, event or metric",
      .description =
          "Print what a reason means and what to do about it. REASON is its name or number. Given FILE, the facts.json "
-         "of a "
-         "pod's plan directory (- for standard input), print the join decision that follows from those facts.",
+         "of a pod's plan directory (- for standard input), print the join decision that follows from those facts.",
      .usage = "REASON\n"
               "FILE\n"
               "--reasons",
@@ -87,8 +81,7 @@ const struct command command_table[] = {
      .group = manage,
      .summary = "transfer the leadership to another member",
      .description = "Transfer the leadership to MEMBER, given by name, ID, URL or host. Without MEMBER, choose a "
-                    "healthy, caught-up voter"
-                    " other than this pod's member.",
+                    "healthy, caught-up voter other than this pod's member.",
      .usage = "[FLAGS] [MEMBER]",
      .examples = "etcd-usher transfer-leader etcd-1\n"
                  "# Move the leadership away from this pod\n"
@@ -99,8 +92,7 @@ const struct command command_table[] = {
      .group = manage,
      .summary = "remove this pod's member from the cluster",
      .description = "Ask the local sidecar to remove this pod's member from the cluster, and wait for the result. If "
-                    "the member is the "
-                    "leader, it transfers the leadership first.",
+                    "the member is the leader, it transfers the leadership first.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher leave\n"
                  "etcd-usher leave --leave-timeout=2m",
@@ -111,10 +103,8 @@ const struct command command_table[] = {
      .group = manage,
      .summary = "remove members that are dead or have no agent",
      .description = "Remove members that are dead, or that run without an agent, one at a time. Give each MEMBER by "
-                    "name, ID, URL or "
-                    "host. The remaining voters must form a healthy quorum. For a running member that has an agent, "
-                    "run `etcd-usher "
-                    "leave` in its pod instead.",
+                    "name, ID, URL or host. The remaining voters must form a healthy quorum. For a running member that "
+                    "has an agent, run `etcd-usher leave` in its pod instead.",
      .usage = "[FLAGS] MEMBER...\n"
               "[FLAGS] --other-side",
      .examples = "# Show the steps, then remove three members\n"
@@ -129,10 +119,8 @@ const struct command command_table[] = {
      .group = manage,
      .summary = "defragment the members one at a time, optionally after a compaction",
      .description = "Defragment the members one at a time, the leader last, to return free database pages to the file "
-                    "system. A member "
-                    "serves no requests while it is defragmented, and needs disk space for a second copy of its data. "
-                    "Learners and "
-                    "members with little to reclaim are skipped.",
+                    "system. A member serves no requests while it is defragmented, and needs disk space for a second "
+                    "copy of its data. Learners and members with little to reclaim are skipped.",
      .usage = "[FLAGS]",
      .examples = "# Show which members would be defragmented\n"
                  "etcd-usher defrag --dry-run\n"
@@ -144,8 +132,7 @@ const struct command command_table[] = {
      .group = manage,
      .summary = "copy the keys of etcd's v2 API to v3 while clients write",
      .description = "Copy the keys of the v2 API to the v3 API, and keep copying changes until a run with "
-                    "--writers-moved finishes the "
-                    "import. Keys that other clients wrote in v3 are never overwritten.",
+                    "--writers-moved finishes the import. Keys that other clients wrote in v3 are never overwritten.",
      .usage = "[FLAGS]",
      .examples = "# Check for conflicts, then copy and follow changes\n"
                  "etcd-usher import-v2 --endpoints=http://10.0.0.1:2379 --dry-run\n"
@@ -158,10 +145,8 @@ const struct command command_table[] = {
      .group = backup,
      .summary = "save, list or verify snapshots",
      .description = "Save a verified snapshot, in the format of `etcdctl snapshot save`, to FILE (- for standard "
-                    "output) or to a backup "
-                    "LOCATION: s3://BUCKET/PREFIX or file:DIR. It is read from MEMBER, or else from a caught-up voter, "
-                    "preferably a "
-                    "follower.",
+                    "output) or to a backup LOCATION: s3://BUCKET/PREFIX or file:DIR. It is read from MEMBER, or else "
+                    "from a caught-up voter, preferably a follower.",
      .usage = "[FLAGS] FILE|LOCATION [MEMBER]\n"
               "[FLAGS] --list LOCATION\n"
               "[FLAGS] --check FILE|LOCATION",
@@ -176,12 +161,10 @@ const struct command command_table[] = {
     {.name = "restore",
      .group = backup,
      .summary = "replace the cluster's data with a snapshot or the newest volume",
-     .description =
-         "Stop all members of this StatefulSet, and bootstrap a new cluster from a snapshot or from this pod's volume. "
-         "Writes "
-         "that the source does not contain are missing from the new cluster; the old data is archived on each volume. "
-         "Without "
-         "a source, follow a restore that is in progress. Run it with the agent's settings: it needs the set record.",
+     .description = "Stop all members of this StatefulSet, and bootstrap a new cluster from a snapshot or from this "
+                    "pod's volume. Writes that the source does not contain are missing from the new cluster; the old "
+                    "data is archived on each volume. Without a source, follow a restore that is in progress. Run it "
+                    "with the agent's settings: it needs the set record.",
      .usage = "[FLAGS] [FILE|LOCATION|-]",
      .examples = "# Run the checks, then restore the newest snapshot in a bucket\n"
                  "etcd-usher restore s3://backups/prod --dry-run\n"
@@ -194,8 +177,7 @@ const struct command command_table[] = {
      .group = backup,
      .summary = "find the volume with the newest data after a permanent loss of quorum",
      .description = "Ask the agents what each volume contains, and name the one with the newest data. Changes nothing. "
-                    "To recover from "
-                    "that volume, run `etcd-usher restore --from-volume` in its pod.",
+                    "To recover from that volume, run `etcd-usher restore --from-volume` in its pod.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher rescue\n"
                  "# Do not wait for members whose volumes are permanently lost\n"
@@ -206,8 +188,7 @@ const struct command command_table[] = {
      .group = backup,
      .summary = "list or delete the archived data on this volume",
      .description = "List or delete the archives on this volume. An archive is member data that the agent moved aside, "
-                    "such as after a "
-                    "removal or a restore. It may contain writes that no snapshot has.",
+                    "such as after a removal or a restore. It may contain writes that no snapshot has.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher archives\n"
                  "# Show what would be deleted of the data that restores replaced\n"
@@ -217,9 +198,9 @@ const struct command command_table[] = {
     {.name = "init",
      .group = internal,
      .summary = "decide how etcd starts, add the member and write the start plan",
-     .description = "Run before etcd. Decide whether this member restarts with its data, joins the cluster or "
-                    "bootstraps a new one. Add "
-                    "the member if necessary, and write the start plan that the launcher, etcd-usher-exec, waits for.",
+     .description =
+         "Run before etcd. Decide whether this member restarts with its data, joins the cluster or bootstraps a new "
+         "one. Add the member if necessary, and write the start plan that the launcher, etcd-usher-exec, waits for.",
      .usage = "[FLAGS]",
      .examples = "# Join an existing cluster\n"
                  "etcd-usher init --name=d --peer-url=http://10.0.0.4:2380 --endpoints=http://10.0.0.1:2379",
@@ -229,8 +210,7 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "serve probes and metrics, and promote and remove this pod's member",
      .description = "Run beside etcd. Serve probes, status and metrics, promote this pod's learner, and remove the "
-                    "member when it leaves."
-                    " If configured, also take scheduled snapshots and defragment.",
+                    "member when it leaves. If configured, also take scheduled snapshots and defragment.",
      .usage = "[FLAGS]",
      .examples = "# With the member's settings in the environment\n"
                  "etcd-usher sidecar\n"
@@ -242,16 +222,14 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "copy the launcher into a shared directory",
      .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that "
-                    "etcd's container "
-                    "also mounts.",
+                    "etcd's container also mounts.",
      .usage = "DIR",
      .examples = "etcd-usher install /usher"},
     {.name = "secrets",
      .group = internal,
      .summary = "create the password and certificate Secrets, and renew the certificates",
      .description = "Create the Secrets for etcd's root password, CA and certificates, and renew certificates that "
-                    "expire soon. The chart"
-                    " runs it as a Job and a CronJob.",
+                    "expire soon. The chart runs it as a Job and a CronJob.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher secrets --inventory=etcd-secrets --password-secret=etcd-root",
      .settings = SETTINGS_FOR_SECRETS,
@@ -260,13 +238,11 @@ const struct command command_table[] = {
      .alias = "move",
      .group = internal,
      .summary = "print the next step of a migration between two StatefulSets",
-     .description = "Print the next step of a migration, for `kubectl usher migrate`, which carries it out. Changes "
-                    "nothing. STATE is "
-                    "REPLICAS:SIZE:KIND: the StatefulSet's current replicas, its full number of members, and agent, or "
-                    "plain if its pods "
-                    "have no agent. FACT is prepared, clients-moved, back, or ready=POD/ADDRESS,... for the source's "
-                    "pods. With the "
-                    "argument network, print which members cannot reach each other.",
+     .description =
+         "Print the next step of a migration, for `kubectl usher migrate`, which carries it out. Changes nothing. "
+         "STATE is REPLICAS:SIZE:KIND: the StatefulSet's current replicas, its full number of members, and agent, or "
+         "plain if its pods have no agent. FACT is prepared, clients-moved, back, or ready=POD/ADDRESS,... for the "
+         "source's pods. With the argument network, print which members cannot reach each other.",
      .usage = "[FLAGS] source=STATE target=STATE [FACT...]\n"
               "[FLAGS] network",
      .examples = "# Print all remaining steps\n"
@@ -277,8 +253,7 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "remove a pod's member, so that the recreated pod joins as a new member",
      .description = "Remove the member of POD, a pod of this StatefulSet, if the cluster can tolerate that. `kubectl "
-                    "usher replace` runs "
-                    "this command and then deletes the pod, which joins again as a new member.",
+                    "usher replace` runs this command and then deletes the pod, which joins again as a new member.",
      .usage = "[FLAGS] POD",
      .examples = "etcd-usher replace etcd-1 --dry-run",
      .settings = SETTINGS_FOR_REPLACE,
@@ -287,8 +262,7 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "print the permit that this pod is waiting for, as JSON",
      .description = "Print the permit (a one-time approval) that this pod is waiting for, as one line of JSON. "
-                    "`kubectl usher approve` "
-                    "runs this command.",
+                    "`kubectl usher approve` runs this command.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher question",
      .settings = SETTINGS_FOR_LEAVE,
@@ -297,8 +271,7 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "save a snapshot from standard input on this pod's volume",
      .description = "Read a snapshot from standard input, verify it, and save it as FILE. By default it is saved in "
-                    "the data directory "
-                    "(USHER_DATA_DIR), where a restore finds it.",
+                    "the data directory (USHER_DATA_DIR), where a restore finds it.",
      .usage = "[FLAGS] [FILE] <SNAPSHOT",
      .examples = "etcd-usher receive <backup.db",
      .flags = "--output FORMAT  table | json: output format (default: table)"},
@@ -306,8 +279,7 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "wait for a signal, to keep a helper pod running",
      .description = "Wait for SIGTERM, SIGINT or SIGHUP. This keeps a helper pod running, so that `kubectl usher` can "
-                    "run other commands "
-                    "in it.",
+                    "run other commands in it.",
      .usage = "",
      .examples = "etcd-usher errand"},
 };

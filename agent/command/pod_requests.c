@@ -50,9 +50,8 @@ static enum usher_exit print_question(const struct settings *settings, const cha
 {
     struct usher_error err = {0};
     struct bounded_text text = {.max_bytes = QUESTION_FILE_BYTES};
-    enum text_file_state state;
+    enum text_file_state state = question_read(settings, &text, &err);
 
-    state = question_read(settings, &text, &err);
     if (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT)
         puts(state == TEXT_FILE_READ ? bounded_text_c(&text) : "{\"permit\":null}");
     else

@@ -41,9 +41,8 @@ static bool make_table(const char *text, const struct screen *screen, struct bou
 {
     json_error_t problem;
     json_t *status = json_loads(text, 0, &problem);
-    bool is_made;
+    bool is_made = json_is_object(status) && status_table_write(status, &screen->terminal, out);
 
-    is_made = json_is_object(status) && status_table_write(status, &screen->terminal, out);
     if (!json_is_object(status))
         usher_error_set(err, "the sidecar's response is not valid JSON: %s", problem.text);
     else if (!is_made)
@@ -139,7 +138,7 @@ static bool wait_for_signal(const sigset_t *signals)
 static enum usher_exit watch(const struct settings *settings, struct usher_error *err)
 {
     bool paints = !wants_json(settings) && isatty(STDOUT_FILENO) == 1, is_first = true;
-    struct bounded_text now, before;
+    struct bounded_text now = {.max_bytes = TABLE_BYTES}, before = {.max_bytes = TABLE_BYTES};
     enum usher_exit result;
     sigset_t signals;
 
@@ -148,8 +147,6 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGHUP);
     sigprocmask(SIG_BLOCK, &signals, NULL);
-    bounded_text_init(&now, TABLE_BYTES);
-    bounded_text_init(&before, TABLE_BYTES);
     do {
         struct screen screen;
         read_screen(&screen);

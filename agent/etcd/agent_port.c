@@ -24,10 +24,8 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
 /* Returns 0 if the ID is missing or invalid. */
 static uint64_t status_id(const json_t *status, const char *key)
 {
-    const char *text = json_get_text(status, key);
     uint64_t id = 0;
-
-    return text != NULL && id_from_hex(text, &id) ? id : 0;
+    return json_read_id(status, key, &id) ? id : 0;
 }
 
 /* A container's ports are mapped together: 12379 and 12383 for 2379 and 2383. */
@@ -79,7 +77,7 @@ static void request_status(struct http_batch *batch, const char *member_url, con
 
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++)
         if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url)) {
-            snprintf(url + strlen(url), sizeof url - strlen(url), "%s", rereads ? "&reread" : "");
+            text_append(url, sizeof url, "", "%s", rereads ? "&reread" : "");
             http_batch_add(batch, &request);
         }
 }
@@ -157,14 +155,6 @@ void etcd_agents_free_space(void *client, const struct member_list *list, struct
                         (struct agent_query){.on_reply = on_free_space_reply, .out = out_bytes});
 }
 
-static void copy_text(const json_t *status, const char *key, char *out, size_t out_bytes)
-{
-    const char *text = json_get_text(status, key);
-
-    if (text != NULL && strlen(text) < out_bytes)
-        memcpy(out, text, strlen(text) + 1);
-}
-
 static void on_termination_reply(void *out, const struct agent_reply *reply)
 {
     struct termination_report *report = (struct termination_report *)out + reply->index;
@@ -174,7 +164,7 @@ static void on_termination_reply(void *out, const struct agent_reply *reply)
         return;
     report->was_heard = true;
     report->end.is_ending = json_is_true(json_object_get(leave, "pod_is_ending"));
-    copy_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
+    (void)json_read_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
     report->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
     report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
 }
@@ -215,11 +205,11 @@ static void on_neighbour_reply(void *out, const struct agent_reply *reply)
     if (status != NULL && json_is_string(json_object_get(status, "version"))) {
         reported.word = neighbour_state_of(status);
         reported.cluster.value = status_id(status, "cluster_id");
-        copy_text(status, "client_url", reported.client_url, sizeof reported.client_url);
-        copy_text(status, "name", reported.name, sizeof reported.name);
-        copy_text(status, "slot", reported.slot, sizeof reported.slot);
+        (void)json_read_text(status, "client_url", reported.client_url, sizeof reported.client_url);
+        (void)json_read_text(status, "name", reported.name, sizeof reported.name);
+        (void)json_read_text(status, "slot", reported.slot, sizeof reported.slot);
         reported.is_first_endpoint = tri_from_json(json_object_get(status, "stands_first"));
-        copy_text(status, "record_reader", reported.reader, sizeof reported.reader);
+        (void)json_read_text(status, "record_reader", reported.reader, sizeof reported.reader);
     } else if (reply->http->outcome != HTTP_ANSWERED && reply->http->tcp_accepted && !reply->http->was_hung_up) {
         reported.word = PEER_AGENT_UNKNOWN;
     }
@@ -241,6 +231,19 @@ void etcd_neighbours(void *client, const char *const *client_urls, size_t count,
             out_neighbours[i].word = PEER_AGENT_NO_CLUSTER;
 }
 
+/* Skips invalid entries, and returns the number of IDs. */
+static size_t read_cluster_ids(const json_t *array, struct cluster_id out[FORGOTTEN_MAX])
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(array) && count < FORGOTTEN_MAX; i++) {
+        const char *hex = json_string_value(json_array_get(array, i));
+        if (hex != NULL && id_from_hex(hex, &out[count].value))
+            count++;
+    }
+    return count;
+}
+
 struct identity_query {
     struct cluster_id ours;
     struct agent_identity *out;
@@ -258,11 +261,7 @@ static void on_identity_reply(void *self, const struct agent_reply *reply)
     if (cluster_id_differs(cluster, query->ours)) {
         *out = (struct agent_identity){.cluster = cluster, .former.is_known = json_is_array(former)};
         out->is_ready = ready_reason != NULL && strcmp(ready_reason, reason_name(REASON_READY)) == 0;
-        for (size_t i = 0; i < json_array_size(former) && out->former.count < FORGOTTEN_MAX; i++) {
-            const char *hex = json_string_value(json_array_get(former, i));
-            if (hex != NULL && id_from_hex(hex, &out->former.ids[out->former.count].value))
-                out->former.count++;
-        }
+        out->former.count = read_cluster_ids(former, out->former.ids);
     }
 }
 
@@ -292,7 +291,7 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
         if (out->members[i].id.value == 0 || role == NULL) /* discard a partial list */
             return;
         out->members[i].is_learner = strcmp(role, "learner") == 0;
-        copy_text(member, "peer_url", out->members[i].peer_url, sizeof out->members[i].peer_url);
+        (void)json_read_text(member, "peer_url", out->members[i].peer_url, sizeof out->members[i].peer_url);
     }
     out->member_count = json_array_size(members);
     out->revision = (uint64_t)revision;
@@ -302,19 +301,13 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
 static void parse_restore(const json_t *restore, struct volume_report *out)
 {
     json_int_t min_revision = json_integer_value(json_object_get(restore, "min_revision"));
-    const json_t *id;
-    size_t i;
+    const json_t *replaced = json_object_get(restore, "replaced_clusters");
 
     out->min_revision = min_revision > 0 && min_revision < INT64_MAX / 2 ? (uint64_t)min_revision : 0;
     out->takes_requests = json_is_object(restore);
     out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
-    json_array_foreach(json_object_get(restore, "replaced_clusters"), i, id)
-    {
-        if (out->replaced_count < FORGOTTEN_MAX && json_is_string(id) &&
-            id_from_hex(json_string_value(id), &out->replaced[out->replaced_count].value))
-            out->replaced_count++;
-    }
+    out->replaced_count = read_cluster_ids(replaced, out->replaced);
 }
 
 /* Keeps the most informative result of the ports tried. Older agents report only the IDs of their data. */
@@ -330,7 +323,7 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
     reported.is_empty = volume != NULL && strcmp(volume, "empty") == 0;
     reported.has_quorum =
         json_is_number(quorum_age) && json_number_value(quorum_age) < (double)LAST_DATA_AFTER_MS / 1000;
-    copy_text(status, "slot", reported.slot, sizeof reported.slot);
+    (void)json_read_text(status, "slot", reported.slot, sizeof reported.slot);
     parse_last_data(json_object_get(status, "last_data"), &reported.data);
     if (json_is_number(quorum_age) && json_number_value(quorum_age) >= 0 && json_number_value(quorum_age) < INT32_MAX)
         reported.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);

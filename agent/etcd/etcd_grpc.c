@@ -34,61 +34,43 @@ static bool needs_grpc(const struct http_reply *reply, bool is_write)
            (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes));
 }
 
-#define CALL(path, method, request, response, is_stream)                                                               \
-    {                                                                                                                  \
-        path,                                                                                                          \
-        {                                                                                                              \
-            "/etcdserverpb." method, "token", is_stream, &etcdserverpb__##request, &etcdserverpb__##response, encode,  \
-                decode, needs_grpc                                                                                     \
-        }                                                                                                              \
-    }
+/* clang-format off */
+#define TYPE(name) &etcdserverpb__##name##__descriptor
+#define CALL(path, method, request, response, is_stream) \
+    {path, {"/etcdserverpb." method, "token", is_stream, TYPE(request), TYPE(response), encode, decode, needs_grpc}}
+/* clang-format on */
 
 static const struct {
     const char *path;
     struct http_grpc call;
 } table[] = {
-    CALL("/v3/kv/range", "KV/Range", range_request__descriptor, range_response__descriptor, false),
-    CALL("/v3/kv/txn", "KV/Txn", txn_request__descriptor, txn_response__descriptor, false),
-    CALL("/v3/kv/compaction", "KV/Compact", compaction_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/lease/grant", "Lease/LeaseGrant", lease_grant_request__descriptor, lease_grant_response__descriptor,
+    CALL("/v3/kv/range", "KV/Range", range_request, range_response, false),
+    CALL("/v3/kv/txn", "KV/Txn", txn_request, txn_response, false),
+    CALL("/v3/kv/compaction", "KV/Compact", compaction_request, header_response, false),
+    CALL("/v3/lease/grant", "Lease/LeaseGrant", lease_grant_request, lease_grant_response, false),
+    CALL("/v3/kv/lease/revoke", "Lease/LeaseRevoke", lease_request, header_response, false),
+    CALL("/v3/kv/lease/timetolive", "Lease/LeaseTimeToLive", lease_request, lease_time_to_live_response, false),
+    CALL("/v3/cluster/member/list", "Cluster/MemberList", member_list_request, member_list_response, false),
+    CALL("/v3/cluster/member/add", "Cluster/MemberAdd", member_add_request, member_add_response, false),
+    CALL("/v3/cluster/member/promote", "Cluster/MemberPromote", member_request, member_list_response, false),
+    CALL("/v3/cluster/member/remove", "Cluster/MemberRemove", member_request, member_list_response, false),
+    CALL("/v3/cluster/member/update", "Cluster/MemberUpdate", member_update_request, member_list_response, false),
+    CALL("/v3/maintenance/status", "Maintenance/Status", empty_request, status_response, false),
+    CALL("/v3/maintenance/alarm", "Maintenance/Alarm", alarm_request, header_response, false),
+    CALL("/v3/maintenance/transfer-leadership", "Maintenance/MoveLeader", move_leader_request, header_response, false),
+    CALL("/v3/maintenance/defragment", "Maintenance/Defragment", empty_request, header_response, false),
+    CALL("/v3/maintenance/hashkv", "Maintenance/HashKV", hash_kvrequest, hash_kvresponse, false),
+    CALL("/v3/maintenance/snapshot", "Maintenance/Snapshot", empty_request, snapshot_response, true),
+    CALL("/v3/auth/authenticate", "Auth/Authenticate", authenticate_request, authenticate_response, false),
+    CALL("/v3/auth/enable", "Auth/AuthEnable", empty_request, header_response, false),
+    CALL("/v3/auth/user/add", "Auth/UserAdd", auth_user_add_request, header_response, false),
+    CALL("/v3/auth/user/changepw", "Auth/UserChangePassword", auth_user_change_password_request, header_response,
          false),
-    CALL("/v3/kv/lease/revoke", "Lease/LeaseRevoke", lease_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/kv/lease/timetolive", "Lease/LeaseTimeToLive", lease_request__descriptor,
-         lease_time_to_live_response__descriptor, false),
-    CALL("/v3/cluster/member/list", "Cluster/MemberList", member_list_request__descriptor,
-         member_list_response__descriptor, false),
-    CALL("/v3/cluster/member/add", "Cluster/MemberAdd", member_add_request__descriptor, member_add_response__descriptor,
-         false),
-    CALL("/v3/cluster/member/promote", "Cluster/MemberPromote", member_request__descriptor,
-         member_list_response__descriptor, false),
-    CALL("/v3/cluster/member/remove", "Cluster/MemberRemove", member_request__descriptor,
-         member_list_response__descriptor, false),
-    CALL("/v3/cluster/member/update", "Cluster/MemberUpdate", member_update_request__descriptor,
-         member_list_response__descriptor, false),
-    CALL("/v3/maintenance/status", "Maintenance/Status", empty_request__descriptor, status_response__descriptor, false),
-    CALL("/v3/maintenance/alarm", "Maintenance/Alarm", alarm_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/maintenance/transfer-leadership", "Maintenance/MoveLeader", move_leader_request__descriptor,
-         header_response__descriptor, false),
-    CALL("/v3/maintenance/defragment", "Maintenance/Defragment", empty_request__descriptor, header_response__descriptor,
-         false),
-    CALL("/v3/maintenance/hashkv", "Maintenance/HashKV", hash_kvrequest__descriptor, hash_kvresponse__descriptor,
-         false),
-    CALL("/v3/maintenance/snapshot", "Maintenance/Snapshot", empty_request__descriptor, snapshot_response__descriptor,
-         true),
-    CALL("/v3/auth/authenticate", "Auth/Authenticate", authenticate_request__descriptor,
-         authenticate_response__descriptor, false),
-    CALL("/v3/auth/enable", "Auth/AuthEnable", empty_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/auth/user/add", "Auth/UserAdd", auth_user_add_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/auth/user/changepw", "Auth/UserChangePassword", auth_user_change_password_request__descriptor,
-         header_response__descriptor, false),
-    CALL("/v3/auth/user/grant", "Auth/UserGrantRole", auth_user_grant_role_request__descriptor,
-         header_response__descriptor, false),
-    CALL("/v3/auth/role/add", "Auth/RoleAdd", auth_role_add_request__descriptor, header_response__descriptor, false),
-    CALL("/v3/auth/role/delete", "Auth/RoleDelete", auth_role_delete_request__descriptor, header_response__descriptor,
-         false),
-    CALL("/v3/auth/role/list", "Auth/RoleList", empty_request__descriptor, auth_role_list_response__descriptor, false),
-    CALL("/v3/auth/user/get", "Auth/UserGet", auth_user_get_request__descriptor, auth_user_get_response__descriptor,
-         false),
+    CALL("/v3/auth/user/grant", "Auth/UserGrantRole", auth_user_grant_role_request, header_response, false),
+    CALL("/v3/auth/role/add", "Auth/RoleAdd", auth_role_add_request, header_response, false),
+    CALL("/v3/auth/role/delete", "Auth/RoleDelete", auth_role_delete_request, header_response, false),
+    CALL("/v3/auth/role/list", "Auth/RoleList", empty_request, auth_role_list_response, false),
+    CALL("/v3/auth/user/get", "Auth/UserGet", auth_user_get_request, auth_user_get_response, false),
 };
 
 const struct http_grpc *etcd_grpc(const char *path)

@@ -11,13 +11,8 @@
 #include "usher/disk/password.h"
 #include "usher/util/base64.h"
 
-enum {
-    LOGIN_MS = 30 * 1000,
-    LOGIN_EVERY_MS = 5000,
-    ROLES_EVERY_MS = 30 * 1000,
-    LOGIN_SHARE = 10,
-    CONNECT_WAIT_MS = 1000
-};
+enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000 };
+enum { LOGIN_SHARE = 10, CONNECT_WAIT_MS = 1000 };
 
 static char *authenticate_body(const struct tls_settings *settings)
 {
@@ -45,13 +40,11 @@ bool etcd_client_basic(const struct etcd_client *client, const char *address, ch
 {
     const struct tls_settings *settings = credentials_for(client, address);
     char password[NAME_BYTES];
-    struct bounded_text pair, text;
+    struct bounded_text pair = {.max_bytes = 2 * (size_t)NAME_BYTES}, text = {.max_bytes = BASIC_BYTES - 1};
     bool is_known = settings->user[0] != '\0' && password_read(settings, password);
 
     if (!is_known)
         return false;
-    bounded_text_init(&pair, 2 * (size_t)NAME_BYTES);
-    bounded_text_init(&text, BASIC_BYTES - 1);
     is_known = bounded_text_printf(&pair, "%s:%s", settings->user, password) && bounded_text_add_c(&text, "Basic ") &&
                base64_add(&text, pair.data, pair.length_bytes);
     if (is_known)

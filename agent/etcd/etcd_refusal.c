@@ -102,7 +102,7 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal)
     case REFUSAL_STOPPED:
     case REFUSAL_NO_LEADER:
     case REFUSAL_GATEWAY:
-    case REFUSAL_UNKNOWN: /* an unknown message does not prove that the write had no effect */ return true;
+    case REFUSAL_UNKNOWN: return true; /* an unknown message does not prove that the write had no effect */
     default: return false;
     }
 }
@@ -142,10 +142,7 @@ enum reason access_of_reply(const struct http_reply *reply)
         return REASON_ACCESS_NO_GATEWAY;
     if (reply->has_invalid_dates)
         return REASON_ACCESS_OUT_OF_TIME;
-    switch (reply->distrust) {
-    case HTTP_WE_DISTRUST: return REASON_ACCESS_THEIR_CERTIFICATE;
-    case HTTP_THEY_DISTRUST: return REASON_ACCESS_OUR_CERTIFICATE;
-    case HTTP_DISTRUST_UNKNOWN: break;
-    }
-    return REASON_UNKNOWN;
+    if (reply->distrust == HTTP_WE_DISTRUST)
+        return REASON_ACCESS_THEIR_CERTIFICATE;
+    return reply->distrust == HTTP_THEY_DISTRUST ? REASON_ACCESS_OUR_CERTIFICATE : REASON_UNKNOWN;
 }

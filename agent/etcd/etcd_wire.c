@@ -194,12 +194,11 @@ static void add_alarm(struct alarm_members *alarms, struct member_id member)
  * versions. An ID of 0 is omitted. */
 static void read_alarms(const json_t *root, struct etcd_status *out)
 {
-    const json_t *value;
-    size_t i;
+    const json_t *errors = json_object_get(root, "errors");
 
-    json_array_foreach(json_object_get(root, "errors"), i, value)
-    {
-        const char *text = json_string_value(value), *about = text != NULL ? strstr(text, "memberID:") : NULL;
+    for (size_t i = 0; i < json_array_size(errors); i++) {
+        const char *text = json_string_value(json_array_get(errors, i));
+        const char *about = text != NULL ? strstr(text, "memberID:") : NULL;
         struct member_id member = {about != NULL ? strtoull(about + strlen("memberID:"), NULL, 10) : 0};
         if (text == NULL)
             continue;

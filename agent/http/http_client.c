@@ -66,10 +66,7 @@ bool http_batch_begin(struct http_client *client, struct deadline deadline, http
 
     if (batch == NULL)
         return usher_error_set(err, "out of memory");
-    batch->client = client;
-    batch->on_reply = on_reply;
-    batch->self = self;
-    batch->deadline = deadline;
+    *batch = (struct http_batch){.client = client, .on_reply = on_reply, .self = self, .deadline = deadline};
     *out_batch = batch;
     return true;
 }

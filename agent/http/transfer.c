@@ -62,8 +62,7 @@ void transfer_free(struct transfer *transfer)
 {
     if (transfer == NULL)
         return;
-    if (transfer->easy != NULL)
-        curl_easy_cleanup(transfer->easy);
+    curl_easy_cleanup(transfer->easy);
     curl_slist_free_all(transfer->headers);
     curl_slist_free_all(transfer->connect_to);
     bounded_text_done(&transfer->reply);

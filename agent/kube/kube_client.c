@@ -34,8 +34,7 @@ bool kube_client_init(struct kube_client *client, const struct settings *setting
 
 void kube_client_done(struct kube_client *client)
 {
-    if (client->http != NULL)
-        http_client_free(client->http);
+    http_client_free(client->http);
     client->http = NULL;
 }
 

@@ -193,8 +193,7 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
     struct kube_reply reply = {0};
     bool is_read;
 
-    json_decref(store->seen);
-    store->seen = NULL;
+    kube_record_done(store); /* forgets the last read */
     if (!kube_path(path, "/api/v1", store->client->namespace, "configmaps", store->name, err))
         return false;
     if (!kube_call(store->client, "GET", path, NULL, deadline, &reply, err)) {
@@ -236,7 +235,6 @@ bool kube_record_swap(struct kube_record *store, const struct set_record *record
     *out_conflict = reply.status == 409;
     free(body);
     json_decref(reply.body);
-    json_decref(store->seen); /* the next swap needs a new read, even after a failure */
-    store->seen = NULL;
+    kube_record_done(store); /* the next swap needs a new read, even after a failure */
     return is_written || usher_error_wrap(err, "set record in ConfigMap %s", store->name);
 }

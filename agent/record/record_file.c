@@ -27,9 +27,8 @@ static bool directory_is_readable(const char *path, struct usher_error *err)
 
     snprintf(directory, sizeof directory, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path),
              slash == NULL ? "." : path);
-    if (access(directory, R_OK | X_OK) != 0)
-        return usher_error_errno(err, errno, "cannot read the set record's directory %s (is it mounted?)", directory);
-    return true;
+    return access(directory, R_OK | X_OK) == 0 ||
+           usher_error_errno(err, errno, "cannot read the set record's directory %s (is it mounted?)", directory);
 }
 
 /* Reads the raw contents. They are empty if the file is missing and its directory exists. */
@@ -100,12 +99,10 @@ static int acquire_lock(const char *path, struct deadline deadline, struct usher
 static bool compare_and_write(const char *path, const struct set_record *record, bool *out_conflict,
                               struct usher_error *err)
 {
-    struct bounded_text old_text, new_text;
+    struct bounded_text old_text = {.max_bytes = RECORD_FILE_BYTES}, new_text = {.max_bytes = RECORD_FILE_BYTES};
     char version[64] = "";
     bool is_written = false;
 
-    bounded_text_init(&old_text, RECORD_FILE_BYTES);
-    bounded_text_init(&new_text, RECORD_FILE_BYTES);
     if (read_bytes(path, &old_text, version, err)) {
         *out_conflict = strcmp(version, record->version) != 0;
         if (*out_conflict)

@@ -249,7 +249,7 @@ bool record_json_read(const char *text, size_t length_bytes, struct set_record *
 
 static json_t *permits_json(const struct permit_list *permits)
 {
-    char text[PERMITS_MAX * (PERMIT_NAME_BYTES + 16) + 1] = "";
+    char text[PERMITS_MAX * (PERMIT_NAME_BYTES + 32)] = "";
 
     for (size_t i = 0; i < permits->count; i++)
         text_append(text, sizeof text, ",", "%s=%s", permit_kind_name(permits->permits[i].kind),

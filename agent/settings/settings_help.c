@@ -87,9 +87,8 @@ static const struct flag_help {
 
     {NULL, "member removal flags"},
     {"leave", "proven | always | asked | never: when this member leaves the cluster: when its pod or data provably "
-              "will not return, "
-              "whenever its pod terminates, only on `etcd-usher leave`, or never (default: proven in Kubernetes, "
-              "otherwise asked)"},
+              "will not return, whenever its pod terminates, only on `etcd-usher leave`, or never (default: proven in "
+              "Kubernetes, otherwise asked)"},
     {"leave-timeout",
      "time limit for leaving; unless it is set, a terminating pod uses the rest of its grace period, less 3s"},
     {"ghost-after", "remove the dead member of a scaled-down pod after this time; needs the Kubernetes API"},

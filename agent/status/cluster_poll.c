@@ -15,7 +15,7 @@
 #include "usher/util/json_fields.h"
 
 enum { POLL_TIMEOUT_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
-enum request_kind { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
+enum request_kind { REQUEST_METRICS = 0, REQUEST_STATUS, REQUEST_SIDECAR };
 
 struct cluster_poll {
     const struct settings *settings;
@@ -40,7 +40,7 @@ static void request_etcd(struct cluster_poll *poller, struct http_batch *batch, 
                          enum request_kind request_kind)
 {
     const struct published_member *row = &poller->seen.members[index];
-    bool is_own = member_id_equals(row->id, poller->seen.member), wants_metrics = request_kind == ASK_METRICS;
+    bool is_own = member_id_equals(row->id, poller->seen.member), wants_metrics = request_kind == REQUEST_METRICS;
     const char *address = is_own ? poller->settings->local_endpoint : row->client_url;
     char url[HTTP_URL_BYTES];
     struct http_request request;
@@ -100,7 +100,7 @@ static void take_etcd(struct cluster_poll *poller, struct http_batch *batch, siz
     bool sees_leader = false;
 
     if (reply->speaks_http2 || reply->was_hung_up) {
-        request_etcd(poller, batch, index, ASK_STATUS);
+        request_etcd(poller, batch, index, REQUEST_STATUS);
         return;
     }
     if (reply->outcome != HTTP_ANSWERED) {
@@ -154,11 +154,8 @@ static void take_learner(const json_t *learner, struct published_learner *out)
 static void take_sidecar(struct cluster_poll *poller, size_t index, const struct http_reply *reply)
 {
     struct published_member *row = &poller->seen.members[index];
-    json_t *status;
+    json_t *status = http_reply_is_ok(reply) ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
 
-    if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
-        return;
-    status = json_loadb(reply->body, reply->body_bytes, 0, NULL);
     if (is_id(status, "member_id", row->id.value) && is_id(status, "cluster_id", poller->seen.cluster.value)) {
         double connections = number_of(json_object_get(status, "clients"), "connections");
         row->has_connections = connections >= 0;
@@ -174,9 +171,9 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     size_t index = (uintptr_t)tag % MEMBERS_MAX;
 
     switch ((enum request_kind)((uintptr_t)tag / MEMBERS_MAX)) {
-    case ASK_METRICS: take_etcd(self, batch, index, reply); break;
-    case ASK_STATUS: take_grpc_status(self, index, reply); break;
-    case ASK_SIDECAR: take_sidecar(self, index, reply); break;
+    case REQUEST_METRICS: take_etcd(self, batch, index, reply); break;
+    case REQUEST_STATUS: take_grpc_status(self, index, reply); break;
+    case REQUEST_SIDECAR: take_sidecar(self, index, reply); break;
     }
 }
 
@@ -190,12 +187,13 @@ static void request_member(struct cluster_poll *poller, struct http_batch *batch
     row->learner = (struct published_learner){0};
     memset(row->reaches, 0, sizeof row->reaches);
     poller->answered[index] = poller->has_links[index] = false;
-    request_etcd(poller, batch, index, ASK_METRICS);
+    request_etcd(poller, batch, index, REQUEST_METRICS);
     /* A joining member has no client URL yet, but its peer URL leads to the same pod. */
     if (!is_own &&
         etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, poller->seen.listen_port, url))
-        http_batch_add(batch, &(struct http_request){
-                                  .url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
+        http_batch_add(batch, &(struct http_request){.url = url,
+                                                     .max_body_bytes = SIDECAR_BODY_BYTES,
+                                                     .tag = tag_of(index, REQUEST_SIDECAR)});
 }
 
 /* etcd can leak the peer metric, which then shows an exited member as connected forever

@@ -69,11 +69,7 @@ bool child_start_on(struct child *child, const char *path, char *const argv[], c
     }
     close(output[1]);
     close(errors[1]);
-    memset(child, 0, sizeof *child);
-    child->pid = pid;
-    child->output_fd = output[0];
-    child->errors_fd = errors[0];
-    child->deadline = deadline;
+    *child = (struct child){.pid = pid, .output_fd = output[0], .errors_fd = errors[0], .deadline = deadline};
     return true;
 }
 
