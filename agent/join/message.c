@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "message_seen.h"
 #include "usher/core/sidecar/member_owner.h"
 
 /* Each piece of the remedy is its own sentence. */

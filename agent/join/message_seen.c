@@ -1,4 +1,4 @@
-#include "message_seen.h"
+#include "usher/join/message.h"
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/util/bounded_text.h"

@@ -1,14 +1,14 @@
 /* The state that one agent keeps between iterations. Only the loop's thread accesses it. */
 #pragma once
 
+#include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/disk/state_file.h"
 #include "usher/io/record_store.h"
 #include "usher/io/world.h"
-#include "usher/join/apply_history.h"
-#include "usher/join/join_progress.h"
-#include "usher/join/observe_state.h"
+#include "usher/join/connectivity_watch.h"
 #include "usher/settings/settings.h"
+#include "usher/util/error.h"
 
 /* Counters since the start, for metrics. */
 struct usher_counters {
@@ -26,6 +26,76 @@ struct learner_watch {
     bool is_started;
     /* The last probe of its peer URLs, and since when none has found a listener; 0 = one listens, or never probed. */
     int64_t asked_at_ms, gone_since_ms;
+};
+
+/* One member of the last list. An unresponsive member is assumed to run the version that it last reported. */
+struct reported_version {
+    struct member_id member;
+    char version[VERSION_BYTES]; /* "" = never reported */
+    bool was_asked;              /* it has reported, or was queried directly, outside a poll */
+    char answers_at[URL_BYTES];  /* where it responded to that query; "" = it did not */
+    int64_t at_ms;               /* when it last reported, or was queried */
+};
+
+/* The etcd version that each member last reported, across polls. */
+struct version_watch {
+    bool was_warned; /* the warning that the local version is unknown was logged */
+    struct cluster_id cluster;
+    char downgrade_to[VERSION_BYTES]; /* last reported downgrade target (3.6 and later); "" = none */
+    size_t count;
+    struct reported_version reported[MEMBERS_MAX];
+};
+
+/* What observe*.c keeps besides the facts. */
+struct observe_state {
+    /* The view's list is etcd's response to our own change; the next observation uses it instead of polling. */
+    bool list_is_from_own_change;
+    /* In this iteration, existing data starts by then, without waiting for responses (I10). */
+    struct deadline start_by;
+    int64_t record_read_at_ms;      /* -1 = stale: read it again before use */
+    int64_t record_unread_since_ms; /* -1 = the last read succeeded, or none was tried */
+    struct usher_error wal_problem, record_problem, state_file_problem;
+    char data_dir_detail[PATH_BYTES];
+    struct connectivity_watch connectivity;
+    struct version_watch versions;
+
+    /* -- before a member add -- */
+    int64_t probing_since_ms; /* start of consecutive polls that probed the peer URLs; -1 = the last one did not */
+    int64_t trial_since_ms;   /* start of the wait for the launcher's trial result; -1 = not waiting */
+    bool has_launcher;        /* the pod's spec starts etcd through the launcher */
+    char etcd_error[768];     /* why the local etcd cannot start */
+
+    /* -- before a bootstrap -- */
+    enum tri is_first_endpoint;                /* we are first in --endpoints; reported to the other candidates */
+    char reader[READER_BYTES];                 /* our ID among the set record's readers; "" = not registered */
+    char restore_status[RESTORE_STATUS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
+};
+
+/* The results of this process's membership changes (apply.c). */
+struct apply_history {
+    struct member_id added; /* the member that this process added, which SIGTERM may remove again */
+    /* It was added as the second voter: the cluster has no quorum, and clients wait, until its etcd runs. */
+    bool is_awaited;
+    int64_t our_removal_at_ms; /* our last REMOVE of our own entry; -1 = none */
+    unsigned attempts;         /* consecutive refusals by etcd, for the backoff */
+    /* The number of learners when etcd last refused our ADD for its learner limit; 0 = it did not. */
+    size_t learners_refused;
+    int64_t learners_refused_at_ms;
+    bool is_unhealthy;          /* etcd refused our last ADD because a voter is unavailable */
+    struct message unavailable; /* describes the unavailable voters; empty = not checked yet */
+    int64_t unavailable_checked_at_ms;
+};
+
+/* The join loop's last decision and current wait (join_loop.c). */
+struct join_progress {
+    struct message message;  /* of the last decision */
+    bool is_held;            /* the last decision waits, refuses or holds etcd: nothing is urgent */
+    enum reason waiting_for; /* reason of the current wait; UNKNOWN = not waiting */
+    int64_t waiting_since_ms, last_wait_line_ms;
+    int64_t observing_since_ms;  /* start of the state that J3 and J14 time; -1 = none */
+    enum reason facts_saved_for; /* the decision that facts.json in the plan directory shows */
+    enum reason last_logged;     /* the last decision that was logged; UNKNOWN after a wait */
+    bool last_logged_had_permit; /* that message named a permit that would help */
 };
 
 struct usher {
