@@ -65,7 +65,7 @@ static void describe_unavailable_voters(struct usher *usher, const char *address
                       now_ms - usher->progress.waiting_since_ms >= UNAVAILABLE_AFTER_MS;
 
     if (!is_lasting) {
-        usher->applied.unavailable.text[0] = '\0';
+        message_clear(&usher->applied.unavailable);
         return;
     }
     if (usher->applied.unavailable.text[0] == '\0' ||

@@ -56,7 +56,7 @@ void question_publish(struct usher *usher, const struct join_decision *decision,
         return;
     }
     usher->question[0] = '\0';
-    log_debug("cannot update question.json: %s", err.text);
+    log_failure(LOG_LEVEL_DEBUG, &err, "cannot update question.json");
 }
 
 void question_withdraw(struct usher *usher) { question_publish(usher, &(struct join_decision){0}, NULL); }

@@ -41,7 +41,7 @@ static void poll_endpoints(struct admin_command *admin, const struct poll_reques
     if (!admin->world->etcd.poll(admin->world->self, request, deadline_in_ms(limit_ms), view, &err)) {
         view->live = LIVE_UNKNOWN;
         view->endpoint_count = view->list.count = 0;
-        log_warn("cannot read the cluster state: %s", err.text);
+        log_failure(LOG_LEVEL_WARN, &err, "cannot read the cluster state");
     }
 }
 
