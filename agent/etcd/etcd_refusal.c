@@ -142,7 +142,7 @@ enum reason access_of_reply(const struct http_reply *reply)
         return REASON_ACCESS_NO_GATEWAY;
     if (reply->has_invalid_dates)
         return REASON_ACCESS_OUT_OF_TIME;
-    if (reply->distrust == HTTP_WE_DISTRUST)
+    if (reply->rejection == HTTP_SERVER_UNTRUSTED)
         return REASON_ACCESS_THEIR_CERTIFICATE;
-    return reply->distrust == HTTP_THEY_DISTRUST ? REASON_ACCESS_OUR_CERTIFICATE : REASON_UNKNOWN;
+    return reply->rejection == HTTP_CLIENT_REJECTED ? REASON_ACCESS_OUR_CERTIFICATE : REASON_UNKNOWN;
 }

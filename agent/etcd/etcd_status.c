@@ -41,8 +41,8 @@ static void parse_peer_metrics(void *self, size_t index, const struct http_reply
         return;
     etcd_wire_read_peer_metrics(reply->body, reply->body_bytes, query->target, reading);
     reading->response_ms = reply->took_ms;
-    reading->is_here = reply->ours[0] != '\0' && strcmp(reply->ours, reply->theirs) == 0;
-    parse_address(reply->theirs, reading->address);
+    reading->is_here = reply->local_ip[0] != '\0' && strcmp(reply->local_ip, reply->remote_ip) == 0;
+    parse_address(reply->remote_ip, reading->address);
 }
 
 /* Fetches all metrics, compressed: that takes one round trip, and keeps the connection reusable. */

@@ -26,9 +26,9 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
 /* --- port identification --- */
 static enum port_result classify_failure(const struct http_reply *reply)
 {
-    if (reply->distrust == HTTP_WE_DISTRUST)
+    if (reply->rejection == HTTP_SERVER_UNTRUSTED)
         return PORT_SERVER_UNTRUSTED;
-    if (reply->distrust == HTTP_THEY_DISTRUST)
+    if (reply->rejection == HTTP_CLIENT_REJECTED)
         return PORT_CLIENT_REJECTED;
     return reply->is_inconclusive ? PORT_UNKNOWN : PORT_SILENT;
 }

@@ -205,16 +205,16 @@ static const char *problem_of(CURLcode result)
 }
 
 /* Uses the error code where there is one. With TLS 1.3 the client learns of a rejection only from an alert on read. */
-static enum http_distrust distrust_of(CURLcode result, const char *problem)
+static enum http_rejection rejection_of(CURLcode result, const char *problem)
 {
     if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
-        return HTTP_WE_DISTRUST;
+        return HTTP_SERVER_UNTRUSTED;
     if (result == CURLE_SSL_CERTPROBLEM)
-        return HTTP_THEY_DISTRUST;
+        return HTTP_CLIENT_REJECTED;
     if (strstr(problem, "alert") != NULL &&
         (strstr(problem, "certificate") != NULL || strstr(problem, "unknown ca") != NULL))
-        return HTTP_THEY_DISTRUST;
-    return HTTP_DISTRUST_UNKNOWN;
+        return HTTP_CLIENT_REJECTED;
+    return HTTP_REJECTION_UNKNOWN;
 }
 
 static enum completion completion_of(CURLcode result, bool has_enough)
@@ -227,7 +227,7 @@ static bool try_other_certificates(struct transfer *transfer)
 {
     CURLM *multi = transfer->batch->client->multi;
 
-    if (transfer->tls == NULL || transfer->distrust == HTTP_DISTRUST_UNKNOWN || transfer->was_switched ||
+    if (transfer->tls == NULL || transfer->rejection == HTTP_REJECTION_UNKNOWN || transfer->was_switched ||
         !transfer->tls->previous.has_worked)
         return false;
     transfer->was_switched = true;
@@ -256,7 +256,7 @@ static void collect(struct http_client *client)
         transfer = (struct transfer *)(void *)private;
         if (result == CURLE_GOT_NOTHING)
             transfer->problem[0] = '\0';
-        transfer->distrust = distrust_of(result, transfer->problem);
+        transfer->rejection = rejection_of(result, transfer->problem);
         if (result == CURLE_SSL_CERTPROBLEM && transfer->tls != NULL && !transfer->uses_previous)
             tls_memory_mark_unusable(transfer->tls);
         if (try_other_certificates(transfer))

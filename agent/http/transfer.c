@@ -258,7 +258,7 @@ static void reset_transfer(struct transfer *transfer)
     transfer->headers = transfer->connect_to = NULL;
     transfer->problem[0] = '\0';
     transfer->sent_bytes = 0;
-    transfer->distrust = HTTP_DISTRUST_UNKNOWN;
+    transfer->rejection = HTTP_REJECTION_UNKNOWN;
     bounded_text_reset(&transfer->reply);
 }
 

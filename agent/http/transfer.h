@@ -19,7 +19,7 @@ struct transfer {
     bool has_enough, began_tls;
     int64_t began_ms;
     char problem[CURL_ERROR_SIZE];
-    enum http_distrust distrust;
+    enum http_rejection rejection;
     struct server_certificates *certificates; /* borrowed from the client */
     struct tls_set *tls;                      /* NULL = plain HTTP, or no TLS files */
     bool uses_previous, was_switched;         /* uses the previous certificates; the other set has already failed */

@@ -146,11 +146,11 @@ static bool has_invalid_dates(const struct transfer *transfer, char out[CERTIFIC
     const struct http_tls *files = transfer->request.tls;
     struct certificate_facts ours;
 
-    if (transfer->distrust == HTTP_WE_DISTRUST && theirs != NULL && theirs->problem[0] != '\0') {
+    if (transfer->rejection == HTTP_SERVER_UNTRUSTED && theirs != NULL && theirs->problem[0] != '\0') {
         memcpy(out, theirs->problem, CERTIFICATE_DATES_BYTES);
         return true;
     }
-    if (transfer->distrust != HTTP_THEY_DISTRUST || files == NULL || files->cert_file == NULL ||
+    if (transfer->rejection != HTTP_CLIENT_REJECTED || files == NULL || files->cert_file == NULL ||
         files->cert_file[0] == '\0')
         return false;
     certificate_read(files->cert_file, "", &ours);
@@ -165,7 +165,7 @@ void transfer_describe(struct transfer *transfer, enum completion completion, co
     struct curl_header *date = NULL;
     long request_bytes = 0;
 
-    *reply = (struct http_reply){.took_ms = monotonic_ms() - transfer->began_ms, .distrust = transfer->distrust};
+    *reply = (struct http_reply){.took_ms = monotonic_ms() - transfer->began_ms, .rejection = transfer->rejection};
     curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &request_bytes);
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &reply->status);
     reply->tcp_accepted = is_complete || is_accepted(transfer);
@@ -183,12 +183,12 @@ void transfer_describe(struct transfer *transfer, enum completion completion, co
             snprintf(reply->date, sizeof reply->date, "%s", date->value);
         (void)curl_easy_getinfo(transfer->easy, CURLINFO_PRIMARY_IP, &theirs);
         (void)curl_easy_getinfo(transfer->easy, CURLINFO_LOCAL_IP, &ours);
-        reply->theirs = theirs != NULL ? theirs : "";
-        reply->ours = ours != NULL ? ours : "";
+        reply->remote_ip = theirs != NULL ? theirs : "";
+        reply->local_ip = ours != NULL ? ours : "";
     } else {
         /* A server that rejects the client certificate aborts the handshake, and reads no request. */
         reply->outcome =
-            request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
+            request_bytes > 0 && transfer->rejection == HTTP_REJECTION_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
         reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && completion == FAILED && reply->status == 0;
         reply->has_invalid_dates = has_invalid_dates(transfer, dates);
         snprintf(reply->problem, sizeof reply->problem, "%.200s",

@@ -72,7 +72,7 @@ static void take_status(struct cluster_poll *poller, size_t index, const struct 
 
 static void take_no_response(struct published_member *row, const struct http_reply *reply)
 {
-    if (reply->distrust != HTTP_DISTRUST_UNKNOWN || reply->was_cut_short || reply->is_inconclusive)
+    if (reply->rejection != HTTP_REJECTION_UNKNOWN || reply->was_cut_short || reply->is_inconclusive)
         return;
     row->is_healthy = TRI_NO;
     row->has_no_quorum = false;

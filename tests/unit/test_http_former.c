@@ -19,7 +19,7 @@ static const struct fake_tls_reply yes = {.status = 200, .body = "yes"};
 
 struct told {
     struct answer answer;
-    enum http_distrust distrust;
+    enum http_rejection rejection;
 };
 
 static void take(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -27,7 +27,7 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
     struct told *told = tag;
 
     take_answer(self, batch, &told->answer, reply);
-    told->distrust = reply->distrust;
+    told->rejection = reply->rejection;
 }
 
 static struct told ask_with(struct http_client *client, const struct fake_tls *server, const struct http_tls *tls)
@@ -73,7 +73,7 @@ static void the_former_authority_is_tried_too(void **state)
         assert_int_equal(ask(client, &old, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);
         told = ask(client, &new, ca_file, keeps_previous);
         assert_int_equal(told.answer.outcome, HTTP_NOT_SENT);
-        assert_int_equal(told.distrust, HTTP_WE_DISTRUST);
+        assert_int_equal(told.rejection, HTTP_SERVER_UNTRUSTED);
         exchange(second, ca_file);
         for (int turn = 0; turn < 2; turn++) {
             assert_int_equal(ask(client, &new, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);

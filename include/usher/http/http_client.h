@@ -74,7 +74,7 @@ enum http_outcome {
 };
 
 /* Which side rejected the other's certificate in a failed TLS handshake. */
-enum http_distrust { HTTP_DISTRUST_UNKNOWN = 0, HTTP_WE_DISTRUST, HTTP_THEY_DISTRUST };
+enum http_rejection { HTTP_REJECTION_UNKNOWN = 0, HTTP_SERVER_UNTRUSTED, HTTP_CLIENT_REJECTED };
 
 struct http_reply {
     enum http_outcome outcome;
@@ -85,7 +85,7 @@ struct http_reply {
     bool was_refused;    /* connection refused, as opposed to a timeout or "no route" */
     bool name_not_found; /* no such name, or the name server failed */
     bool was_cut_short;  /* interrupted before the deadline, so the missing response proves nothing */
-    enum http_distrust distrust;
+    enum http_rejection rejection;
     bool has_invalid_dates; /* a certificate is expired or not yet valid; `problem` has the dates */
     bool speaks_http2;      /* the server supports only HTTP/2 */
     /* the connection closed after the request, without a response: the server died, or uses another protocol over
@@ -94,9 +94,10 @@ struct http_reply {
     long status; /* if ANSWERED */
     /* The server's Retry-After (seconds or a date) as a delay, capped at one hour; 0 = none. */
     int64_t retry_after_ms;
-    char date[32];             /* if ANSWERED: the Date header, for http_reply_date_s(); "" = none */
-    const char *theirs, *ours; /* if ANSWERED: remote and local IP address, without ports; valid only in the callback */
-    const char *body;          /* if ANSWERED; valid only in the callback */
+    char date[32]; /* if ANSWERED: the Date header, for http_reply_date_s(); "" = none */
+    const char *remote_ip,
+        *local_ip;    /* if ANSWERED: remote and local IP address, without ports; valid only in the callback */
+    const char *body; /* if ANSWERED; valid only in the callback */
     size_t body_bytes;
     char problem[256]; /* the error text, if not ANSWERED */
     int64_t took_ms;
