@@ -96,14 +96,6 @@ static const char *choose_voter_for_add(const struct usher *usher)
     return leader;
 }
 
-/* etcd responds to an add with the resulting member list, which is as recent as a linearizable read. After adding a
- * voter, such a read may be impossible until the local etcd runs. */
-static void take_list(struct usher *usher, const struct member_list *list)
-{
-    if (member_list_find(list, usher->applied.added) != NULL)
-        observe_take_list(usher, list);
-}
-
 static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out,
                 struct member_list *out_list)
 {
@@ -154,12 +146,13 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
         log_failure(LOG_LEVEL_WARN, err, "the set record was not updated and will be retried");
     /* Last, so that a hanging API does not delay the writes. */
     usher_event_text(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
-                     as_voter
-                         ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
-                           "support learners"
-
-                         : "this pod was added to the cluster as a learner");
-    take_list(usher, list);
+                     as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does "
+                                "not support learners"
+                              : "this pod was added to the cluster as a learner");
+    /* etcd responds to an add with the resulting member list, which is as recent as a linearizable read. After adding a
+     * voter, such a read may be impossible until the local etcd runs. */
+    if (member_list_find(list, answer.added) != NULL)
+        observe_take_list(usher, list);
     return APPLY_DONE;
 }
 

@@ -24,55 +24,42 @@ enum { FLAG_BYTES = 96 };
 /* Each name is surrounded by spaces, so that a substring search finds it. */
 static const char texts[] =
     " listen-peer-urls listen-client-urls listen-client-http-urls listen-metrics-urls cors host-whitelist "
-    "feature-gates auth-token "
-    "auto-compaction-mode auto-compaction-retention backend-bbolt-freelist-type distributed-tracing-address "
-    "distributed-tracing-instance-id "
-    "distributed-tracing-service-name experimental-distributed-tracing-address "
-    "experimental-distributed-tracing-instance-id "
+    "feature-gates auth-token auto-compaction-mode auto-compaction-retention backend-bbolt-freelist-type "
+    "distributed-tracing-address distributed-tracing-instance-id distributed-tracing-service-name "
+    "experimental-distributed-tracing-address experimental-distributed-tracing-instance-id "
     "experimental-distributed-tracing-service-name experimental-enable-v2v3 log-format log-level log-package-levels "
-    "log-rotation-config-json "
-    "logger metrics tls-max-version tls-min-version v2-deprecation ";
+    "log-rotation-config-json logger metrics tls-max-version tls-min-version v2-deprecation ";
 static const char numbers[] =
     " auth-token-ttl backend-batch-limit bcrypt-cost bootstrap-defrag-threshold-megabytes compaction-batch-limit "
-    "distributed-tracing-sampling-rate "
-    "election-timeout experimental-bootstrap-defrag-threshold-megabytes experimental-compaction-batch-limit "
-    "experimental-distributed-tracing-sampling-rate experimental-snapshot-catchup-entries heartbeat-interval "
-    "max-concurrent-streams max-learners "
-    "max-request-bytes max-snapshots max-txn-ops max-wals quota-backend-bytes self-signed-cert-validity "
-    "snapshot-catchup-entries snapshot-count ";
+    "distributed-tracing-sampling-rate election-timeout experimental-bootstrap-defrag-threshold-megabytes "
+    "experimental-compaction-batch-limit experimental-distributed-tracing-sampling-rate "
+    "experimental-snapshot-catchup-entries heartbeat-interval max-concurrent-streams max-learners max-request-bytes "
+    "max-snapshots max-txn-ops max-wals quota-backend-bytes self-signed-cert-validity snapshot-catchup-entries "
+    "snapshot-count ";
 static const char booleans[] =
     " debug enable-distributed-tracing enable-log-rotation enable-pprof enable-v2 "
-    "experimental-compact-hash-check-enabled "
-    "experimental-enable-distributed-tracing experimental-enable-lease-checkpoint "
-    "experimental-enable-lease-checkpoint-persist "
+    "experimental-compact-hash-check-enabled experimental-enable-distributed-tracing "
+    "experimental-enable-lease-checkpoint experimental-enable-lease-checkpoint-persist "
     "experimental-initial-corrupt-check experimental-memory-mlock experimental-stop-grpc-service-on-defrag "
     "experimental-txn-mode-write-with-shared-buffer force-new-cluster initial-election-tick-advance memory-mlock "
-    "pre-vote "
-    "strict-reconfig-check "
-    "unsafe-no-fsync ";
+    "pre-vote strict-reconfig-check unsafe-no-fsync ";
 static const char durations[] =
-    " backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time downgrade-check-time "
-    "experimental-compact-hash-check-time experimental-compaction-sleep-interval experimental-corrupt-check-time "
-    "experimental-downgrade-check-time "
-    "experimental-warning-apply-duration experimental-warning-unary-request-duration "
-    "experimental-watch-progress-notify-interval "
-    "grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout warning-apply-duration "
-    "warning-unary-request-duration "
+    " backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time "
+    "downgrade-check-time experimental-compact-hash-check-time experimental-compaction-sleep-interval "
+    "experimental-corrupt-check-time experimental-downgrade-check-time experimental-warning-apply-duration "
+    "experimental-warning-unary-request-duration experimental-watch-progress-notify-interval grpc-keepalive-interval "
+    "grpc-keepalive-min-time grpc-keepalive-timeout warning-apply-duration warning-unary-request-duration "
     "watch-progress-notify-interval ";
 static const char lists[] = " cipher-suites log-outputs ";
 static const char ours[] =
     " name data-dir wal-dir initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls "
-    "advertise-client-urls config-file "
-    "enable-grpc-gateway version ";
+    "advertise-client-urls config-file enable-grpc-gateway version ";
 static const char no_key[] =
     " client-crl-file peer-crl-file raft-read-timeout raft-write-timeout proxy proxy-dial-timeout proxy-failure-wait "
-    "proxy-read-timeout "
-    "proxy-refresh-interval proxy-write-timeout discovery discovery-cacert discovery-cert discovery-dial-timeout "
-    "discovery-endpoints "
-    "discovery-fallback discovery-insecure-skip-tls-verify discovery-insecure-transport discovery-keepalive-time "
-    "discovery-keepalive-timeout "
-    "discovery-key discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name "
-    "discovery-token "
+    "proxy-read-timeout proxy-refresh-interval proxy-write-timeout discovery discovery-cacert discovery-cert "
+    "discovery-dial-timeout discovery-endpoints discovery-fallback discovery-insecure-skip-tls-verify "
+    "discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout discovery-key "
+    "discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name discovery-token "
     "discovery-user ";
 
 /* Settings that the file has in a section, or under another name. Versions before `since` silently ignore the key ({3,

@@ -141,46 +141,45 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
 bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, struct usher_error *err)
 {
     struct join_iteration iteration = {0};
+    const struct join_decision *decision = &iteration.decision;
     enum apply_result result;
     bool is_wait, is_step;
 
     observe_join(usher);
     iteration.decision = join_decide(&usher->facts);
-    update_observation_timer(usher, &iteration.decision);
-    write_message(usher, &iteration.decision);
-    question_publish(usher, &iteration.decision, &usher->progress.message);
-    is_step = join_action_mutates(iteration.decision.action) && iteration.decision.action != JOIN_BOOTSTRAP;
+    update_observation_timer(usher, decision);
+    write_message(usher, decision);
+    question_publish(usher, decision, &usher->progress.message);
+    is_step = join_action_mutates(decision->action) && decision->action != JOIN_BOOTSTRAP;
     if (!is_step)
-        save_facts(usher, &iteration.decision);
-    is_wait = iteration.decision.action == JOIN_WAIT;
-    usher->progress.is_held =
-        is_wait || iteration.decision.action == JOIN_REFUSE || iteration.decision.action == JOIN_HOLD_REMOVED;
+        save_facts(usher, decision);
+    is_wait = decision->action == JOIN_WAIT;
+    usher->progress.is_held = is_wait || decision->action == JOIN_REFUSE || decision->action == JOIN_HOLD_REMOVED;
     if (!is_wait)
-        log_decision(usher, &iteration.decision);
+        log_decision(usher, decision);
     else
-        log_wait(usher, iteration.decision.reason);
-    result = apply_join(usher, &iteration.decision, &iteration.again_in_ms, err);
+        log_wait(usher, decision->reason);
+    result = apply_join(usher, decision, &iteration.again_in_ms, err);
     if (is_step && result != APPLY_DONE)
-        save_facts(usher, &iteration.decision); /* after a successful step, the next decision saves its own */
-    if (!settle_call(usher, result, &iteration.decision, err))
+        save_facts(usher, decision); /* after a successful step, the next decision saves its own */
+    if (!settle_call(usher, result, decision, err))
         return false;
     if (!is_wait && result == APPLY_DONE)
         usher->progress.waiting_for = REASON_UNKNOWN;
-    iteration.is_refused = iteration.decision.action == JOIN_REFUSE;
+    iteration.is_refused = decision->action == JOIN_REFUSE;
     iteration.is_finished =
         result == APPLY_DONE &&
-        (iteration.decision.action == JOIN_START || iteration.decision.action == JOIN_START_JOINING ||
-         iteration.decision.action == JOIN_BOOTSTRAP || iteration.decision.action == JOIN_KEEP ||
-         iteration.decision.action == JOIN_HOLD_REMOVED);
+        (decision->action == JOIN_START || decision->action == JOIN_START_JOINING ||
+         decision->action == JOIN_BOOTSTRAP || decision->action == JOIN_KEEP || decision->action == JOIN_HOLD_REMOVED);
     if (is_wait)
-        iteration.again_in_ms = iteration.decision.again_in_ms;
+        iteration.again_in_ms = decision->again_in_ms;
     *out_iteration = iteration;
     return true;
 }
 
 void join_end_wait(struct usher *usher) { usher->progress.waiting_for = REASON_UNKNOWN; }
 
-void join_clear_message(struct usher *usher) { message_set(&usher->progress.message, "%s", ""); }
+void join_clear_message(struct usher *usher) { message_clear(&usher->progress.message); }
 
 static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
 {

@@ -34,11 +34,10 @@ static enum text_file_state plan_dir_read(const struct settings *settings, const
 
 bool plan_dir_read_text(const struct settings *settings, const char *name, char *out, size_t out_bytes)
 {
-    struct bounded_text text = {.max_bytes = out_bytes - 1};
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = out_bytes - 1};
     bool is_read = plan_dir_read(settings, name, &text) == TEXT_FILE_READ;
 
     snprintf(out, out_bytes, "%s", is_read ? bounded_text_c(&text) : "");
-    bounded_text_done(&text);
     return is_read;
 }
 

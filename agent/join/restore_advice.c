@@ -71,12 +71,11 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     const struct restore_source *newest = restore_sources_newest(&survey->sources, &usher->record);
     size_t unknown = count_unknown(&survey->volumes);
     char source[SOURCE_TEXT_BYTES];
-    struct bounded_text text;
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
 
     if (newest == NULL || survey->volumes.has_quorum)
         return;
     restore_describe_source(newest, source, sizeof source);
-    bounded_text_init(&text, sizeof usher->advice.text - 1);
     bounded_text_printf(&text, "the newest known data is %s", source);
     if (unknown > 0)
         bounded_text_printf(&text, "; %zu volume%s not reported, and may be newer", unknown,
@@ -85,20 +84,18 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     restore_add_command(&text, usher->settings, newest);
     if (!text.overflowed) /* half a command is worse than none */
         snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
-    bounded_text_done(&text);
 }
 
 /* Another restore at this site would create a second successor, and with it a split brain. */
 static bool write_advice_to_join(struct usher *usher, const struct asked_volumes *asked)
 {
-    struct bounded_text text;
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
     size_t at = 0;
 
     while (at < asked->count && !volume_report_replaced(&asked->volumes[at], usher->record.cluster))
         at++;
     if (at == asked->count)
         return false;
-    bounded_text_init(&text, sizeof usher->advice.text - 1);
     bounded_text_printf(&text,
                         "a restore at another site (%s) has replaced this cluster. To archive the data here and join "
                         "the new one, run %s",
@@ -106,7 +103,6 @@ static bool write_advice_to_join(struct usher *usher, const struct asked_volumes
                         uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
     end_command(&text, usher->settings);
     snprintf(usher->advice.text, sizeof usher->advice.text, "%s", text.overflowed ? "" : bounded_text_c(&text));
-    bounded_text_done(&text);
     return true;
 }
 

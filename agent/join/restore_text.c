@@ -47,8 +47,7 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
         break;
     case OBJECTION_CREDENTIALS:
         text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user "
-               "and --password-file "
-               "(chart: auth.*) to the root password that was valid when the snapshot was taken";
+               "and --password-file (chart: auth.*) to the root password that was valid when the snapshot was taken";
         break;
     case OBJECTION_VOLUME: text = describe_volume(facts); break;
     case OBJECTION_NONE: break;

@@ -109,12 +109,10 @@ static json_t *quorum_json(const struct admin_command *admin)
 {
     const struct member_list *list = &admin->usher.view.list;
     json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters),
-               healthy = 0;
+               healthy = (json_int_t)quorum_healthy_voters(list, &admin->facts.health, (struct member_id){0});
 
     if (admin->usher.view.live != LIVE_REACHABLE)
         return json_pack("{s:n, s:n, s:n}", "voters", "healthy_voters", "fault_tolerance");
-    for (size_t i = 0; i < list->count; i++)
-        healthy += !list->members[i].is_learner && admin->facts.health.is_healthy[i] ? 1 : 0;
     return json_pack("{s:I, s:I, s:I}", "voters", voters, "healthy_voters", healthy, "fault_tolerance",
                      healthy > needed ? healthy - needed : 0);
 }

@@ -44,13 +44,11 @@ const char *admin_describe_member(const struct admin_command *admin, struct memb
 void admin_describe_endpoints(const struct admin_command *admin, char out[ADMIN_TEXT_BYTES])
 {
     const struct cluster_view *view = &admin->usher.view;
-    struct bounded_text text;
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = ADMIN_TEXT_BYTES};
 
-    bounded_text_init(&text, ADMIN_TEXT_BYTES);
     if (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM || view->access == REASON_ACCESS_LOGIN)
         message_add_endpoints(&text, view);
     snprintf(out, ADMIN_TEXT_BYTES, "%s", bounded_text_c(&text));
-    bounded_text_done(&text);
 }
 
 /* --- JSON --- */

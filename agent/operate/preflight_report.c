@@ -15,9 +15,7 @@ static void fill(const struct preflight *preflight, const struct finding *findin
     const char *end = strchr(finding->fix, '\n');
     char todo[FINDING_TEXT_BYTES];
 
-    bounded_text_init(&out->seen, FINDING_TEXT_BYTES);
-    bounded_text_init(&out->todo, FINDING_TEXT_BYTES);
-    bounded_text_init(&out->line, FINDING_TEXT_BYTES);
+    out->seen = out->todo = out->line = (struct bounded_text){.max_bytes = FINDING_TEXT_BYTES};
     snprintf(todo, sizeof todo, "%.*s", (int)strcspn(finding->fix, "\n"), finding->fix);
     preflight_fill(preflight, finding, finding->seen, false, &out->seen);
     preflight_fill(preflight, finding, todo, false, &out->todo);

@@ -180,10 +180,10 @@ static void run_quota(void *own, const struct iteration *iteration)
     int64_t now_ms = iteration_now_ms(iteration);
     bool was_near = memory->warning.text[0] != '\0';
 
-    if (!iteration->own.answered)
+    if (!iteration->own.answered) {
         memory->ask_at_ms = 0; /* etcd may restart with another quota */
-    if (!iteration->own.answered)
         return;
+    }
     /* Also read the quota right before warning: etcd may have restarted with a larger one. */
     if (now_ms >= memory->ask_at_ms ||
         (!was_near && quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))

@@ -27,18 +27,6 @@ enum {
 
 #define MB(bytes) ((double)(bytes) / 1e6)
 
-/* True if it is time to poll all members for the alarm. Without an alarm or the leadership, clears the warning. */
-static bool no_space_is_due(struct no_space_memory *memory, const struct iteration *iteration, bool leads,
-                            int64_t now_ms)
-{
-    if (!leads || no_space_alarms(&iteration->usher->view) == NULL) {
-        memory->reason = REASON_UNKNOWN;
-        message_clear(&memory->warning);
-        return false;
-    }
-    return now_ms >= memory->again_at_ms;
-}
-
 /* Reads each member's quota. Returns true if any member has auto-compaction disabled. */
 static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
 {
@@ -52,10 +40,8 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
         if (addresses[i] == NULL)
             addresses[i] = usher->settings->local_endpoint; /* it is unavailable, so its quota is ignored */
     }
-    if (flags == NULL) {
-        free(flags);
+    if (flags == NULL)
         return false;
-    }
     usher->world->etcd.read_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), flags);
     for (size_t i = 0; i < list->count; i++) {
         const char *retention = etcd_flags_value(&flags[i].flags, FLAG_COMPACTION_RETENTION);
@@ -137,14 +123,14 @@ static bool snapshot_is_in_progress(const struct usher *usher)
 {
     const struct world *world = usher->world;
     struct reported_snapshot reports[MEMBERS_MAX];
-    bool is_read = false;
+    bool is_taking = false;
 
     if (usher->settings->snapshot_every_ms == 0)
         return false;
     world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reports);
     for (size_t i = 0; i < usher->view.list.count; i++)
-        is_read |= reports[i].is_taking;
-    return is_read;
+        is_taking |= reports[i].is_taking;
+    return is_taking;
 }
 
 /* Disarms the alarm, or reports why it stays, after a poll of all members. True if they should be defragmented now. */
@@ -257,7 +243,12 @@ static bool is_due_by_alarm(struct memory *memory, const struct iteration *itera
 {
     struct cluster_facts cluster;
 
-    if (!no_space_is_due(&memory->no_space, iteration, facts->leader_for_ms >= 0, now_ms))
+    if (facts->leader_for_ms < 0 || no_space_alarms(&iteration->usher->view) == NULL) {
+        memory->no_space.reason = REASON_UNKNOWN;
+        message_clear(&memory->no_space.warning);
+        return false;
+    }
+    if (now_ms < memory->no_space.again_at_ms)
         return false;
     cluster = iteration_poll_all(iteration);
     return no_space_handle(&memory->no_space, iteration, &cluster, facts->leader_for_ms, facts->since_last_ms);
@@ -266,8 +257,7 @@ static bool is_due_by_alarm(struct memory *memory, const struct iteration *itera
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
-    const struct usher *usher = iteration->usher;
-    const struct settings *settings = usher->settings;
+    const struct settings *settings = iteration->usher->settings;
     int64_t now_ms = iteration_now_ms(iteration);
     bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) && iteration_is_leader(iteration);
     struct defrag_schedule_facts facts = {.span = settings->defrag_at, .minute = minute_of_day()};

@@ -29,15 +29,12 @@ static void marker_path(const struct iteration *iteration, char out[MARKER_PATH_
 static bool marker_names_our_cluster(const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
-    struct bounded_text text = {.max_bytes = ID_TEXT_BYTES};
-    bool is_ours;
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = ID_TEXT_BYTES};
 
     marker_path(iteration, path);
     id_to_hex(iteration->cluster.value, hex);
-    is_ours =
-        text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
-    bounded_text_done(&text);
-    return is_ours;
+    return text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ &&
+           strcmp(bounded_text_c(&text), hex) == 0;
 }
 
 static void warn_once(struct memory *memory, const char *problem)

@@ -106,13 +106,8 @@ static void leaving_remove_dead_first(struct leaving *leaving, const struct iter
 }
 
 /* --- the request --- */
-enum {
-    LAST_CALL_MS = 1000,
-    RECORD_AGAIN_MS = 2000,
-    DESCRIBE_AFTER_MS = 2000,
-    DESCRIBE_AGAIN_MS = 5000,
-    EVENT_AFTER_MS = 5000
-};
+enum { LAST_CALL_MS = 1000, RECORD_AGAIN_MS = 2000 };
+enum { DESCRIBE_AFTER_MS = 2000, DESCRIBE_AGAIN_MS = 5000, EVENT_AFTER_MS = 5000 };
 
 /* Sets the reason's message. A remedy that starts with "nothing" is included only for a caller whose request failed. */
 static void describe_answer(struct message *message, enum reason reason, bool has_failed)

@@ -112,19 +112,17 @@ static void read_plan(struct sidecar *sidecar)
 /* Returns true for the first minute in which etcd should be running but does not respond, after a start or an exit. */
 static bool is_coming_up(const struct sidecar *sidecar)
 {
-    const struct usher *usher = &sidecar->usher;
     int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
 
     if (sidecar->iteration.own.port_accepts == TRI_NO && sidecar->iteration.port_accepted_at_ms > since_ms)
         since_ms = sidecar->iteration.port_accepted_at_ms;
     return sidecar->iteration.plan == PLAN_START && !sidecar->iteration.own.answered &&
-           !sidecar->iteration.is_stopping && world_now_ms(usher->world) - since_ms < COMING_UP_MS;
+           !sidecar->iteration.is_stopping && world_now_ms(sidecar->usher.world) - since_ms < COMING_UP_MS;
 }
 
 static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
 {
-    const struct world *world = sidecar->usher.world;
-    return world_now_ms(world) - began_ms >= ITERATION_LONG_MS;
+    return world_now_ms(sidecar->usher.world) - began_ms >= ITERATION_LONG_MS;
 }
 
 static void run_task(struct sidecar *sidecar, size_t task_index)
@@ -143,8 +141,7 @@ static void run_tasks(struct sidecar *sidecar, enum when when)
 /* These tasks may block on a silent member. The next iteration resumes after the one that did, so none starves. */
 static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
-    const struct world *world = sidecar->usher.world;
-    int64_t began_ms = world_now_ms(world);
+    int64_t began_ms = world_now_ms(sidecar->usher.world);
 
     for (size_t i = 0; i < TASKS && !took_long(sidecar, began_ms); i++) {
         if (tasks[sidecar->next_task].when == AS_TIME_ALLOWS)
@@ -295,8 +292,6 @@ static void wait_for_iteration(const struct sidecar *sidecar)
 
 enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
 {
-    const struct world *world = sidecar->usher.world;
-
     (void)err;
     /* Publish liveness and what the volume holds before the first poll, which may run until its timeout. Neither probes
      * nor agents that ask whether a cluster exists should wait for it. */
@@ -309,7 +304,7 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
         sidecar->iteration.asked = pending_leave_request(sidecar);
         run_iteration(sidecar);
         is_answered = answer_leave_request(sidecar);
-        sidecar->iteration.iterated_at_ms = world_now_ms(world);
+        sidecar->iteration.iterated_at_ms = world_now_ms(sidecar->usher.world);
         publish(sidecar);
         if (may_exit(sidecar, is_answered))
             return USHER_EXIT_DONE;

@@ -36,15 +36,12 @@ struct memory {
 static bool started_unseen(const struct usher *usher)
 {
     char path[PATH_BYTES + 32], line[64];
-    struct bounded_text text = {.max_bytes = LAUNCH_BYTES};
-    bool is_unseen;
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = LAUNCH_BYTES};
 
     snprintf(path, sizeof path, "%s/launch", usher->settings->plan_dir);
     snprintf(line, sizeof line, "\nreason=%s\n", reason_name(REASON_START_UNSEEN));
-    is_unseen = text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ &&
-                strstr(bounded_text_c(&text), line) != NULL;
-    bounded_text_done(&text);
-    return is_unseen;
+    return text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ &&
+           strstr(bounded_text_c(&text), line) != NULL;
 }
 
 /* A linearizable member list lacks our member, so its data must never be used again. A member that was removed while

@@ -12,13 +12,8 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/text_file.h"
 
-enum {
-    READ_PROMPTED_MS = 900,
-    READ_IN_OUTAGE_MS = 5000,
-    SIGNAL_AGAIN_MS = 5000,
-    PROMPT_AGAIN_MS = 5000,
-    STOPPING_ITERATION_MS = 100
-};
+enum { READ_PROMPTED_MS = 900, READ_IN_OUTAGE_MS = 5000 };
+enum { SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_ITERATION_MS = 100 };
 
 struct memory {
     bool is_prompted; /* another agent or the restore command asked us to read the record */

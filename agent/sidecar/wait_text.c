@@ -182,17 +182,15 @@ static void add_members(struct message *message, const struct iteration *iterati
 }
 
 /* A missing voter named like a scaled-down pod, which would be removed automatically if the set record had its ID. */
-static const struct member *find_unproven(const struct leave_facts *facts)
+static const struct member *find_unproven(const struct cluster_facts *cluster)
 {
-    const struct member_owners owners = cluster_member_owners(&facts->cluster);
+    const struct member_owners owners = cluster_member_owners(cluster);
 
-    for (size_t i = 0; i < facts->cluster.view->list.count; i++) {
-        const struct member *member = &facts->cluster.view->list.members[i];
-        if (!member->is_learner && !facts->cluster.health.is_healthy[i] &&
-            !set_record_has_id(facts->cluster.record, member->id) &&
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        if (!member->is_learner && !cluster->health.is_healthy[i] && !set_record_has_id(cluster->record, member->id) &&
             !member_owner_is_scaled_down(&owners, member, NULL) &&
-            stateful_set_excludes(facts->cluster.set, stateful_set_ordinal(facts->cluster.set->name, member->name)) ==
-                TRI_YES)
+            stateful_set_excludes(cluster->set, stateful_set_ordinal(cluster->set->name, member->name)) == TRI_YES)
             return member;
     }
     return NULL;
@@ -202,7 +200,7 @@ static void add_missing_voters(struct message *message, const struct iteration *
                                const struct leave_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->cluster.view->list;
-    const struct member *unproven = find_unproven(facts);
+    const struct member *unproven = find_unproven(&facts->cluster);
     bool is_down[MEMBERS_MAX] = {false};
     char hex[ID_TEXT_BYTES];
 
