@@ -195,8 +195,7 @@ static bool read_buckets(struct database *database, uint64_t root_page)
     return true;
 }
 
-/* Finds the buckets, as far as they can be read. Returns false with errno if the file cannot be opened; otherwise the
- * caller closes out->fd. */
+/* Finds the readable buckets. Returns false with errno if the file cannot be opened; else the caller closes out->fd. */
 static bool open_database(const char *path, struct database *out)
 {
     struct bolt_meta meta;

@@ -66,8 +66,7 @@ void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64
     node->cursor.elements = node->elements;
 }
 
-/* Returns NULL if the bytes have not all arrived. `bytes` is at most a page, so they will still be in the window when
- * they have. */
+/* Returns NULL until all the bytes have arrived. They span at most a page, so they will still be in the window then. */
 static const uint8_t *peek(const struct bolt_window *window, uint64_t at, uint64_t bytes)
 {
     return at + bytes <= window->end ? window->bytes + (at - window->begin) : NULL;

@@ -119,8 +119,7 @@ static void accept_node(struct bolt_stream *stream, const struct bolt_node *node
 }
 
 /* --- pages --- */
-/* If all are taken, the oldest node has several others inside it. It is almost certainly stale, but must not be
- * rejected unread. */
+/* If all are taken, the oldest node contains several others. It is almost surely stale, but is not rejected unread. */
 static size_t free_node(struct bolt_stream *stream)
 {
     size_t oldest = 0;

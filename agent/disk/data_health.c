@@ -1,5 +1,4 @@
-/* Verifies etcd's data as etcd does when it starts. The database's pages are walked from the root here; the WAL is read
- * in wal_chain.c. */
+/* Verifies etcd's data as etcd does at startup. Walks the database's pages from the root; wal_chain.c reads the WAL. */
 #include "usher/disk/data_health.h"
 
 #include <errno.h>
@@ -43,8 +42,7 @@ static enum data_health read_at(const struct walk *walk, uint64_t offset, uint8_
     return DATA_DAMAGED;
 }
 
-/* Checks the page's header, and descends into it. Among leaves, only those of the root bucket refer to more pages: the
- * roots of etcd's buckets. */
+/* Checks the page's header, and descends. Only the root bucket's leaves refer to pages: the roots of etcd's buckets. */
 static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
 {
     uint64_t at = page * walk->page_bytes;

@@ -34,8 +34,7 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
     return true;
 }
 
-/* bbolt never overwrites the pages of its last committed transaction, so the copy is consistent if no other transaction
- * commits meanwhile. */
+/* bbolt never overwrites the pages of its last commit, so the copy is consistent unless another commit intervenes. */
 static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *sink, struct deadline deadline,
                      struct usher_error *err)
 {

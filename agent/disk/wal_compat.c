@@ -36,8 +36,7 @@ static bool is_membership_request(const char *method, const char *path)
              strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
 }
 
-/* Returns field 2 of the wrapper, which may follow an ID, if it starts like a v2 request. Otherwise returns `request`.
- */
+/* Returns field 2 of the wrapper, which may follow an ID, if it starts like a v2 request. Otherwise `request`. */
 static struct span unwrap(struct span request)
 {
     struct span inner = request;

@@ -125,9 +125,8 @@ static enum directory_state scan_directory(const char *path, char out_first_segm
     return state;
 }
 
-/* Detects a first segment with only its initial records: CRC, metadata and the empty snapshot. etcd exited before it
- * saved a vote or an entry, so it made no Raft commitments. A bootstrap member restarted on it would have no members,
- * and wait forever. */
+/* Detects a first segment with only its initial records: CRC, metadata and the empty snapshot. etcd saved no vote or
+ * entry, so it promised nothing. A bootstrap member restarted on it would wait forever, without members. */
 static bool has_only_initial_records(const uint8_t *bytes, size_t length_bytes)
 {
     struct span frames = {bytes, bytes + length_bytes};

@@ -54,8 +54,7 @@ struct import_spool {
 
 /* Does nothing if it is open. */
 USHER_MUST_CHECK bool import_spool_open(struct import_spool *spool, struct usher_error *err);
-/* Appends at offset spool->bytes, and opens the file if necessary. Refuses to leave less than ATOMIC_FILE_SPARE_BYTES
- * on the volume. */
+/* Appends at spool->bytes, opening the file if needed. Refuses to leave less than ATOMIC_FILE_SPARE_BYTES free. */
 USHER_MUST_CHECK bool import_spool_add(struct import_spool *spool, const char *data, size_t bytes,
                                        struct usher_error *err);
 /* For a file that another process writes: updates spool->bytes, and checks the free space in the same way. */

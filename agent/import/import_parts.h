@@ -117,8 +117,7 @@ struct import_node {
     uint64_t text_offset;
     size_t text_bytes;
 };
-/* Copies the pair into the tree, and applies --dest-prefix. Fails if the memory limit or the free disk space does not
- * suffice. */
+/* Copies the pair into the tree, and applies --dest-prefix. Fails at the memory limit, or without disk space. */
 USHER_MUST_CHECK bool import_add_key(struct import *import, const struct import_pair *pair,
                                      const struct import_node *node_or_null, struct usher_error *err);
 

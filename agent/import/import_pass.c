@@ -104,8 +104,7 @@ static bool compare_one(const struct import *import, struct import_batch *batch,
     return true;
 }
 
-/* Lets etcd compare the values of the steps that `wants` selects: in batches, and one by one only if a batch has a
- * difference. */
+/* Lets etcd compare the values of the steps that `wants` selects: in batches, and singly only if a batch differs. */
 static bool compare_values(const struct import *import, struct steps *steps, bool (*wants)(const struct step *step),
                            struct usher_error *err)
 {
@@ -165,8 +164,7 @@ static bool refuse_conflicts(const struct steps *steps, struct usher_error *err)
     return conflicts.count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, &conflicts, err);
 }
 
-/* etcd checks a request's size before its comparisons, so a transaction whose comparison never holds shows whether the
- * largest value fits. */
+/* etcd checks a transaction's size first, so one whose comparison fails shows if the largest value fits. */
 static bool try_largest(const struct import *import, const struct steps *steps, struct usher_error *err)
 {
     const struct import_key *largest = NULL;

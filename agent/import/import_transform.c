@@ -99,8 +99,7 @@ static int compare_nodes(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Keeps one node per index. Of a key and the directory created with it, it keeps the one that expires first, which is
- * the key. */
+/* Keeps one node per index. Of a key and the directory created with it, it keeps the first to expire: the key. */
 static size_t sort_nodes(struct import_node *nodes, size_t count)
 {
     size_t kept = 0;
@@ -261,8 +260,7 @@ static bool run_program(const struct import *import, struct transformer_files *f
     return succeeded;
 }
 
-/* A transformer that fails silently also produces no keys, and all keys from its earlier runs would then be deleted in
- * v3. */
+/* A transformer that fails silently produces no keys either, which would delete all keys of its earlier runs in v3. */
 static bool check_has_output(size_t values, const struct import_tree *tree, struct usher_error *err)
 {
     if (tree->count > 0 || values == 0)

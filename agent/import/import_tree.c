@@ -9,8 +9,7 @@
 enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000 };
 
 /* --- Requests --- */
-/* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
- * out","index":7}. */
+/* A v2 error: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}. */
 static bool read_failed(const struct plain_response *response, const json_t *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply, "message")),

@@ -1,6 +1,5 @@
 /* `etcd-usher import-v2`: copies the v2 keys to v3 while clients write. It starts when all members agree, follows
- * changes until the user confirms that no client writes through v2 any more (--writers-moved), and then compares every
- * key. */
+ * changes until the user confirms that all v2 writes have stopped (--writers-moved), and then compares every key. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -301,8 +300,7 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
     }
-    /* By default glibc raises this threshold after the first pass, and the growing arrays of the next would fragment
-     * the heap. */
+    /* glibc would raise this threshold after one pass, and the next one's growing arrays would fragment the heap. */
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_FROM_BYTES);
     import->memory_limit_bytes = import_memory_limit("");
     import->admin = admin;

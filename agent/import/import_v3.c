@@ -215,8 +215,7 @@ void import_records_done(struct import_records *records)
     *records = (struct import_records){0};
 }
 
-/* Decodes base64 into a zero-terminated buffer that the caller frees. Returns NULL if it is invalid, or without
- * memory. */
+/* Decodes base64 into a zero-terminated buffer that the caller frees. NULL if it is invalid, or without memory. */
 static char *decode(const json_t *value, size_t *out_bytes)
 {
     size_t length = json_string_length(value);

@@ -158,8 +158,7 @@ const char *check_etcd_version(const struct launch_plan *plan, const char *progr
     return describe_conflict(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));
 }
 
-/* --- Restore limits: the agent checks a snapshot against the quota and the restore tool before it stops any member ---
- */
+/* --- Restore limits: the agent checks the quota and the restore tool before it stops any member --- */
 static bool is_executable_in(const char *directory, size_t length, const char *name)
 {
     char path[PATH_TEXT_BYTES];

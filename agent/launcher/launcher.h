@@ -42,8 +42,7 @@ ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]
 bool write_in_plan_directory(const char *name, const char *text);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */
 
-/* Edits argv, in place and without adding arguments, and the environment to match the plan. On a refusal, prints the
- * reason and returns false. */
+/* Edits argv (in place, adding nothing) and the environment to match the plan. Prints why if it returns false. */
 bool rewrite_for_plan(const struct launch_plan *plan, char **argv);
 /* The two steps of that. etcd_args_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
  * script. On a refusal, it prints the reason and returns NULL. */
@@ -64,8 +63,7 @@ char *join3(const char *a, const char *b, const char *c);
 /* Returns the program that argv runs, also through `sh -c '...'`; NULL if that cannot be determined. */
 const char *program_of(char **argv);
 
-/* Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
- * if it was not saved. */
+/* Runs the program with --version, once and for at most 5 s. True if the version was saved in the plan directory. */
 bool report_etcd_version(const char *program);
 /* Returns why this etcd version is incompatible with the plan's members or snapshot; NULL if it is not. */
 const char *check_etcd_version(const struct launch_plan *plan, const char *program);
@@ -117,15 +115,13 @@ bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_a
 void run_trial_before_init(char **argv);
 
 /* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
- * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns the sidecar's exit code, or -1 if it
- * did not respond. */
+ * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns its exit code; -1 = no response. */
 int control_leave(void);
 
 /* Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,
  * SIGTERM first sends the leave request to the sidecar. */
 int supervise(char **argv, bool leaves_first);
-/* Called by the preStop hook. If etcd exits from now on, supervise() waits for the kubelet's SIGTERM before it returns.
- */
+/* For the preStop hook: if etcd exits from now on, supervise() waits for the kubelet's SIGTERM before it returns. */
 void announce_stop_hook(void);
 
 /* print_message() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal,
@@ -142,6 +138,5 @@ const char *format_number(long long value, char buffer[NUMBER_TEXT_BYTES]);
 /* Removes a directory recursively, without following symbolic links. */
 void remove_tree(const char *path);
 long long now_ms(void);
-/* Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
- * rest. */
+/* Parses the leading digits of `text`: 0 if none, and capped at about 10^17. *out_end_or_null receives the rest. */
 long long read_digits(const char *text, const char **out_end_or_null);

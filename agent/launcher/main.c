@@ -177,8 +177,7 @@ static int launch(char **argv, bool leaves_first)
         print_message("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
-    /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of
-     * us sees the other. */
+    /* The agent writes a hold, then looks for the stop socket. We do the reverse, so one of us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {
         print_message("the start plan changed while etcd was about to start: exiting, to be restarted", END);
@@ -187,8 +186,7 @@ static int launch(char **argv, bool leaves_first)
     catch_signals(false);
     if (stop_signal != 0) /* it arrived after the plan, and etcd would never receive it */
         return 128 + stop_signal;
-    /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log
-     * lines. */
+    /* The container ends with PID 1, which must outlive etcd for the preStop hook and to collect the last log lines. */
     if (leaves_first || (getpid() == 1 && (is_captured || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
         return supervise(argv, leaves_first);
     stop_socket_arm();

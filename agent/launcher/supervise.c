@@ -53,8 +53,7 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
     return child;
 }
 
-/* After a clean shutdown etcd raises SIGTERM again, except as PID 1, where it exits with 0. The container has to look
- * the same either way. */
+/* After a clean shutdown etcd raises SIGTERM again, but as PID 1 it exits with 0. As PID 1, we must do the same. */
 static int exit_code_of(int status)
 {
     if (WIFEXITED(status))

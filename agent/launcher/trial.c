@@ -141,8 +141,7 @@ static char *trim(char *text)
     return text + strspn(text, " \t\r\n");
 }
 
-/* `setting->value` is etcd's default, or "" if it has none. The default ports are not checked: `ask-version` may not
- * have been given the flags. */
+/* `setting->value` is etcd's default; "" = none. Default ports are not checked: `ask-version` may lack the flags. */
 static enum trial_setup move_listeners(struct listeners *listeners, char **args, const struct etcd_setting *setting)
 {
     const char *urls = etcd_setting_value(args, setting->flag, setting->variable), *moved = "";
@@ -177,9 +176,8 @@ static bool mentions_reuse_port(char **args)
     return getenv("ETCD_SOCKET_REUSE_PORT") != NULL;
 }
 
-/* Rewrites etcd's settings: a single member, in temporary directories, on ephemeral loopback ports.
- * Every other setting is kept, because any of them may be what prevents this etcd from starting. The real ports are
- * only bound and released. */
+/* Makes etcd a single member, in temporary directories, on ephemeral loopback ports. All other settings are kept,
+ * because any of them may prevent the start. The real ports are only bound and released. */
 static enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const char *directory)
 {
     static const char nowhere[] = "http://127.0.0.1:1"; /* appears only in its own member list, and is never dialed */

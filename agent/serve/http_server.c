@@ -153,8 +153,7 @@ void http_server_run(struct http_server *server)
 {
     uint64_t before = server->counters.connections;
     (void)MHD_run(server->daemon);
-    /* After running out of connections or descriptors, the library resumes listening only in its next run, and no event
-     * would trigger that run. */
+    /* Out of connections or descriptors, the library listens again only in its next run, which no event triggers. */
     if (server->counters.connections == 0 && before > 0)
         (void)MHD_run(server->daemon);
     if (server->counters.connections == 0)

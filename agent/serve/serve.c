@@ -10,8 +10,7 @@
 #include <malloc.h>
 #endif
 
-/* The stack is several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost
- * memory. */
+/* Several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost memory. */
 enum { STACK_BYTES = 256 * 1024, POLLS_MAX = CONTROL_POLLS_MAX + 3 };
 
 struct serve {

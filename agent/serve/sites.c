@@ -13,8 +13,7 @@ struct location {            /* for "http://etcd-0.db.west.example:2380": */
     bool is_ours;
 };
 
-/* Removes the last number from a label. A label without one, such as a machine name, identifies no set, and becomes
- * empty. */
+/* Removes the last number from a label. One without a number, such as a machine name, names no set and is emptied. */
 static void cut_number(char *label)
 {
     size_t end = strlen(label), begin;

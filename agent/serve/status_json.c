@@ -138,8 +138,7 @@ static json_t *learner_object(const struct published_learner *learner)
     return object;
 }
 
-/* Returns whether `member` reaches each other member, keyed by ID. An unknown entry is null, and so is the whole object
- * if all are unknown. */
+/* Whether `member` reaches each other member, by ID. An unknown entry is null, as is the object if all are unknown. */
 static json_t *reaches_object(const struct published_status *published, const struct published_member *member)
 {
     bool is_known = false;

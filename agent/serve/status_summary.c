@@ -1,5 +1,4 @@
-/* The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
- * come from the reasons. */
+/* The summary below the table: fault tolerance, this pod's state, its wait and the next step, worded by the reasons. */
 #include <stdio.h>
 
 #include "status_display.h"
@@ -77,8 +76,7 @@ static void print_quorum(const struct display *display, const json_t *status, co
         summary_printf(sink, "stale", TONE_WARNING, "the member list was last read %.0f s ago", list_age);
 }
 
-/* Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
- * determined. */
+/* Without a quorum, prints which voters are down, and how many must return. Returns false if that is unknown. */
 static bool print_missing_voters(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;

@@ -1,5 +1,4 @@
-/* The lines of the summary about the topology: whether the quorum survives the loss of a site, and which members cannot
- * reach which peer URLs. */
+/* Summary lines on whether the quorum survives the loss of a site, and which members cannot reach which peer URLs. */
 #include <stdint.h>
 #include <string.h>
 

@@ -133,8 +133,7 @@ static bool read_encryption(const struct s3_settings *settings, struct s3_access
     return true;
 }
 
-/* Google Cloud Storage rejects x-amz-* headers alongside its own, and its bearer token is as sensitive as a
- * password. */
+/* Google Cloud Storage rejects x-amz-* headers alongside its own, and its bearer token is as secret as a password. */
 static bool check_bearer(const struct s3_access *access, struct usher_error *err)
 {
     if (access->encryption != NULL)
@@ -258,9 +257,8 @@ static bool read_file(const char *path, const char *profile, struct s3_access *o
     return is_read;
 }
 
-/* Credentials on standard input override those that this process was started with. They are kept until the command
- * exits, because the input can be read only once, and a restore opens two locations: its source, and the one that it
- * compares the source with. */
+/* Credentials on standard input override those that this process was started with. They are kept until exit: the input
+ * can be read only once, and a restore opens both its source and a location to compare it with. */
 static bool read_stdin(struct s3_access *out, struct usher_error *err)
 {
     static char text[CREDENTIALS_BYTES];
@@ -286,8 +284,7 @@ static bool read_mounted_file(const char *directory, const char *name, char *out
     return is_read;
 }
 
-/* The kubelet replaces all files at once, but that can happen between two reads: then the key ID has changed when it is
- * read again. */
+/* The kubelet replaces all files at once, but maybe between two of our reads. Rereading the key ID detects that. */
 static bool read_mounted_secret(const char *directory, struct s3_access *out, struct usher_error *err)
 {
     char key[S3_KEY_BYTES];
@@ -306,9 +303,8 @@ static bool read_mounted_secret(const char *directory, struct s3_access *out, st
     return usher_error_set(err, "the credentials in %s keep changing", directory);
 }
 
-/* The chart also passes the Secret as variables, for older images and plugins, and those go stale. It repeats the key
- * ID in S3_SECRET_INITIAL_KEY_ID: if AWS_ACCESS_KEY_ID differs from that, it was set on purpose (`kubectl exec -- env`,
- * `kubectl set env`). */
+/* For older images and plugins the chart also passes the Secret as variables, which go stale. An AWS_ACCESS_KEY_ID that
+ * differs from its copy S3_SECRET_INITIAL_KEY_ID was set on purpose (`kubectl exec -- env`, `kubectl set env`). */
 static bool is_overridden(char *const environment[])
 {
     const char *initial = s3_variable(environment, "S3_SECRET_INITIAL_KEY_ID"),

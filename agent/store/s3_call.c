@@ -337,8 +337,7 @@ static void record_completion(struct s3_call *call)
 }
 
 /* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
- * handed over: libcurl and the kernel still have to flush their buffers, and the server may be assembling large
- * parts. */
+ * handed over: libcurl and the kernel must still flush their buffers, and the server may be assembling large parts. */
 static bool may_continue(struct s3_call *call)
 {
     int64_t silence_ms = call->limits->silence_ms > 0 ? call->limits->silence_ms : STORE_SILENCE_MS;
@@ -393,8 +392,7 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     return call->piece_bytes == 0;
 }
 
-/* Any web server can answer 200, and a static one adds the ETag of its page. S3 answers a PUT with an ETag and no body.
- */
+/* Any web server can answer 200, and a static one adds its page's ETag. S3 answers a PUT with an ETag and no body. */
 static bool is_confirmed(const struct s3_call *call)
 {
     const char *reply = bounded_text_c(&call->reply);

@@ -25,8 +25,7 @@ struct s3_request {
     bool skips_body;        /* GET only: succeeds as soon as the body starts */
     size_t max_reply_bytes; /* limit for a response body that is not passed to `take` */
     uint64_t resume_offset; /* GET only: the offset at which to resume */
-    /* Optional callback that receives a response body of any length, piece by piece. `length_bytes` is the
-     * Content-Length; 0 = unknown. */
+    /* Optional: receives a response body of any length in pieces. `length_bytes` is the Content-Length; 0 = unknown. */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t length_bytes, struct usher_error *err);
     void *self;
 };
@@ -54,8 +53,7 @@ struct s3_call {
     char problem[CURL_ERROR_SIZE];
 };
 
-/* Prepares the request without sending anything. The arguments are borrowed until s3_call_end(), which must be called
- * even if this fails. */
+/* Prepares the request; sends nothing. The arguments are borrowed until s3_call_end(), which a failure needs too. */
 USHER_MUST_CHECK bool s3_call_begin(struct s3_call *call, const struct s3_access *access,
                                     const struct store_limits *limits, const struct s3_request *request,
                                     struct usher_error *err);
@@ -108,8 +106,7 @@ enum s3_failure s3_failure_of_status(long status);
 /* Whether a failed call sent everything needed to store an object, so that its outcome is unknown. */
 bool s3_may_have_stored(const struct s3_call *call);
 
-/* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier
- * failure. False if the failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end
- * the wait. */
+/* Sleeps if a retry is allowed: between half and all of `backoff_ms`, doubled for each earlier failure. False if the
+ * failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end the wait. */
 bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
                    const struct store_limits *limits);

@@ -35,9 +35,8 @@ struct s3_temporary_credentials {
     int64_t lifetime_s;                           /* 0 if they have expired already; at most a day */
 };
 
-/* Parses a successful response of that kind of service; `now_s` is the Unix time of the response. All values are
- * printable ASCII without spaces, so they are safe in a header. False if one is missing, malformed or too long; *out is
- * then zeroed. */
+/* Parses a service's successful response, sent at the Unix time `now_s`. All values are printable ASCII without spaces,
+ * so they are safe in a header. False if one is missing, malformed or too long; *out is then zeroed. */
 USHER_MUST_CHECK bool s3_identity_parse(enum s3_identity_kind kind, const char *body, int64_t now_s,
                                         struct s3_temporary_credentials *out);
 /* Parses EC2's list of instance roles, which has one line. The name is safe in a URL. */
@@ -46,6 +45,5 @@ USHER_MUST_CHECK bool s3_identity_parse_role(const char *body, char out[S3_ROLE_
  * code and message, because the rest may be credentials. It is "" if the body repeats `sent_token`. */
 void s3_identity_parse_refusal(long status, const char *body, const char *sent_token, char out[S3_REFUSAL_BYTES]);
 
-/* How long to use credentials before renewing them: until 15 minutes before they expire, but for at least half of their
- * lifetime. */
+/* When to renew credentials: 15 minutes before they expire, but not before half of their lifetime has passed. */
 int64_t s3_identity_renew_after_ms(int64_t lifetime_ms);

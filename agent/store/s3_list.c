@@ -1,5 +1,4 @@
-/* Lists a folder of a bucket, page by page. Keys come in ascending order, so an incomplete listing would lack the
- * newest snapshots. */
+/* Lists a bucket's folder page by page. Keys ascend, so an incomplete listing would lack the newest snapshots. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

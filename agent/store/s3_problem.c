@@ -292,8 +292,7 @@ static const char *proxy_variable(const struct s3_call *call)
     return NULL;
 }
 
-/* libcurl before 8.7 does not say whether it used the proxy (NO_PROXY may exempt the server), but its error names the
- * host it dialed. */
+/* libcurl before 8.7 does not say if it used the proxy (see NO_PROXY), but its error names the host it dialed. */
 static bool dialed_another_host(const struct s3_call *call)
 {
     struct url_parts server = url_split(call->access->host);

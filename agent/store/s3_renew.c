@@ -72,8 +72,7 @@ static bool fail(const struct attempt *attempt, const char *seen, const char *ne
     return usher_error_next(err, "%s", next);
 }
 
-/* STS reports throttling and an unreachable identity provider with status 400. The SDKs retry InvalidIdentityToken too.
- */
+/* STS reports throttling and an unreachable identity provider with status 400. SDKs retry InvalidIdentityToken too. */
 static enum s3_failure classify(const struct attempt *attempt)
 {
     static const char *const codes[] = {"<Code>IDPCommunicationError<", "<Code>InvalidIdentityToken<",
@@ -134,8 +133,7 @@ static int check_limits(void *self, curl_off_t to_download, curl_off_t downloade
     return store_should_abort(attempt->limits, NULL) ? 1 : 0;
 }
 
-/* Redirects are not followed. Only STS over HTTPS may use a proxy: it is a public service, and the proxy sees only a
- * tunnel. */
+/* Redirects are not followed. Only STS over HTTPS may use a proxy: it is public, and the proxy sees only a tunnel. */
 static bool set_options(CURL *easy, struct attempt *attempt)
 {
     const struct s3_access *access = attempt->access;

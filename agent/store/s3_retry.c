@@ -29,8 +29,7 @@ bool s3_call_mentions(const struct s3_call *call, const char *text)
     return strcasestr(bounded_text_c(&call->reply), text) != NULL;
 }
 
-/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage
- * responds 401. */
+/* MinIO responds InvalidAccessKeyId or InvalidTokenId after dropping an expired session; Google Cloud Storage, 401. */
 bool s3_call_needs_renewal(const struct s3_call *call)
 {
     static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId",
@@ -73,8 +72,7 @@ enum s3_failure s3_failure_of_status(long status)
     return is_transient ? S3_FAILURE_TRANSIENT : S3_FAILURE_UNKNOWN;
 }
 
-/* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200.
- */
+/* The code matters too: RequestTimeout has status 400, and CompleteMultipartUpload reports errors inside a 200. */
 static bool is_transient_response(const struct s3_call *call)
 {
     static const char *const codes[] = {

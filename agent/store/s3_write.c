@@ -238,8 +238,7 @@ static bool begin_stream(struct s3 *s3, struct usher_error *err)
     return s3_call_begin(&s3->write.stream, &s3->access, s3->write.limits, &request, err);
 }
 
-/* A refusal can come at any time: a proxy answers "100 Continue" by itself, and libcurl waits for it for only one
- * second. */
+/* A refusal can come at any time: a proxy answers "100 Continue" by itself, and libcurl waits only a second for it. */
 static bool fail_stream(struct s3 *s3, struct usher_error *err)
 {
     const struct s3_call *call = &s3->write.stream;
@@ -263,8 +262,7 @@ static bool finish_stream(struct s3 *s3, struct usher_error *err)
 }
 
 /* --- either mode -------------------------------------------------------------------------------------------------- */
-/* Some servers ignore If-None-Match, so check first. Write-only credentials cannot check, and have to rely on the
- * header. */
+/* Some servers ignore If-None-Match, so check first. Write-only credentials cannot check, and rely on the header. */
 static bool name_is_free(struct s3 *s3, struct usher_error *err)
 {
     struct folder_item existing;

@@ -1,5 +1,4 @@
-/* Reads elements from S3's XML responses. The elements that are needed have no attributes, and never contain one of the
- * same name. */
+/* Reads elements from S3's XML responses. Those needed have no attributes, and never contain one of the same name. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,5 +1,4 @@
-/* Detects a file's format from its first bytes. File names are not used, because every backup tool has its own
- * scheme. */
+/* Detects a file's format from its first bytes. File names are not used: every backup tool has its own scheme. */
 #pragma once
 
 #include <stdbool.h>
@@ -28,8 +27,7 @@ const struct format *format_detect(const unsigned char *head, size_t bytes);
 /* Reads an unsigned little-endian number of 1 to 8 bytes. */
 uint64_t format_number(const unsigned char *at, size_t bytes);
 
-/* -- Distinguishes a bare database (a copy of member/snap/db, which never had a checksum) from a snapshot that lost its
- * checksum in transit. -- */
+/* Tells a bare database (a copy of member/snap/db, never checksummed) from a snapshot that lost its checksum. */
 enum { BARE_META_BYTES = 80, BARE_TAIL_BYTES = 32 };
 
 /* Starts zeroed. */

@@ -105,8 +105,7 @@ static bool verify_structure(struct snapshot_reader *reader, struct usher_error 
     return true;
 }
 
-/* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damaged bytes look like.
- */
+/* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damage looks like. */
 bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *err)
 {
     if (!unpack_end(reader->unpack, err))

@@ -1,6 +1,5 @@
 /* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves
- * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only if everything was
- * verified. */
+ * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only once it is verified. */
 #pragma once
 
 #include "snapshot_format.h"

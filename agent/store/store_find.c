@@ -209,8 +209,7 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
     return explain_no_snapshot(store, err);
 }
 
-/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot
- * second. */
+/* Other tools' snapshots need not end in .db, so such a name is tried as a folder, then as a single snapshot. */
 bool store_find(struct store *store, struct store_location *out, struct usher_error *err)
 {
     struct name_list list = {0};

@@ -4,14 +4,12 @@
 
 #include "store_parts.h"
 
-/* gcc 12's analyzer loses track of a pointer that is stored at a variable index, and reports each row's location as
- * leaked. */
+/* gcc 12's analyzer loses a pointer stored at a variable index, and reports each row's location as leaked. */
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wanalyzer-malloc-leak"
 #endif
 
-/* Entries are collected beyond the maximum and trimmed in batches, so that a large folder is not sorted once per entry.
- */
+/* Entries are collected beyond the maximum and trimmed in batches, so a large folder is not sorted once per entry. */
 enum { CAPACITY = STORE_LIST_MAX + STORE_LIST_MAX / 5 };
 
 struct row {

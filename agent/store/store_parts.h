@@ -51,14 +51,12 @@ USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_
 /* Collects the names in the store's folder that snapshot_name_write() generated, oldest first. *out starts zeroed; the
  * caller frees out->names, even on failure. */
 USHER_MUST_CHECK bool store_list_names(const struct store *store, struct name_list *out, struct usher_error *err);
-/* Size and modification time of the file or object that the store's location names. False if there is none, or it
- * cannot be read. */
+/* Size and modification time of the file or object at the store's location. False if it is absent or unreadable. */
 USHER_MUST_CHECK bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err);
 /* After a request for `location` failed, returns true if the cause is that it does not exist. */
 bool store_is_absent(const struct store *store, const struct store_location *location);
 /* Checks whether the location names a single file or object, after its listing had no usable entry or failed
- * (`is_listed` false). Returns false if that cannot be determined, or if the listing's error still applies; err says
- * why. */
+ * (`is_listed` false). Returns false, with err set, if that is unknown or the listing's error still applies. */
 USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single,
                                          struct folder_item *out, struct usher_error *err);
 /* The snapshot that the store's location names, or the newest one in it. Sets the store's result.reason on failure. */

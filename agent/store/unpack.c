@@ -153,8 +153,7 @@ static enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error
 
 /* --- zip ---------------------------------------------------------------------------------------------------------- */
 /* Reads a zip archive (PKWARE APPNOTE.TXT, section 4.3) by its local headers. The central directory comes last, so a
- * stream cannot use it; it is only walked, to notice a truncated archive. Field offsets are from the record's
- * signature. */
+ * stream cannot use it; it is only walked, to notice a truncated archive. Offsets are from the record's signature. */
 enum {
     LOCAL_HEADER = 0x04034b50,
     DESCRIPTOR = 0x08074b50,
@@ -314,8 +313,7 @@ static enum unpack_step read_stored_unsized(struct unpack *unpack, struct usher_
     return step_of(add_stored(unpack, data, bytes, err));
 }
 
-/* The signature is optional. Go's archive/zip does not announce 64-bit sizes in the local header, so their values
- * decide. */
+/* The signature is optional. Go's archive/zip announces no 64-bit sizes in the local header, so their values decide. */
 static enum unpack_step read_descriptor(struct unpack *unpack, struct usher_error *err)
 {
     bool is_wide;

@@ -1,6 +1,5 @@
 /* Extracts the database from a stream that may be compressed (gzip, zlib) or a zip archive. Any other stream that is
- * not a known foreign format passes through unchanged. Memory is constant, and the input is read once, from front to
- * back. */
+ * not a known foreign format passes through unchanged. Memory is constant, and the input is read once, in order. */
 #pragma once
 
 #include "usher/store/store.h"
@@ -12,8 +11,7 @@ struct unpack_sink {
     void *self;
 };
 
-/* Creates an unpacker, or returns NULL if out of memory. `label` names the source in messages; it and `limits` are
- * borrowed. */
+/* Returns NULL if out of memory. `label` names the source in messages; it and `limits` are borrowed. */
 struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink);
 USHER_MUST_CHECK bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input. False if the container is incomplete or holds no database. */

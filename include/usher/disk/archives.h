@@ -1,7 +1,6 @@
 /* Lists, measures and deletes the archives that data_dir_archive() creates. An archive is a directory
  * usher-archive-TIME-WHY-MEMBER in the data directory. With a separate WAL directory it has a second half of the same
- * name next to that directory; both count as one archive. `wal_dir` is "" or NULL when the WAL is inside the data
- * directory. */
+ * name next to that directory; both count as one archive. Without one, `wal_dir` is "" or NULL. */
 #pragma once
 
 #include <limits.h>
@@ -27,8 +26,7 @@ struct archive_list {
 /* True if the archive of this name holds data that a restore replaced. */
 bool archive_is_replaced(const char *name);
 
-/* Walks every archive, so do not call it often. Release `out` with archive_list_done(). On failure `out` is untouched.
- */
+/* Walks every archive, so call it rarely. Release `out` with archive_list_done(). On failure `out` is untouched. */
 USHER_MUST_CHECK bool archive_list_read(const char *data_dir, const char *wal_dir, struct archive_list *out,
                                         struct usher_error *err);
 void archive_list_done(struct archive_list *list);

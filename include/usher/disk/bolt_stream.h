@@ -20,8 +20,7 @@ struct bolt_stream;
 /* Returns NULL if out of memory, and sets err. Release it with bolt_stream_free(). */
 USHER_MUST_CHECK struct bolt_stream *bolt_stream_new(struct usher_error *err);
 
-/* Adds the next piece, of any size. Bytes after the last page (a snapshot's checksum, the preallocated tail of
- * member/snap/db) are ignored. */
+/* Adds a piece of any size. Ignores what follows the last page: a checksum, or member/snap/db's preallocated tail. */
 void bolt_stream_add(struct bolt_stream *stream, const void *piece, size_t bytes);
 
 /* Call once, after the last piece. err is set unless the result is DATA_INTACT.

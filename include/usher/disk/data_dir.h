@@ -12,8 +12,7 @@
  * root mount (/proc/self/mountinfo). */
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
                                             char *out_detail, size_t detail_bytes);
-/* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the
- * directory. */
+/* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names it. */
 bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes);
 int64_t data_dir_free_bytes(const char *data_dir); /* -1 = unknown */
 /* Returns the size of member/snap: the database, or a snapshot being received. 0 if it is empty or unknown. */

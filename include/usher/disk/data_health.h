@@ -24,13 +24,11 @@ enum data_health data_pages_read(const char *data_dir, struct deadline deadline,
  * returns TRI_NO if there is no database, or etcd was interrupted while creating it. */
 enum tri data_holds_keys(const char *data_dir);
 
-/* Reads the current and removed members, the applied index and any CORRUPT alarm from the database. *out is zeroed
- * unless all of it can be read. */
+/* Reads the current and removed members, the applied index and any CORRUPT alarm. On any failure, *out is zeroed. */
 void data_read_facts(const char *data_dir, struct database_facts *out);
 
 /* Returns the revision that etcd would serve from the snapshot or member/snap/db at `path`: the maximum of the newest
- * key's revision and the finished and scheduled compaction revisions. 1 for a database without keys; 0 if it cannot be
- * read. */
+ * key's revision and the finished and scheduled compaction revisions. 1 if it has no keys; 0 if it cannot be read. */
 uint64_t data_file_revision(const char *path);
 
 enum { PASSWORD_HASH_BYTES = 61 };

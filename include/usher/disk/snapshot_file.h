@@ -10,8 +10,7 @@ enum { STAGED_PATH_BYTES = PATH_BYTES + 64 };
  * written. *out is zeroed if the file cannot be opened. */
 void snapshot_file_read(const char *path, struct snapshot_file *out);
 
-/* Where the snapshot of the request `id` is staged. Unlike RESTORE_SNAPSHOT, this file survives a restart of the agent.
- */
+/* Where the snapshot of the request `id` is staged. Unlike RESTORE_SNAPSHOT, this file survives an agent restart. */
 void snapshot_file_staged_path(const char *data_dir, const char *id, char out[STAGED_PATH_BYTES]);
 /* Makes the staged file available to the launcher as RESTORE_SNAPSHOT, without copying it. Idempotent. */
 USHER_MUST_CHECK bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_error *err);

@@ -26,8 +26,7 @@ struct state_file {
 
 enum state_file_result { STATE_FILE_UNKNOWN = 0, STATE_FILE_ABSENT, STATE_FILE_READ, STATE_FILE_UNREADABLE };
 
-/* Ignores unknown JSON fields. A newer format version, or an incomplete pair of IDs, is UNREADABLE, never ABSENT. IDs
- * are hex strings. */
+/* Ignores unknown fields. A newer format version, or an incomplete pair of (hex) IDs, is UNREADABLE, never ABSENT. */
 USHER_MUST_CHECK enum state_file_result state_file_read(const char *data_dir, struct state_file *out,
                                                         struct usher_error *err);
 /* Checks whether the file could be written now. Leaves no file behind. */

@@ -13,8 +13,7 @@ enum { V2_STREAM_DEPTH_MAX = 1024 }; /* of nodes, including the root */
 
 /* The nodes are borrowed for the call, and have no field "nodes". Returning false stops the stream. */
 struct v2_visitor {
-    /* Called before the children of a directory, with the fields that precede them. etcd sends the indexes only after
-     * them. */
+    /* Called before a directory's children, with the fields that precede them. etcd sends the indexes after them. */
     bool (*enter)(void *self, const json_t *directory);
     /* Called for every node, after its children. */
     bool (*visit)(void *self, const json_t *node, bool was_entered);
@@ -34,7 +33,6 @@ struct v2_stream;
 /* Copies the visitor. NULL without memory. */
 struct v2_stream *v2_stream_new(const struct v2_visitor *visitor, size_t max_node_bytes);
 void v2_stream_free(struct v2_stream *stream); /* accepts NULL */
-/* Takes the next piece, of any size. False once the stream has failed. Trust the visited nodes only if the final state
- * is COMPLETE. */
+/* Takes a piece of any size. False once the stream has failed. Trust the visited nodes only if it ends COMPLETE. */
 bool v2_stream_add(struct v2_stream *stream, const char *piece, size_t bytes);
 enum v2_stream_state v2_stream_state(const struct v2_stream *stream);

@@ -20,8 +20,7 @@ enum {
 struct control;
 struct serve_parts;
 
-/* Opens the control socket in parts->plan_dir, replacing a stale socket file. Fails if another process listens on it.
- */
+/* Opens the control socket in parts->plan_dir, replacing a stale socket file. Fails if a process listens on it. */
 USHER_MUST_CHECK bool control_new(const struct serve_parts *parts, struct control **out_control,
                                   struct usher_error *err);
 /* Tells waiting clients that there is no result, removes the socket file, and frees the server. Accepts NULL. */
@@ -29,8 +28,7 @@ void control_free(struct control *control);
 
 size_t control_polls(const struct control *control, struct pollfd out_polls[CONTROL_POLLS_MAX]); /* returns the count */
 int control_wait_ms(const struct control *control); /* -1 = only when a descriptor is ready */
-/* Reads requests, sends responses and closes overdue connections. Call it after each poll(), and after a notification
- * from the leave request. */
+/* Reads requests, responds, and closes overdue connections. Call it after each poll() and each leave notification. */
 void control_run(struct control *control);
 
 /* -- the client -- */

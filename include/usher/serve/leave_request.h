@@ -41,8 +41,7 @@ uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how);
 bool leave_request_verdict(struct leave_request *request, uint64_t ticket, struct leave_verdict *out_verdict);
 /* Copies the last progress line, truncated to `text_bytes`, and returns its number; 0 = none in this evaluation. */
 uint64_t leave_request_progress(struct leave_request *request, char *out_text, size_t text_bytes);
-/* Returns a descriptor that becomes readable on a new result or progress line. Call leave_request_clear_notice() before
- * fetching them. */
+/* This descriptor becomes readable on a new result or progress line. Clear the notice before fetching them. */
 int leave_request_notice_fd(const struct leave_request *request);
 void leave_request_clear_notice(struct leave_request *request);
 

@@ -1,5 +1,4 @@
-/* The --listen address for probes and metrics: ":2383" (all IPv6 and IPv4 addresses), "127.0.0.1:2383" or
- * "[::1]:2383". */
+/* --listen, for probes and metrics: ":2383" (all IPv6 and IPv4 addresses), "127.0.0.1:2383" or "[::1]:2383". */
 #pragma once
 
 #include <stdbool.h>

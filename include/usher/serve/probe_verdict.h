@@ -10,8 +10,7 @@ enum probe { PROBE_UNKNOWN = 0, PROBE_LIVE, PROBE_READY, PROBE_STARTUP, PROBE_ET
  * cheap to compare. Each check is evaluated by health_judge(), with all other facts set to healthy. */
 uint32_t probe_judge(const struct published_status *published, enum probe probe, int64_t now_ms);
 
-/* Gets the name and failure message of the check with index `part`. Returns false past the last check. Both strings
- * live as long as the status. */
+/* Gets the name and failure message of check number `part`, which live as long as the status. False past the last. */
 bool probe_part(const struct published_status *published, enum probe probe, unsigned part, const char **out_name,
                 const char **out_why_failed);
 

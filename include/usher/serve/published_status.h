@@ -197,16 +197,14 @@ struct status_board;
 
 USHER_MUST_CHECK bool status_board_new(struct status_board **out_board, struct usher_error *err);
 void status_board_free(struct status_board *board); /* accepts NULL */
-/* Publishes a copy of the status. Sets its published_at_ms to now, and also health.last_iteration_at_ms if that is -1.
- */
+/* Publishes a copy of the status. Sets its published_at_ms to now, and health.last_iteration_at_ms if that is -1. */
 void status_board_publish(struct status_board *board, const struct published_status *published);
 /* Returns the version of the latest status, without locking; 0 = none yet. */
 uint64_t status_board_version(const struct status_board *board);
 /* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published);
 
-/* Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
- * what is done. */
+/* Asks the loop to read the set record in its next iteration. Any client may ask: only the record decides anything. */
 void status_board_prompt(struct status_board *board);
 /* True if that was asked since the last call. */
 bool status_board_take_prompt(struct status_board *board);

@@ -1,5 +1,4 @@
-/* GET /status and `etcd-usher status`: the published status as JSON. IDs are hex strings, as in etcdctl, and unknown
- * values are null. */
+/* GET /status and `etcd-usher status`: the published status as JSON. IDs are hex, as in etcdctl; unknown is null. */
 #pragma once
 
 #include <jansson.h>

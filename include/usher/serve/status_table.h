@@ -1,6 +1,5 @@
 /* The text output of `etcd-usher status`: a table of members, the fault tolerance, what this pod waits for, and the
- * next step. It is built from the JSON document (status_json.h), so the two cannot disagree, and it works for another
- * pod's status too. */
+ * next step. It is built from the JSON document, so the two agree, and it works for another pod's status too. */
 #pragma once
 
 #include <jansson.h>

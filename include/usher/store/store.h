@@ -43,8 +43,7 @@ USHER_MUST_CHECK bool store_write_begin(struct store *store, const struct snapsh
                                         const struct store_limits *limits, struct usher_error *err);
 /* Appends data. Blocks until the data has been written, sent or buffered, so the caller may reuse `data`. */
 USHER_MUST_CHECK bool store_write_add(struct store *store, const void *data, size_t bytes, struct usher_error *err);
-/* Commits the snapshot, which is invisible to readers until then. Call it after all data has been added and its
- * checksum has been verified. */
+/* Makes the snapshot visible to readers. Call it after all data has been added and its checksum has been verified. */
 USHER_MUST_CHECK bool store_write_commit(struct store *store, struct usher_error *err);
 /* After a failed write, returns true if the caller should write the snapshot again from its first byte, with a later
  * time in its name. That is the case if the name was taken, if the server needs another kind of upload, or if a
@@ -55,8 +54,7 @@ void store_write_end(struct store *store);
 /* Returns the location of the snapshot that is being written or was written last, such as
  * "s3://BUCKET/PREFIX/etcd-...db". Before the first write, returns the store's own location. */
 const char *store_written(const struct store *store);
-/* In a directory, deletes the snapshots that snapshot_retention_decide() selects, and no other file. Does nothing in a
- * bucket. */
+/* In a directory, deletes only the snapshots that snapshot_retention_decide() selects. Does nothing in a bucket. */
 USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_retention *retention,
                                   struct usher_error *err);
 

@@ -1,5 +1,4 @@
-/* The fields of our pod and its StatefulSet that decisions need, as read from the Kubernetes API. A zeroed struct means
- * that the API was not queried. */
+/* What decisions need of our pod and its StatefulSet, from the Kubernetes API. Zeroed = the API was not queried. */
 #pragma once
 
 #include <stdint.h>
@@ -45,15 +44,13 @@ struct stateful_set_facts {
     int64_t start, replicas; /* the desired ordinals are [start, start + replicas); replicas -1 = unknown */
     int64_t created;         /* status.replicas: pods that exist; -1 = not known */
     int64_t ready;           /* status.readyReplicas; -1 = not known */
-    /* podManagementPolicy is OrderedReady: a pod is created once those with lower ordinals are ready. False = Parallel,
-     * or unknown. */
+    /* podManagementPolicy OrderedReady: a pod is created once lower ordinals are ready. False = Parallel or unknown. */
     bool is_ordered;
     bool is_forbidden; /* this field and the next: as in struct pod_facts */
     int64_t again_in_ms;
 };
 
-/* The other desired pods of our StatefulSet whose volumes are older than ours. Those volumes were in use before, and
- * may hold a cluster's data. */
+/* Our StatefulSet's other desired pods whose volumes predate ours, so were in use and may hold a cluster's data. */
 struct older_volumes {
     size_t count;
     int64_t ordinals[MEMBERS_MAX];

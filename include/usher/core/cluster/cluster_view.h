@@ -19,8 +19,7 @@ enum endpoint_state {
     ENDPOINT_REFUSES, /* a server that we cannot use: TLS error, 401/403, HTML, etc. (see `problem`) */
 };
 
-/* The members that the active alarms of one type name; ID 0 = an alarm that names none. Those that do not fit are left
- * out. */
+/* The members named by active alarms of one type, as many as fit. ID 0 = an alarm that names none. */
 struct alarm_members {
     size_t count;
     struct member_id members[ALARMS_MAX];
@@ -46,8 +45,7 @@ struct endpoint_view {
     char downgrade_to[VERSION_BYTES]; /* as in struct etcd_status */
     /* Why the endpoint rejects us: a reason from reason_access.h, or REASON_UNKNOWN for any other cause. */
     enum reason access;
-    /* The response proves a quorum, even if it was a rejection: etcd checks permissions only after it has reached
-     * consensus. */
+    /* The response proves a quorum, even if it was a rejection: etcd checks permissions only after consensus. */
     bool has_quorum;
     char problem[PROBLEM_BYTES]; /* the error text from etcd or libcurl */
 };
@@ -95,9 +93,8 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
  * they alone can cause LIVE_NO_QUORUM. */
 bool cluster_view_any_reachable(const struct cluster_view *view);
 
-/* True if the cluster with the quorum is known to come from a snapshot. Each revision takes a Raft entry, and a restore
- * keeps the revision but starts a new log: only then is the revision above the Raft index. False means unknown, since
- * the index can catch up. */
+/* True if the cluster with the quorum provably comes from a snapshot. Each revision takes a Raft entry, and only a
+ * restore (same revision, new log) puts the revision above the index. False = unknown: the index can catch up. */
 bool cluster_view_was_restored(const struct cluster_view *view);
 
 /* The highest revision that a member of `cluster` reports; 0 without a quorum. */

@@ -1,5 +1,4 @@
-/* Whether etcd's data is intact. This is determined by reading the data as etcd does (disk/data_health.c), and never
- * inferred from etcd exiting. */
+/* Whether etcd's data is intact. Found by reading it as etcd does (disk/data_health.c), never from etcd exiting. */
 #pragma once
 
 enum data_health {

@@ -50,8 +50,7 @@ void etcd_flags_parse_command_line(struct etcd_flags *flags, const char *text);
 const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag);
 /* Returns the effective value as a number, or `otherwise` if it is unknown or not a number. */
 long long etcd_flags_number(const struct etcd_flags *flags, enum etcd_flag flag, long long otherwise);
-/* Returns the backend quota in bytes: INT64_MAX = unlimited, 0 = unknown. A member that reaches its quota stops all
- * writes in its cluster. */
+/* The backend quota in bytes; INT64_MAX = unlimited, 0 = unknown. One member at its quota stops all cluster writes. */
 int64_t etcd_flags_quota(const struct etcd_flags *flags);
 /* Return true if this argument (`next_or_null` as above) or variable makes etcd bootstrap or discover a cluster
  * regardless of the start plan, or start no member at all. The launcher refuses to run such an etcd, so no member may

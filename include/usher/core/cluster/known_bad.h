@@ -6,8 +6,7 @@ struct known_bug {
     const char *description, *remedy;
 };
 
-/* Returns a bug in version `text`, whose remedy names a release that fixes it. Returns NULL if no bug is known, or
- * `text` is not a version. */
+/* A known bug in version `text`, whose remedy names a fixed release. NULL if there is none, or `text` is no version. */
 const struct known_bug *known_bad_etcd(const char *text);
 /* Returns a bug that clients should avoid because no release of this minor version fixes it, or NULL. */
 const struct known_bug *known_caution_etcd(const char *text);

@@ -1,6 +1,5 @@
-/* etcd's member list, as a fixed-size value. The parser rejects a list that does not fit instead of truncating it: a
- * missing member makes a joining etcd exit with "member count is unequal", and can make a running member look
- * absent. */
+/* etcd's member list, of fixed size. The parser rejects a list that does not fit rather than truncate it: a missing
+ * member makes a joining etcd exit with "member count is unequal", and can make a running member look absent. */
 #pragma once
 
 #include <stdbool.h>
@@ -38,8 +37,7 @@ struct member_list {
     struct member members[MEMBERS_MAX];
 };
 
-/* Returns true if the member has client URLs. A name is no proof of a start: the members of a static bootstrap have one
- * before they first run. */
+/* True if the member has client URLs. A name proves no start: a static bootstrap names members before they run. */
 bool member_is_started(const struct member *member);
 
 /* NULL when absent. The result points into the list. */

@@ -1,5 +1,4 @@
-/* Another etcd cluster that answers at an address of ours. Is it the other half of a split brain, or an unrelated etcd
- * that got a reused pod IP? */
+/* Another cluster at one of our addresses: the other half of a split brain, or an unrelated etcd on a reused pod IP. */
 #pragma once
 
 #include "usher/core/cluster/set_record.h"

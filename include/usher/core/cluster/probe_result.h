@@ -14,8 +14,7 @@ enum reach {
     REACH_ACCEPTS,     /* the connection was accepted */
 };
 
-/* The result of an HTTP probe of a URL. The listener may be etcd's peer or client port, or a preflight that occupies
- * the port of a future etcd. */
+/* The result of an HTTP probe of etcd's peer or client port, or of a preflight that holds the port of a future etcd. */
 enum port_result {
     PORT_UNKNOWN = 0,      /* not probed, or a local error prevented the probe */
     PORT_SILENT,           /* no connection, or no response on it */

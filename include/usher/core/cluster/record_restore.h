@@ -20,22 +20,19 @@ enum restore_phase set_record_restore_phase(const struct set_record *record);
 const char *restore_phase_name(enum restore_phase phase);
 /* True while the members have to stay down: STOPPING or BOOTSTRAPPING. */
 bool set_record_is_restoring(const struct set_record *record);
-/* STOPPING: the name of a slot that may hold data, was not declared lost, and has not confirmed its stop. NULL if there
- * is none. */
+/* STOPPING: names a slot that may hold data, was not declared lost, and has not confirmed its stop; NULL = none. */
 const char *set_record_restore_awaited(const struct set_record *record);
 /* True if this slot bootstraps, or has bootstrapped, `cluster` (0 = not known yet) under the nonce of a restore that
  * was superseded. Such a cluster was never recorded, so it was never ready. */
 bool set_record_has_superseded(const struct set_record *record, const char *slot, const char *nonce,
                                struct cluster_id cluster);
-/* The cluster that --expect-cluster-id means. After a restore has replaced `expected`, that is the recorded one (0
- * until there is one). */
+/* The cluster that --expect-cluster-id means: once a restore replaced `expected`, the recorded one (0 if none yet). */
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected);
 
 /* Stores `request` as pending. Fails unless it replaces the recorded cluster. A pending request is superseded only by
  * one that declares its bootstrap member lost. */
 bool set_record_request_restore(struct set_record *record, const struct restore_request *request);
-/* Stores `request` as started, superseding a restore that could not finish. Fails unless the record has abandoned its
- * cluster and has no new one. */
+/* Stores `request` as started, over a restore that could not finish. Requires an abandoned cluster and no new one. */
 bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request);
 /* STOPPING: records that this slot's etcd has exited, and that its volume holds `revision`. */
 bool set_record_note_stopped(struct set_record *record, const char *slot, uint64_t revision);

@@ -16,6 +16,5 @@ enum retry_class {
 
 enum retry_class retry_class_of(const struct etcd_answer *answer);
 
-/* Returns a positive delay. `attempts` counts the consecutive rejections so far, starting at 0. The result depends only
- * on the arguments. */
+/* Returns a positive delay that depends only on the arguments. `attempts` counts consecutive rejections, from 0. */
 int64_t retry_delay_ms(enum retry_class class, unsigned attempts, uint64_t random);

@@ -44,12 +44,10 @@ struct set_record {
     /* The clusters in `forgotten` that a restore replaced. Their data is archived without a permit. */
     struct cluster_id replaced[FORGOTTEN_MAX];
     struct permit_list permits;
-    /* The set's last member has left a cluster that continues elsewhere. An empty volume needs an operator's approval
-     * to join it. */
+    /* The set's last member left a cluster that continues elsewhere. An empty volume joins it only with approval. */
     bool has_migrated_away;
     bool has_others; /* The last member list had members without a slot here: those of another set, or machines. */
-    /* The last successful scheduled snapshot. It has no effect on membership, so an unreadable entry counts as no
-     * snapshot. */
+    /* The last successful scheduled snapshot. It does not affect membership, so an unreadable entry counts as none. */
     struct taken_snapshot snapshot;
     struct restore_request restore; /* the last request; see record_restore.h for its phases and edits */
     char version[64];               /* the store's own token for compare-and-swap */
@@ -57,8 +55,7 @@ struct set_record {
 
 /* Derives `state` from the contents (EMPTY, CLAIMED or CLUSTER). */
 void set_record_update_state(struct set_record *record);
-/* Returns the slot's member ID. Returns 0 if the slot is absent, or if another slot has the same ID, which makes the
- * owner ambiguous. */
+/* Returns the slot's member ID; 0 if the slot is absent, or the owner is ambiguous because another slot has that ID. */
 struct member_id set_record_slot(const struct set_record *record, const char *slot_name);
 bool set_record_has_id(const struct set_record *record, struct member_id id);
 /* Returns the first slot with this member ID, or NULL. */
@@ -66,8 +63,7 @@ const struct record_slot *set_record_find(const struct set_record *record, struc
 bool set_record_forgot(const struct set_record *record, struct cluster_id cluster);
 /* Returns true if a restore replaced `cluster`, unless an operator has since written it back into the record. */
 bool set_record_replaced(const struct set_record *record, struct cluster_id cluster);
-/* Returns true if the last cluster was abandoned for a restore, and no new one is recorded yet. An empty cluster must
- * not be bootstrapped then. */
+/* True if the last cluster was abandoned for a restore and no new one is recorded. This forbids an empty bootstrap. */
 bool set_record_awaits_restore(const struct set_record *record);
 /* Iterates over the slots other than `our_slot`, whose volume is empty, that may still hold the recorded cluster's
  * data. Start with *at = 0; each call advances it past the returned slot. Returns NULL after the last one.
@@ -93,8 +89,7 @@ bool set_record_claim(struct set_record *record, const char *slot_name, const ch
  * the next outage. Given a member list from a quorum, it also drops a permit to restore the cluster. */
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null);
-/* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and the permit, and remembers the ID under
- * `forgotten`. */
+/* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and permit, and adds the ID to `forgotten`. */
 bool set_record_forget(struct set_record *record);
 /* Like set_record_forget(), but for a restore: also lists the cluster as replaced, and drops the restore permit. */
 bool set_record_replace(struct set_record *record);

@@ -29,8 +29,7 @@ enum etcd_feature {
     ETCD_NEEDS_V3,          /* exits on v2 API requests in its log */
     ETCD_NEEDS_V3_MEMBERS,  /* exits even on the v2 requests with which 3.5 published its members */
     ETCD_PROPAGATES_ROLES,  /* propagates voter status so that 3.6 and later read it correctly (etcd issue 19557) */
-    /* accepts a member add while a voter is down, if the connected voters are a quorum of the enlarged cluster (etcd PR
-     * 21667) */
+    /* adds a member with a voter down, if the connected voters are a quorum of the enlarged cluster (etcd PR 21667) */
     ETCD_ADDS_BY_QUORUM,
     ETCD_READY_FOR_NEXT, /* etcd's upgrade guides require it on every member before the next minor version */
     ETCD_BUMPS_REVISION, /* its etcdutl restores a snapshot with --bump-revision */
@@ -45,8 +44,7 @@ bool etcd_has(struct etcd_version version, enum etcd_feature feature);
 /* Why versions cannot run in one cluster, according to etcd's upgrade guides and its behaviour when they do. */
 enum version_conflict {
     VERSION_CONFLICT_NONE = 0, /* no known conflict, or a version is unknown */
-    /* ours is two or more minor versions ahead: the older members panic on its first Raft entry, and at every later
-     * start */
+    /* ours is two or more minor versions ahead: the older members panic on its first Raft entry, and at each restart */
     VERSION_TOO_NEW,
     VERSION_NEEDS_PATCH, /* 3.6 or later with 3.5.0 to 3.5.25: voters are mistaken for learners (etcd issue 19557) */
     VERSION_TOO_OLD, /* ours is older than every member: etcd exits with "incompatible with current running cluster" */
@@ -58,8 +56,7 @@ struct version_range {
 };
 void version_range_add(struct version_range *range, struct etcd_version version);
 
-/* Checks whether an etcd of version `ours` may join these members. The lowest version decides, because it determines
- * the cluster version. */
+/* Checks whether version `ours` may join these members. The lowest decides, because it sets the cluster version. */
 enum version_conflict version_judge_join(struct etcd_version ours, const struct version_range *members);
 /* Checks whether a member with data may start as version `ours`. Only harm to other members counts: an etcd that is too
  * old for its data exits by itself. */

@@ -1,6 +1,5 @@
 /* Decides what `etcd-usher import-v2` does in v3 for one v2 key. The import stores a progress record beside each key
- * that it copies. The records distinguish its keys from those of other clients, and let it resume after an
- * interruption. */
+ * that it copies. The records distinguish its keys from those of other clients, and let it resume when interrupted. */
 #pragma once
 
 #include "usher/core/operate/admin_decision.h"
@@ -27,8 +26,7 @@ enum import_action {
 
 enum import_action import_decide(const struct import_facts *facts);
 
-/* True if so many of the `imported` imported keys were deleted that the v2 store is probably being cleared, rather than
- * used by a client. */
+/* True if so many of the `imported` keys were deleted that the v2 store is probably being cleared, not just used. */
 bool import_is_mass_deletion(size_t deletions, size_t imported);
 
 /* Checks that all members are in sync before the import reads anything. Returns ADMIN_WAIT while a member is

@@ -1,6 +1,5 @@
-/* What an agent with an empty volume learns from the other agents before it bootstraps a cluster (docs/design.md,
- * Bootstrap). join/observe_bootstrap.c collects it only if all other checks allow the bootstrap. Zeroed = no agent was
- * queried. */
+/* What an agent with an empty volume learns from the other agents before it bootstraps (docs/design.md, Bootstrap).
+ * join/observe_bootstrap.c collects it only if all other checks pass. Zeroed = no agent was queried. */
 #pragma once
 
 #include "usher/core/cluster/ids.h"
@@ -11,8 +10,7 @@ enum peer_agent_state {
     PEER_AGENT_UNKNOWN = 0, /* it accepted the connection but gave no usable response: a cluster may exist */
     PEER_AGENT_ABSENT,      /* no agent listens there */
     PEER_AGENT_NO_CLUSTER,  /* it knows of no cluster; older agents report no more than this */
-    /* Its volume is empty too, and its etcd has exactly the queried URL. Behind a load balancer any agent may respond,
-     * including our own. */
+    /* Its volume is empty too, and its etcd has the queried URL: a load balancer may pick any agent, even ours. */
     PEER_AGENT_EMPTY,
     PEER_AGENT_HAS_CLUSTER, /* its volume holds a member of `cluster` */
 };
@@ -24,8 +22,7 @@ struct peer_agent {
     struct cluster_id cluster;
     char client_url[URL_BYTES];              /* of its etcd */
     char name[NAME_BYTES], slot[NAME_BYTES]; /* as it reports them; "" = not reported */
-    /* It is first in its own --endpoints. Unknown until it has polled; TRI_NO from older agents, which do not report
-     * this. */
+    /* It is first in its own --endpoints. Unknown until it has polled; TRI_NO from older agents, which omit it. */
     enum tri is_first_endpoint;
     char reader[READER_BYTES]; /* its signature at the set record that lets it bootstrap; "" = not reported */
 };

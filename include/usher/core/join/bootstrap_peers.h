@@ -15,7 +15,6 @@ void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_ag
 struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, const struct peer_agent *agents_or_null,
                                                 const struct record_readers *readers_or_null,
                                                 const char *const *before_us, size_t before_us_count);
-/* Kubernetes only. Returns true if one of these pods has not reported its volume's contents yet, and then stores its
- * ordinal in *out_ordinal. */
+/* Kubernetes only. True if one of these pods, whose ordinal goes to *out_ordinal, has not reported its volume yet. */
 bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, const struct peer_agent *agents_or_null,
                                              const struct older_volumes *older, int64_t *out_ordinal);

@@ -68,8 +68,7 @@ struct our_entry {
 };
 struct our_entry our_entry_find(const struct join_facts *facts);
 
-/* Returns true if ours is the only member in our data. An etcd that starts with it becomes leader immediately, and
- * commits writes alone. */
+/* True if ours is the only member in our data. An etcd that starts on it leads at once, and commits writes alone. */
 bool join_would_lead_alone(const struct join_facts *facts);
 /* Returns true if the responding members have a shorter Raft log than our data. */
 bool join_cluster_is_older(const struct join_facts *facts);
@@ -80,8 +79,7 @@ int64_t join_expected_db_bytes(const struct cluster_view *view);
 /* Returns the bytes that our volume has free for the database, after allowing for the WAL. Returns -1 if unknown. */
 int64_t join_free_bytes_for_db(const struct join_facts *facts);
 
-/* The conditions that prevent a member add. `preflight` reports the same ones. `member` is an index in the view's list.
- */
+/* What prevents a member add; `preflight` reports the same. `member` is an index in the view's list. */
 bool join_volume_is_too_small(const struct join_facts *facts);
 bool join_quota_is_too_small(const struct cluster_view *view, int64_t quota_bytes); /* false if it is 0 (unknown) */
 bool join_single_voter_is_too_old(const struct join_facts *facts);

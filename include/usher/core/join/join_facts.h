@@ -147,18 +147,15 @@ struct join_facts {
     struct members_here here;
     /* There is no quorum, but `view` has the local list of its member list_from; only J9 may act on it. */
     bool has_own_list;
-    /* A peer connects to our peer port, where no etcd runs yet. Checked only if all other checks lead to
-     * START_AWAITED. */
+    /* A peer connects to our peer port, where no etcd runs yet. Checked only if all else leads to START_AWAITED. */
     enum tri is_dialed;
     const struct set_record *record; /* NULL = not read yet */
     int64_t record_unread_ms;        /* how long the record has been unreadable; 0 = readable, or the first attempt */
     struct permit_list file_permits;
-    /* A permit start= confirms that this data is ours, and may become leader. Only join_apply_permits() sets it, in a
-     * copy of the facts. */
+    /* A permit start= confirms that this data is ours and may lead. Set only by join_apply_permits(), in a copy. */
     bool is_start_permitted;
     bool has_api; /* a Kubernetes API is available */
-    /* A pod of our StatefulSet has been ready since this process started polling, so a cluster is running or just
-     * was. */
+    /* A pod of our StatefulSet has been ready since this process began to poll, so a cluster runs or just ran. */
     bool set_was_ready;
     struct bootstrap_facts bootstrap;
     enum restore_state restore;
@@ -173,8 +170,7 @@ struct join_facts {
                                  unreadable */
     bool is_record_denied;    /* the record is unreadable because it is forbidden or does not exist */
     bool plan_restores;       /* the current start plan bootstraps from a snapshot */
-    /* During a restore: a pod is still terminating, and its etcd keeps running if its node is partitioned. Also true if
-     * this is unknown. */
+    /* In a restore: a pod is still terminating (true if unknown). Its etcd keeps running if its node is partitioned. */
     bool others_may_run;
     struct stateful_set_facts set;           /* our StatefulSet; read only if an empty volume could bootstrap */
     char etcd_version[VERSION_BYTES];        /* that this pod will run: "3.6.17", "3.6" or "" = not known */

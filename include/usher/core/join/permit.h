@@ -1,6 +1,5 @@
-/* A permit is an operator's one-time approval of one unsafe step, and names its target (docs/design.md, Permits).
- * Permits are read from the set record's key `permit` and from the file `usher-permit` on the data volume, separated by
- * commas or line breaks. */
+/* A permit is an operator's one-time approval of one unsafe step on a named target (docs/design.md, Permits). The set
+ * record's key `permit` and the data volume's file `usher-permit` hold them, separated by commas or line breaks. */
 #pragma once
 
 #include <stddef.h>
@@ -37,7 +36,6 @@ struct permit_list {
 
 /* Appends the permits in `text` to `list`. Invalid entries grant nothing, and set has_bad_entry. */
 void permit_list_parse(struct permit_list *list, const char *text, enum permit_source source);
-/* Finds a permit by ID (0 never matches) or by literal name (NULL and "" never match). Returns NULL if there is
- * none. */
+/* Finds a permit by ID (0 never matches) or by literal name (NULL and "" never match). NULL if there is none. */
 const struct permit *permit_find(const struct permit_list *list, enum permit_kind kind, uint64_t id, const char *name);
 const char *permit_kind_name(enum permit_kind kind); /* "archive" ... */

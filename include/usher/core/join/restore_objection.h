@@ -1,6 +1,5 @@
 /* Checks whether this member can bootstrap a cluster from the snapshot on its volume. Pure. `etcd-usher restore` calls
- * it before any member stops, and the join decision again before the old cluster is abandoned, so both apply the same
- * rules. */
+ * it before any member stops, and the join decision again before it abandons the old cluster, so both use one rule. */
 #pragma once
 
 #include "usher/core/join/join_facts.h"
@@ -19,13 +18,11 @@ enum restore_objection {
     OBJECTION_NONE,
 };
 
-/* Judges facts->snapshot. A limit that is unknown (quota, free space, version, tool) raises no objection: the launcher
- * checks it again. */
+/* Judges facts->snapshot. An unknown limit (quota, free space, version, tool) passes: the launcher checks it again. */
 enum restore_objection restore_object(const struct join_facts *facts);
 
 /* The free space that the restore needs on the data volume, besides the snapshot itself. */
 int64_t restore_needed_bytes(const struct join_facts *facts);
 
-/* The value for etcdutl's --bump-revision: at least `configured`, and enough to reach `min_revision`. 0 if `configured`
- * is 0. */
+/* etcdutl's --bump-revision: at least `configured`, and enough to reach `min_revision`. 0 if `configured` is 0. */
 uint64_t restore_revision_bump(const struct snapshot_file *snapshot, uint64_t min_revision, uint64_t configured);

@@ -11,8 +11,7 @@
 #define ETCD_TRIAL_WORKS "works"
 #define ETCD_TRIAL_FAILS "fails"
 #define ETCD_TRIAL_UNKNOWN "unknown" /* no trial was possible, or it gave no result in time */
-/* With --render-config: the ETCD_* variables that the config file will contain, each as NAME=VALUE and a zero byte. The
- * trial uses them. */
+/* For the trial with --render-config: the future config file's ETCD_* variables, each as NAME=VALUE and a zero byte. */
 #define ETCD_CONFIG_VARIABLES_FILE "etcd-config-variables"
 /* The launcher creates ETCD_STARTS_FILE when it starts etcd, and the sidecar deletes it once etcd serves. A launcher
  * that finds the file writes the last log lines of the next etcd to ETCD_END_FILE. */
@@ -24,8 +23,7 @@
 #define ETCD_QUOTA_FILE "etcd-quota"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
 #define ETCD_STOP_SOCKET "etcd.sock"
-/* A datagram socket of a launcher that stays etcd's parent. The first datagram makes it restart etcd, and close the
- * socket. */
+/* A datagram socket of a launcher that stays etcd's parent. The first datagram restarts etcd and closes the socket. */
 #define ETCD_RESTART_SOCKET "etcd-restart.sock"
 
 /* Files next to member/ during a bootstrap from a snapshot: the agent downloads it, and the launcher restores it. All

@@ -1,5 +1,4 @@
-/* Splits and compares URLs and HOST:PORT addresses. Nothing is allocated, decoded or resolved. The launcher uses this
- * too. */
+/* Splits and compares URLs and HOST:PORT addresses. Nothing is allocated, decoded or resolved. Also in the launcher. */
 #pragma once
 
 #include <stdbool.h>
@@ -47,6 +46,5 @@ uint16_t url_port(const char *url);
 bool url_is_https(const char *url);
 /* Compares as text, ignoring case and one trailing slash. An empty URL is unknown, and equals nothing. */
 bool url_equals(const char *a, const char *b);
-/* Returns true if both URLs have a scheme and the same host, compared as text. Always false for IPv6 addresses, which
- * have many spellings. */
+/* True if both URLs have a scheme and the same host, as text. False for IPv6 addresses, which have many spellings. */
 bool url_has_host_of(const char *a, const char *b);

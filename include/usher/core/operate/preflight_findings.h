@@ -114,8 +114,7 @@ struct preflight_timing preflight_timing(const struct preflight_facts *facts);
 /* Returns the timeouts that etcd's tuning guide recommends: a heartbeat interval of at least the round-trip time, and
  * an election timeout of ten times that. They are never below the defaults. */
 struct preflight_timing preflight_timing_for(int64_t round_trip_ms);
-/* True if the member's value of `flag` differs from ours, and we should adopt it. False for timeouts that the
- * round-trip time dictates. */
+/* True if we should adopt the member's differing value of `flag`. False for timeouts set by the round-trip time. */
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag);
 /* True if the timeouts in use are too short for the round-trip time. */
 bool preflight_timing_is_short(const struct preflight_facts *facts);

@@ -17,8 +17,7 @@ struct remove_member_facts {
     bool is_dead[MEMBERS_MAX];   /* it does not respond, and the peer metrics of a quorum show it as disconnected */
 };
 
-/* True if the member is known to be of this pod's set. False does not prove the opposite: see
- * remove_member_objection(). */
+/* True if the member is known to be of this pod's set. False proves nothing: see remove_member_objection(). */
 bool remove_member_is_ours(const struct remove_member_facts *facts, size_t index);
 
 /* Returns why the member must not be removed, regardless of the cluster's health; REASON_UNKNOWN = no objection. A

@@ -1,7 +1,6 @@
 /* Decides, for `etcd-usher rescue` after a permanent loss of quorum, which volume has the newest data and whether a
  * cluster may be restored from it. Pure. Applied entries were committed, and committed entries are the same everywhere,
- * so the volume with the highest applied index has everything that the others have. A volume that has not been reported
- * may have more. */
+ * so the volume with the highest applied index has all that the others have. An unreported volume may have more. */
 #pragma once
 
 #include "usher/core/cluster/agent_report.h"
@@ -40,8 +39,7 @@ struct rescue_facts {
     bool has_quorum;       /* according to any agent, even if we cannot reach its etcd */
     bool awaits_restore;   /* the cluster was abandoned for a restore, which has not finished */
     bool has_two_clusters; /* the volumes belong to two clusters, and no set record selects one */
-    /* The member list of the newest volume, followed by all other members that the record or a volume names, marked as
-     * learners. */
+    /* The newest volume's member list, then all other members that the record or a volume names, marked as learners. */
     struct member_list list;
     size_t listed_count;                      /* how many entries come from the newest volume */
     enum volume_status statuses[MEMBERS_MAX]; /* by index in `list`, like the following arrays */

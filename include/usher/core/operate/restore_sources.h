@@ -18,8 +18,7 @@ struct restore_sources {
     struct restore_source list[RESTORE_SOURCES_MAX];
 };
 
-/* The cluster that a restore would replace: the recorded one or, if a restore could not finish, the one that it gave
- * up. 0 = none. */
+/* The cluster that a restore would replace: the recorded one, or the one an unfinished restore abandoned. 0 = none. */
 struct cluster_id restore_target_cluster(const struct set_record *record);
 
 /* Adds a source, unless its revision is unknown, the list is full, or it is listed already. */

@@ -1,6 +1,5 @@
-/* The series of snapshots in a backup location, judged from their names alone: which is the newest, and which may be
- * deleted under --snapshot-keep (docs/design.md, Snapshots). A wrong choice would restore the keys of another cluster.
- */
+/* The snapshots in a backup location, judged from their names alone: which is the newest, and which may be deleted
+ * under --snapshot-keep (docs/design.md, Snapshots). A wrong choice would restore the keys of another cluster. */
 #pragma once
 
 #include "usher/core/cluster/set_record.h"

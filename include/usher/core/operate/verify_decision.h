@@ -1,5 +1,4 @@
-/* Decides, for `etcd-usher verify`, whether all members hold the same data. What could not be compared never counts as
- * equal. */
+/* `etcd-usher verify`: decides whether all members hold the same data. What was not compared never counts as equal. */
 #pragma once
 
 #include "usher/core/cluster/etcd_answer.h"

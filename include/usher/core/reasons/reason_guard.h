@@ -1,6 +1,5 @@
 /* 1xx: the join guards, and starting with existing data. Columns as in reason.h. No decision returns 126, update-urls:
- * the sidecar updates a voter's peer URLs (url_decision.h). Released names stay defined, and their numbers are never
- * reused. */
+ * the sidecar updates a voter's peer URLs (url_decision.h). Released names stay defined; numbers are never reused. */
 #pragma once
 
 #define USHER_REASONS_GUARD(X)                                                                                         \

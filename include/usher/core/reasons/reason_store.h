@@ -1,5 +1,4 @@
-/* 1200 to 1209: the result of reading a stored snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns as
- * in reason.h. */
+/* 1200 to 1209: results of reading a snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns: reason.h. */
 #pragma once
 
 #define USHER_REASONS_STORE(X)                                                                                         \

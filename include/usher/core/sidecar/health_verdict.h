@@ -38,8 +38,7 @@ struct health_facts {
     bool is_corrupt;            /* a CORRUPT alarm is active for any member, so etcd rejects writes */
     bool bootstrap_is_recorded; /* false: we bootstrapped the cluster, and the set record does not show it yet */
     bool plan_was_written;
-    /* OrderedReady after a full outage: the controller waits for us before it creates the peers that our quorum needs.
-     */
+    /* OrderedReady after a full outage: the controller waits for us before it creates the peers our quorum needs. */
     bool was_voter, peers_are_not_created;
     int64_t peers_seen_missing_at_ms;
 };

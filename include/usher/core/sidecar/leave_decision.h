@@ -40,8 +40,7 @@ struct leave_facts {
     bool is_deadline_over;
     int64_t ordinal;                             /* our pod's */
     unsigned leader_moves_tried, removals_tried; /* for this request */
-    /* One of those removals may have been applied. Whatever the API reports now, only a member list that contains us
-     * proves that we stay. */
+    /* One of those removals may have applied. Whatever the API says, only a member list with us proves that we stay. */
     bool removal_may_have_applied;
     int64_t list_age_ms;  /* since the linearizable read of `view`; API calls in between can take seconds */
     bool outsiders_voted; /* the last linearizable list had voters that are not in the set record */
@@ -67,15 +66,13 @@ struct leave_decision {
     struct member_id target;
 };
 
-/* False if the poll failed or was interrupted by another request, and there is still time to repeat it. Such a poll
- * cannot support a decision. */
+/* False if the poll supports no decision (it failed, or another request interrupted it) and can be repeated in time. */
 bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over);
 
 struct leave_decision leave_decide(const struct leave_facts *facts);
 
-/* The first half of leave_decide(): checks the request against the policy and the proof. Returns REASON_UNKNOWN if it
- * may proceed. Sets *out_may_pass if the objection may be transient (etcd's port, an election); it then becomes final
- * only at the deadline. */
+/* The first half of leave_decide(): checks the request against the policy and the proof. REASON_UNKNOWN = proceed. Sets
+ * *out_may_pass if the objection (etcd's port, an election) may pass; it is then final only at the deadline. */
 enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass);
 
 /* Returns a peer that is down and also scaled down, and must be removed first: either we cannot leave otherwise, or no
@@ -84,21 +81,18 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
 struct member_id leave_choose_dead(const struct leave_facts *facts, const struct leave_decision *decision,
                                    int64_t *out_ordinal);
 
-/* Decides whether to remove the peer `dead`. Its `pod` must be gone (404) or terminating, and the peer metrics of a
- * quorum of voters must show it as disconnected. LEAVE_WAIT: read the metrics again. LEAVE_ACTION_UNKNOWN: do not
- * remove it. */
+/* Decides on removing the peer `dead`. Its `pod` must be gone (404) or terminating, and the peer metrics of a quorum of
+ * voters must show it as disconnected. LEAVE_WAIT: read the metrics again. LEAVE_ACTION_UNKNOWN: keep it. */
 struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct member_id dead,
                                         const struct pod_facts *pod, enum peer_connectivity connectivity);
 
-/* True if, after our leave, the set has migrated away: it has no member in the list and wants no pods, and other voters
- * keep the cluster running. */
+/* True if our leave ends a migration: the set has no listed member and wants no pods, and other voters remain. */
 bool leave_was_last_of_set(const struct cluster_facts *facts);
 
 /* An election finishes within this time, even between distant regions. */
 enum { ELECTION_OVER_MS = 10 * 1000 };
 
-/* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Otherwise no member could leave where every poll runs
- * into its timeout. */
+/* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Else no member could leave if all polls time out. */
 enum { LEAVE_LIST_FRESH_MS = 3000, LEADER_MOVES_MAX = 3 };
 
 /* --- the proof --- */

@@ -53,8 +53,7 @@ enum tri stateful_set_excludes(const struct stateful_set_facts *set, int64_t ord
 /* Returns 7 for the pod "NAME-7" if NAME is `set_name`, otherwise -1. */
 int64_t stateful_set_ordinal(const char *set_name, const char *pod_name);
 
-/* Returns facts with only the name set: "etcd" for the pod "etcd-0". That is enough to compare peer URLs before the API
- * has responded. */
+/* Returns facts with only the name ("etcd" for the pod "etcd-0"), enough to compare peer URLs without the API. */
 struct stateful_set_facts stateful_set_named(const char *pod_name);
 
 /* True if pods remain to be created, each only after the lower ones are ready (OrderedReady). A pod that needs them for
@@ -73,7 +72,6 @@ struct missing_voters {
 /* Finds the scaled-down pods that a quorum needs. `voters` and one peer URL of each ("" = unknown) come from the member
  * state file. A voter is looked up in the record, or by its URL if the record was emptied or could not be written.
  * Voters that respond count as present. No number of replicas brings back a voter of another set, or one whose pod came
- * up with an empty volume. Returns false if the set wants enough voters, if scaling up would not help, or if that is
- * unknown. */
+ * up with an empty volume. False if the set wants enough voters, scaling up would not help, or that is unknown. */
 bool member_owner_find_missing(const struct member_owners *owners, const struct member_id *voters,
                                const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_voters *out);

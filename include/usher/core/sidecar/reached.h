@@ -14,8 +14,7 @@
 #include "usher/core/cluster/member_list.h"
 
 enum {
-    /* How long the gauge must stay set if a dial fails immediately. Also covers a handshake that rejects a
-     * certificate. */
+    /* How long the gauge must stay set if a dial fails at once. Also covers a handshake that rejects a certificate. */
     REACHED_STEADY_MS = 250,
     /* The minimum if a dial may hang. An election timeout should be ten round trips, or one second. */
     REACHED_STEADY_SILENT_MS = 2500,

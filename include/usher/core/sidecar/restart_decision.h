@@ -13,8 +13,7 @@
 
 #include "usher/core/sidecar/leave_decision.h"
 
-/* Another member's pod, as last reported by the Kubernetes API (our set) or by its agent (other sets). Zeroed = no
- * report. */
+/* Another member's pod, as last reported by Kubernetes (our set) or its agent (other sets). Zeroed = no report. */
 struct other_pod {
     enum api_answer answer; /* NOT_FOUND only for a pod of our set */
     bool is_ending;
@@ -66,7 +65,6 @@ enum {
     RESTART_REPLACEMENT_MS = 2 * 60 * 1000,
     /* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
     RESTART_MOMENT_MS = 2000,
-    /* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of
-     * our set are terminating. */
+    /* A controller recreates a missing pod within this time. Only if our pod is orphaned, or all our pods terminate. */
     RESTART_GONE_MS = 10 * 1000,
 };

@@ -44,8 +44,7 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
 bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known,
                        struct cluster_id ours, int64_t every_ms, int64_t now_s);
 
-/* Is `snapshot` directly inside `folder`, a valid --snapshot-to as it was typed? Each destination keeps its own
- * schedule. */
+/* Is `snapshot` directly inside `folder`, a valid --snapshot-to as typed? Each destination keeps its own schedule. */
 bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder);
 
 /* Does this member share our schedule? Each StatefulSet has its own, even with an equal --snapshot-to: at another site
