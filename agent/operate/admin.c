@@ -21,11 +21,6 @@ struct deadline admin_timeout(const struct admin_command *admin)
     return admin->settings->timeout_ms > 0 ? deadline_in_ms(admin->settings->timeout_ms) : deadline_never();
 }
 
-bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline by)
-{
-    return admin->world->clock.wait(admin->world->self, deadline_earlier(by, deadline_in_ms(ms)));
-}
-
 bool admin_is_interrupted(const struct admin_command *admin)
 {
     return admin->world->clock.is_stopping(admin->world->self);

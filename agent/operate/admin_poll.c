@@ -107,6 +107,11 @@ void admin_poll(struct admin_command *admin)
     memcpy(admin->facts.preferences, admin->settings->leader_preferences, sizeof admin->facts.preferences);
 }
 
+bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline by)
+{
+    return admin->world->clock.wait(admin->world->self, deadline_earlier(by, deadline_in_ms(ms)));
+}
+
 bool admin_read_status(const struct admin_command *admin, const char *address, struct etcd_status *out)
 {
     bool is_known = false;

@@ -294,7 +294,7 @@ static void write_urls(struct writer *to)
             preflight_add_item(to, settings_of(to)->reach_urls.url[i]);
 }
 
-static const struct preflight_placeholder placeholders[] = {
+const struct preflight_placeholder preflight_member_placeholders[] = {
     {"{alarms}", write_alarms},
     {"{callers}", write_callers},
     {"{certificates}", write_certificates},
@@ -323,31 +323,3 @@ static const struct preflight_placeholder placeholders[] = {
     {"{members}", write_members},
     {NULL, NULL},
 };
-
-static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *placeholder,
-                                                          const char *text)
-{
-    while (placeholder->name != NULL && strncmp(text, placeholder->name, strlen(placeholder->name)) != 0)
-        placeholder++;
-    return placeholder->name != NULL ? placeholder : NULL;
-}
-
-void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
-                    struct bounded_text *out)
-{
-    while (*text != '\0') {
-        size_t plain = strcspn(text, "{");
-        const struct preflight_placeholder *placeholder = placeholder_at(placeholders, text + plain);
-        (void)bounded_text_add(out, text, plain);
-        text += plain;
-        if (placeholder == NULL)
-            placeholder = placeholder_at(preflight_limit_placeholders, text);
-        if (placeholder != NULL) {
-            struct writer to = {preflight, finding, out, for_shell, 0};
-            placeholder->write(&to);
-            text += strlen(placeholder->name);
-        } else if (*text != '\0') {
-            (void)bounded_text_add(out, text++, 1);
-        }
-    }
-}

@@ -17,7 +17,7 @@ struct preflight_placeholder {
     const char *name; /* with its braces; NULL ends a table */
     void (*write)(struct writer *to);
 };
-extern const struct preflight_placeholder preflight_limit_placeholders[];
+extern const struct preflight_placeholder preflight_member_placeholders[], preflight_limit_placeholders[];
 
 static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->admin.usher.view; }
 static inline const struct settings *settings_of(const struct writer *to) { return to->preflight->admin.settings; }

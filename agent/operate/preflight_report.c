@@ -1,7 +1,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "usher/operate/preflight.h"
+#include "preflight_fields.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 
@@ -9,6 +9,34 @@
 struct texts {
     struct bounded_text seen, todo, line;
 };
+
+static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *placeholder,
+                                                          const char *text)
+{
+    while (placeholder->name != NULL && strncmp(text, placeholder->name, strlen(placeholder->name)) != 0)
+        placeholder++;
+    return placeholder->name != NULL ? placeholder : NULL;
+}
+
+void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
+                    struct bounded_text *out)
+{
+    while (*text != '\0') {
+        size_t plain = strcspn(text, "{");
+        const struct preflight_placeholder *placeholder = placeholder_at(preflight_member_placeholders, text + plain);
+        (void)bounded_text_add(out, text, plain);
+        text += plain;
+        if (placeholder == NULL)
+            placeholder = placeholder_at(preflight_limit_placeholders, text);
+        if (placeholder != NULL) {
+            struct writer to = {preflight, finding, out, for_shell, 0};
+            placeholder->write(&to);
+            text += strlen(placeholder->name);
+        } else if (*text != '\0') {
+            (void)bounded_text_add(out, text++, 1);
+        }
+    }
+}
 
 static void fill(const struct preflight *preflight, const struct finding *finding, struct texts *out)
 {

@@ -187,21 +187,6 @@ static struct deadline call_deadline(const struct iteration *iteration)
     return grace_call_deadline(iteration, LAST_CALL_MS, WRITE_CALL_MS);
 }
 
-bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
-                             struct deadline deadline)
-{
-    struct usher *usher = iteration->usher;
-    struct etcd_answer answer = {0};
-
-    leaving->leader_moves_tried++;
-    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, to, deadline, &answer);
-    if (answer.outcome == CALL_OK)
-        usher->counters.leader_moves++;
-    else
-        log_warn("the leadership transfer failed: %s", answer.message);
-    return answer.outcome == CALL_OK;
-}
-
 /* Marks the data before our etcd learns of the acknowledged removal, because the pod may terminate when etcd exits. */
 static void mark_as_left(const struct iteration *iteration)
 {

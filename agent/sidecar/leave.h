@@ -91,7 +91,7 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
 /* proof.c: whether our pod was terminating when it was last read. */
 enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iteration *iteration);
 
-/* leave.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
+/* restart.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
 bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
                              struct deadline deadline);
 
@@ -104,8 +104,14 @@ bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iter
 /* restart.c: true if a member is missing from the set record. Only its own agent can report on its pod. */
 bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
-/* restart.c: NULL if nothing is known about this member's pod. */
-const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member);
+/* Returns NULL if nothing is known about this member's pod. */
+static inline const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
+{
+    for (size_t i = 0; i < MEMBERS_MAX; i++)
+        if (member_id_equals(others->known[i].member, member))
+            return &others->known[i];
+    return NULL;
+}
 
 /* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not

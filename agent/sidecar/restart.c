@@ -7,6 +7,7 @@
 #include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 /* --- the other pods --- */
 /* What a restart hold knows about the pods of the other members. Two pods that terminate at once see each other's etcd
@@ -14,14 +15,6 @@
  * others report on themselves in /status. */
 
 enum { POD_MS = 2000, POD_LEAST_MS = 200, ITERATION_BUDGET_MS = 1000, AGENTS_MS = 1000 };
-
-const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
-{
-    for (size_t i = 0; i < MEMBERS_MAX; i++)
-        if (member_id_equals(others->known[i].member, member))
-            return &others->known[i];
-    return NULL;
-}
 
 /* Finds or adds the entry. NULL: the table is full. */
 static struct known_pod *entry_of(struct other_pods *others, struct member_id member)
@@ -324,6 +317,21 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
         report_released(iteration, &leaving->restart, leave->is_deadline_over);
     leaving->restart.is_holding = false;
     return false;
+}
+
+bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
+                             struct deadline deadline)
+{
+    struct usher *usher = iteration->usher;
+    struct etcd_answer answer = {0};
+
+    leaving->leader_moves_tried++;
+    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, to, deadline, &answer);
+    if (answer.outcome == CALL_OK)
+        usher->counters.leader_moves++;
+    else
+        log_warn("the leadership transfer failed: %s", answer.message);
+    return answer.outcome == CALL_OK;
 }
 
 bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts)
