@@ -20,8 +20,7 @@ static bool has_text(const json_t *object, const char *key, const char *expected
     return text != NULL && strcmp(text, expected) == 0;
 }
 
-/* The sidecar is ready only if its member is a voter that has just served a linearizable read, in a cluster that no
- * restore has replaced. */
+/* Ready means a voter that has just served a linearizable read, in a cluster that no restore has replaced. */
 static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
 {
     const char *sentence = json_get_text(status, "ready_sentence");
@@ -72,8 +71,7 @@ static void select_archives(const struct settings *settings, struct archive_list
     list->count = count;
 }
 
-/* Afterwards the list holds the archives that were deleted, or that a dry run would delete. `err` has the details of a
- * refusal or failure. */
+/* Leaves in the list what was deleted, or what a dry run would delete. `err` describes a refusal or failure. */
 static enum reason delete_archives(const struct settings *settings, struct archive_list *list, struct usher_error *err)
 {
     select_archives(settings, list);

@@ -12,8 +12,7 @@
 #include "usher/kube/generated_secrets.h"
 #include "usher/util/text_file.h"
 
-/* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which other containers share.
- */
+/* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which containers share. */
 enum { LAUNCHER_BYTES = 4 * 1024 * 1024, INSTALLED_MODE = 0755 };
 
 static bool install(const char *directory, struct usher_error *err)

@@ -1,5 +1,4 @@
-/* The names and the --help of every command; main.c has their functions. The texts of the flags are in
- * agent/settings/settings_help.c. */
+/* The names and the --help of every command. main.c has their functions, and settings_help.c the flags' texts. */
 #include <string.h>
 
 #include "usher/command/commands.h"

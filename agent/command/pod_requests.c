@@ -44,8 +44,7 @@ enum usher_exit command_leave(int argc, char *argv[])
     return command_run(SETTINGS_FOR_LEAVE, "leave", argc, argv, request_leave);
 }
 
-/* `etcd-usher question`: prints the permit that this pod waits for, as one JSON line (usher/join/question.h). ---
- */
+/* `etcd-usher question`: prints the permit that this pod waits for, as one JSON line (usher/join/question.h). */
 static enum usher_exit print_question(const struct settings *settings, const char *name)
 {
     struct usher_error err = {0};

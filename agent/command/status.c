@@ -127,8 +127,7 @@ static void paint(const char *text, const struct screen *screen, bool is_first)
     bounded_text_done(&frame);
 }
 
-/* Waits for one interval, and returns true if a signal arrived. The signals are blocked, so they cannot interrupt a
- * redraw. */
+/* Waits for one interval. Returns true for a signal; they are blocked, so that none interrupts a redraw. */
 static bool wait_for_signal(const sigset_t *signals)
 {
     const struct timespec pause = {.tv_sec = WATCH_EVERY_MS / 1000};

@@ -9,8 +9,7 @@
 
 enum { COMMAND_LOGIN_MS = 10 * 1000 }; /* how long an admin command waits for a login */
 
-/* A linearizable read of base64("etcd-usher/barrier"). The key need not exist, and count_only keeps the response
- * empty. */
+/* A linearizable read of base64("etcd-usher/barrier"), which need not exist. count_only keeps the response empty. */
 #define RANGE_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
 /* A request, apart from its address. */
@@ -50,8 +49,7 @@ bool etcd_refusal_is_about_token(enum etcd_refusal refusal);
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
 /* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
 void etcd_client_token_issued(struct etcd_client *client, const char *address, const char *token);
-/* Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
- * newer ones. */
+/* Records that this member accepted its token. It gets that one, even if newer ones exist, until it rejects it. */
 void etcd_client_token_accepted(struct etcd_client *client, const char *address);
 /* Sets the cluster of the local member. A change, as after a restore, discards all tokens. */
 void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
@@ -80,6 +78,5 @@ void etcd_client_remember_name(struct etcd_client *client, const char *address, 
 enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token);
 /* Classifies a reply that is not etcd's JSON, such as a TLS failure or a port without the JSON gateway. */
 enum reason access_of_reply(const struct http_reply *reply);
-/* Returns true if this error from a linearizable read proves a quorum: etcd checks permissions only after the quorum
- * has confirmed the read. */
+/* Does this error of a linearizable read prove a quorum? etcd checks permissions after a quorum confirms the read. */
 bool access_shows_quorum(enum etcd_refusal refusal);

@@ -51,8 +51,7 @@ static void add_resolved(struct poll_state *poll, const struct resolved *resolve
     }
 }
 
-/* An entry that cannot be resolved stays in the view with the resolver's error. It is unreachable if the name does not
- * exist, and otherwise unknown. */
+/* An unresolved entry stays in the view with its error: unreachable if the name does not exist, else unknown. */
 static void finish_lookup(struct poll_state *poll, const char *text, bool is_remembered, struct resolve_job *job,
                           struct deadline by)
 {
@@ -97,8 +96,7 @@ static void add_endpoints(struct poll_state *poll)
     }
 }
 
-/* With a member list, reports what prevents the agent from acting on it. Without one, reports why the running members
- * deny access. */
+/* Reports what keeps the agent from acting on the member list or, without one, why running members deny access. */
 static void classify_access(struct poll_state *poll)
 {
     struct cluster_view *view = poll->view;
@@ -129,8 +127,7 @@ static void remember_voters(const struct poll_state *poll)
             snprintf(client->voters[client->voter_count++], URL_BYTES, "%s", poll->view->endpoints[i].address);
 }
 
-/* Only the local address is known to reach a single member. Any other may be a load balancer in front of members of
- * several versions. */
+/* Only the local address surely reaches one member. Others may be load balancers for members of several versions. */
 static bool polls_local_etcd(const struct poll_state *poll)
 {
     return poll->view->endpoint_count > 0 &&

@@ -49,8 +49,7 @@ static void parse_peer_metrics(void *self, size_t index, const struct http_reply
 static const struct etcd_request peer_metrics_request = {
     .path = "/metrics", .max_body_bytes = METRICS_BYTES, .accepts_gzip = true};
 
-/* Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
- * role itself. */
+/* Only for members listed as learners. A voter can handle a login, and then reports its current role itself. */
 static bool learner_status_from_metrics(const struct cached_cluster *cached, const struct http_reply *reply,
                                         struct etcd_status *out)
 {

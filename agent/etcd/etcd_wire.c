@@ -244,9 +244,8 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
         status.cluster = header.cluster;
         status.member = header.member;
         status.db_size_bytes = (int64_t)db_size;
-        if (read_u64(root, "dbSizeInUse", &db_in_use) &&
-            db_in_use <= INT64_MAX) /* informational: an invalid value does not fail the status */
-            status.db_in_use_bytes = (int64_t)db_in_use;
+        if (read_u64(root, "dbSizeInUse", &db_in_use) && db_in_use <= INT64_MAX)
+            status.db_in_use_bytes = (int64_t)db_in_use; /* informational: an invalid value does not fail the status */
         (void)read_u64(json_object_get(root, "header"), "revision", &status.revision); /* used only by admin commands */
         read_alarms(root, &status);
         read_downgrade(root, &status);

@@ -141,9 +141,8 @@ static void on_hash_reply(void *self, size_t index, const struct http_reply *rep
     hashing->refusal = etcd_reply_refusal(reply, message);
     if (hashing->refusal == REFUSAL_NO_REVISION)
         hashing->out->answer = KEYS_NO_REVISION;
-    else if (reply->status == 404 &&
-             !etcd_wire_is_object(reply->body, reply->body_bytes)) /* the gateway lacks this path */
-        hashing->out->answer = KEYS_NOT_OFFERED;
+    else if (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes))
+        hashing->out->answer = KEYS_NOT_OFFERED; /* the gateway lacks this path */
 }
 
 void etcd_client_hash_keys(void *client, const char *address, uint64_t revision, struct deadline deadline,

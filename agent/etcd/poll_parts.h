@@ -1,5 +1,4 @@
-/* State of one poll. etcd_poll.c selects the endpoints and summarizes the result; poll_replies.c sends the requests and
- * classifies each reply. */
+/* State of one poll. etcd_poll.c selects endpoints and summarizes; poll_replies.c handles requests and replies. */
 #pragma once
 
 #include "usher/etcd/etcd_client.h"

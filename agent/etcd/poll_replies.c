@@ -54,8 +54,7 @@ static void end_soon(struct poll_state *poll, struct http_batch *batch)
     http_batch_end_by(batch, waits_for_own(poll) ? deadline_in_ms(LOCAL_GRACE_MS) : poll->others_deadline);
 }
 
-/* Ends the poll early if only endpoints that were already unresponsive remain. Otherwise a dead machine would cost the
- * full timeout in every poll. */
+/* Stops waiting for endpoints that were already unresponsive, or a dead machine would cost every poll its timeout. */
 static void end_without_unresponsive(struct poll_state *poll, struct http_batch *batch)
 {
     int64_t took_ms = monotonic_ms() - poll->began_ms;
@@ -194,8 +193,7 @@ static void on_status_reply(struct probe *probe, const struct http_reply *reply)
         poll_record_status(probe->endpoint, &status);
 }
 
-/* Classifies a failed linearizable read: learner, no quorum, or unusable. Returns true if the member list should be
- * requested anyway. */
+/* Classifies a failed read: learner, no quorum, or unusable. Returns true if the list should be requested anyway. */
 static bool classify_read_error(struct probe *probe, const struct http_reply *reply)
 {
     char message[PROBLEM_BYTES];

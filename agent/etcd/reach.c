@@ -1,5 +1,4 @@
-/* Uses sockets directly, because libcurl reports on only one address of a name, and cannot distinguish "no such name"
- * from a failing name server. */
+/* Uses sockets: libcurl reports on only one address of a name, and cannot tell "no such name" from a DNS failure. */
 #include "usher/etcd/reach.h"
 
 #include <errno.h>

@@ -134,8 +134,7 @@ bool http_batch_is_connecting(const struct http_batch *batch, const void *tag)
     return false;
 }
 
-/* Retries over gRPC if the server does not accept JSON. A write that may have arrived is never resent, but the next
- * call can use gRPC. */
+/* Retries over gRPC if JSON is not accepted. A write that may have arrived is not resent; later calls can use gRPC. */
 static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
 {
     struct http_client *client = transfer->batch->client;

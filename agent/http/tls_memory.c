@@ -131,8 +131,7 @@ static bool set_blob(CURL *easy, CURLoption option, const struct bounded_text *t
     return text->length_bytes == 0 || curl_easy_setopt(easy, option, &blob) == CURLE_OK;
 }
 
-/* Trusts both CAs: etcd reloads its certificate for each connection, so it presents the new one while it still trusts
- * only the old CA. */
+/* Trusts both CAs: etcd reloads its certificate per connection, so it presents the new one but trusts the old CA. */
 static bool use_previous(CURL *easy, const struct tls_set *set)
 {
     struct bounded_text both = {.max_bytes = 2 * PEM_BYTES + 1};

@@ -1,6 +1,5 @@
-/* Handles certificate rotation for http_client.c. Changed files require new connections. etcd loads its CA only at
- * startup and keeps trusting the previous certificates, so the last working ones are kept, in memory only, as a
- * fallback. */
+/* Certificate rotation. Changed files require new connections. etcd loads its CA only at startup and keeps trusting the
+ * previous certificates, so the last working ones are kept, in memory only, as a fallback. */
 #pragma once
 
 #include <curl/curl.h>

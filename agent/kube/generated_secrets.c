@@ -222,8 +222,8 @@ static bool ensure_certificates(struct run *run, struct usher_error *err)
     for (size_t i = 0; i < LEAVES; i++)
         if (names[i][0] != '\0' && !ensure_leaf(run, &run->leaves[i], i == PEER ? "etcd-peer" : NULL, err))
             return false;
-    return add_to_inventory(run, &run->ca, run->bundle,
-                            err); /* it outlives certificates that are deleted for renewal */
+    /* The inventory outlives certificates that are deleted for renewal. */
+    return add_to_inventory(run, &run->ca, run->bundle, err);
 }
 
 /* Certificates come first, so that a problem with the password does not let them expire. */

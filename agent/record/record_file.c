@@ -130,8 +130,7 @@ bool record_file_swap(const char *path, const struct set_record *record, struct 
     return is_written;
 }
 
-/* Writes in place, because other processes wait for the lock on this inode. After a crash, the next agent to register
- * rewrites the file. */
+/* Writes in place, because others wait for the lock on this inode. After a crash, the next agent rewrites the file. */
 static bool write_readers(int lock, const char *ids)
 {
     size_t length = strlen(ids);

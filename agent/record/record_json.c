@@ -118,8 +118,7 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
     return is_read || bad(err, key);
 }
 
-/* A mark belongs to a member. An older agent that ignores marks may since have assigned the slot to another member, and
- * left the mark in place. */
+/* A mark belongs to a member. An older agent, which ignores marks, may since have given the slot to another one. */
 static void clear_stale_mark(struct record_slot *slot, const json_t *members)
 {
     const char *text = json_get_text(members, slot->name);

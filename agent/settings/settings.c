@@ -74,8 +74,7 @@ void variable_of(const char *program, const char *flag, char out[64])
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
-/* Returns a setting's value from the environment and the variable's name, or NULL. An empty variable counts as
- * unset. */
+/* Returns a setting's value from the environment, or NULL, and the variable's name. Empty counts as unset. */
 static const char *from_environment(const struct setting *setting, char *const environment[], char out_source[64])
 {
     const char *value;
@@ -191,8 +190,7 @@ bool settings_is_typo(const char *variable, char out_meant[64])
     return is_near;
 }
 
-/* Reports a flag that getopt rejected or took as an abbreviation. The value after '=' may be a secret, and is not
- * printed. */
+/* Reports a flag that getopt rejected or took as an abbreviation. Omits the value after '=', which may be a secret. */
 static void unknown_flag(enum settings_command command, const char *word, const char *longer,
                          struct usher_error *problems)
 {
@@ -392,8 +390,7 @@ static const char *value_of(const struct settings *settings, int *at, char out_v
     return *at + 1 < settings->argument_count ? settings->arguments[++*at] : NULL;
 }
 
-/* The arguments were already validated. The last of repeated flags wins, but the first of repeated variables, so the
- * order is reversed. */
+/* The arguments are valid. Reverses their order: the last of repeated flags wins, but the first of such variables. */
 static size_t put_flags(const struct settings *settings, char **variables, char *buffer, size_t buffer_bytes)
 {
     size_t count = 0;

@@ -1,5 +1,4 @@
-/* Private to settings/: the table's row type, and the parsers of single values. A parser's error text says what is
- * allowed. */
+/* The table's row type, and the parsers of single values. A parser's error text says what is allowed. */
 #pragma once
 
 #include "usher/settings/settings.h"

@@ -1,5 +1,4 @@
-/* One table holds each setting: name, parser, default, unit (docs/design.md, Settings). The help texts are in
- * settings_help.c. */
+/* Each setting's name, parser, default and unit (docs/design.md, Settings). The help is in settings_help.c. */
 #include <string.h>
 
 #include "settings_parse.h"
@@ -14,8 +13,7 @@ static bool set_wal_dir(struct settings *settings, const char *text, struct ushe
 
 static bool set_etcd_version(struct settings *settings, const char *text, struct usher_error *err)
 {
-    /* Charts pass their image tag, so a value that is not a version ("latest", a digest) means unknown, and is no
-     * error. */
+    /* Charts pass their image tag, so anything but a version ("latest", a digest) means unknown, not an error. */
     (void)err;
     version_text(version_parse(text), settings->etcd_version, sizeof settings->etcd_version);
     return true;

@@ -25,9 +25,8 @@ static bool is_stopping_for_restore(const struct sidecar *sidecar)
  * if etcd rejects only the agent, because it still serves its clients. */
 static enum reason held_for(const struct sidecar *sidecar)
 {
-    if (set_record_replaced(&sidecar->usher.record,
-                            /* Until etcd exits, client writes would go to data that will be archived. */
-                            sidecar->iteration.cluster))
+    /* Until etcd exits, client writes would go to data that will be archived. */
+    if (set_record_replaced(&sidecar->usher.record, sidecar->iteration.cluster))
         return REASON_ARCHIVE_REPLACED;
     if (is_stopping_for_restore(sidecar))
         return REASON_RESTORE_STOPPING;
@@ -39,8 +38,7 @@ static enum reason held_for(const struct sidecar *sidecar)
                                                                                     : sidecar->iteration.access;
 }
 
-/* A local etcd that is down is reported in preference to problems of other members, so that the user reads its log
- * first. */
+/* A local etcd that is down outranks problems of other members, so that the user reads its log first. */
 static bool is_down(const struct sidecar *sidecar)
 {
     return sidecar->iteration.plan == PLAN_START && sidecar->iteration.own.port_accepts == TRI_NO &&

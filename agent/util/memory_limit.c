@@ -61,8 +61,7 @@ static bool find_group(const char *root, char out_group[MEMORY_CGROUP_BYTES], bo
     return is_found;
 }
 
-/* A container without a cgroup namespace sees the host's path, and has its own cgroup mounted as the root: the walk
- * ends there too. */
+/* Walks up to the root: without a cgroup namespace, a container sees the host's path but its own cgroup as root. */
 static bool read_cgroup_limit(const char *root, uint64_t *lowest, struct usher_error *err)
 {
     char path[FULL_PATH_BYTES], group[MEMORY_CGROUP_BYTES];

@@ -121,8 +121,7 @@ bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_e
     return is_done || openssl_failed("the CA", err);
 }
 
-/* Copies the next entry of the list and advances. Returns false at the end. An overlong entry becomes "", which is not
- * a valid host. */
+/* Copies the next entry and advances; false at the end. An overlong entry becomes "", which is not a valid host. */
 static bool next_host(const char **list, char out[HOST_BYTES])
 {
     size_t length;

@@ -15,8 +15,7 @@ extern const struct agents_api agents_calls;
 extern const struct kube_api kube_calls;
 extern const struct host_api host_calls;
 
-/* Sets `has_kubernetes`, and the set record's store if that is a ConfigMap. A missing API is an error only if the
- * record needs one. */
+/* Sets `has_kubernetes`. The API is optional, unless the set record is a ConfigMap; then this sets its store too. */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
 

@@ -1,5 +1,4 @@
-/* Implements struct host_api. The sidecar runs admin commands as child processes, `etcd-usher COMMAND`, so that its
- * loop never blocks on them. */
+/* Implements struct host_api. Admin commands run as child processes, so that the sidecar's loop never blocks. */
 #include "calls.h"
 
 #include <jansson.h>

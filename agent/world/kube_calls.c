@@ -71,8 +71,7 @@ static bool config_map_swap(void *self, const struct set_record *record, struct 
     return kube_record_swap(self, record, deadline, out_conflict, err);
 }
 
-/* A pod without a token (the chart's `usher.api: false`) is treated as having no API. Otherwise its failing calls would
- * look like an API outage. */
+/* A pod without a token (the chart's `usher.api: false`) has no API, or its failing calls would look like an outage. */
 static bool has_token(const struct settings *settings)
 {
     char token[PATH_BYTES + 16];

@@ -9,7 +9,8 @@
  * Returns false if `member_url` has no port, or `port` is 0. */
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
-/* These functions implement struct world. An agent counts only if its /status reports that member's ID. */
+/* These implement struct agents_api. etcd_agents(), _free_space() and _terminations() count an agent only if its
+ * /status reports that member's ID. The others take any agent on that host, and return the IDs that it reports. */
 void etcd_agents(void *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]);
 void etcd_agents_snapshots(void *client, const struct member_list *list, struct deadline deadline,
                            struct reported_snapshot out[MEMBERS_MAX]);
@@ -21,7 +22,5 @@ void etcd_agents_volumes(void *client, const char *const *client_urls, size_t co
                          struct volume_report *out);
 void etcd_neighbours(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct peer_agent *out_neighbours);
-
-/* Implements identify_agent() of struct world. */
 void etcd_identify_agent(void *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
                          struct agent_identity *out);

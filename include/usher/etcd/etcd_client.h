@@ -1,6 +1,5 @@
-/* The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
- * makes no decisions, and is not thread-safe. Functions in etcd/ that go directly into the tables of struct world take
- * their struct etcd_client as `void *client`. */
+/* The etcd client, over the JSON gateway or gRPC (etcd_grpc.h). It makes no decisions, and is not thread-safe.
+ * Functions of etcd/ that go directly into the tables of struct world take their struct etcd_client as `void *`. */
 #pragma once
 
 #include "usher/http/http_client.h"
@@ -70,8 +69,7 @@ struct etcd_client {
         char url[URL_BYTES], name[NAME_BYTES];
         struct http_tls tls; /* with that name */
     } dns[ENDPOINTS_MAX];
-    /* Endpoints that did not respond within their grace period in the last poll. A poll that follows immediately does
-     * not wait for them again. */
+    /* Endpoints that missed their grace period in the last poll. An immediate next poll does not wait for them. */
     char unresponsive[ENDPOINTS_MAX][URL_BYTES];
 };
 
@@ -85,7 +83,7 @@ USHER_MUST_CHECK bool etcd_client_poll(struct etcd_client *client, const struct 
 /* Reads each member's status. For a learner that rejects the token it uses the metrics, which need no token. */
 void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
                           struct deadline deadline, struct etcd_status *out_statuses, bool *out_known);
-/* These functions implement struct world. */
+/* These three are documented in struct etcd_api. */
 USHER_MUST_CHECK bool etcd_client_own_list(void *client, const char *address, struct deadline deadline,
                                            struct cluster_id *out_cluster, struct member_id *out_from,
                                            struct member_list *out_list);
@@ -102,8 +100,7 @@ enum reply_kind {
     REPLY_BARE,       /* transfer-leadership: etcd returns "{}", without a header */
 };
 
-/* Sends one write as a POST to one address, and reports the outcome in *out. A timeout that etcd itself reports is
- * CALL_UNKNOWN. */
+/* Sends one write as a POST to one address. A timeout that etcd itself reports is CALL_UNKNOWN. */
 void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                       enum reply_kind kind, struct deadline deadline, struct etcd_answer *out);
 

@@ -45,9 +45,8 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal);
 void etcd_wire_write_urls(struct bounded_text *out, const char *prefix, const struct url_list *urls,
                           const char *suffix);
 
-/* Builds a member's status from its metrics, except for cluster, leader, term, alarms and the learner flag (in 3.5 the
- * learner gauge stays 0 on a member that started from a snapshot). Returns false if a metric is missing
- * (etcd_metrics.c). */
+/* Builds a member's status from its metrics, except for cluster, leader, term, alarms and the learner flag (in 3.5 that
+ * gauge stays 0 on a member that started from a snapshot). Returns false if a metric is missing. */
 bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_status *out, bool *out_sees_leader);
 /* Returns true if this prefix of the metrics contains all that etcd_wire_read_own_metrics() and etcd_wire_read_quota()
  * need. Most of the metrics come after that point. */

@@ -1,13 +1,12 @@
 /* Read-only probes of a member, apart from its status: what listens on a port, its round-trip time, clock offset and
- * certificate, the flags that it was started with, the cluster version, and v2 keys. Only the last sends an auth token.
- */
+ * certificate, its startup flags, the cluster version, and v2 keys. Only the last sends an auth token. */
 #pragma once
 
 #include "usher/etcd/etcd_client.h"
 
 #define PREFLIGHT_GREETING_KEY "etcd-usher-preflight" /* key in the JSON that a listening preflight returns */
 
-/* These functions implement struct world. */
+/* These three are documented in struct network_api and struct etcd_api. */
 void etcd_probe_ports(void *client, const char *const *urls, size_t count, const struct tls_files *files_or_null,
                       struct deadline deadline, struct port_answer *out_answers);
 void etcd_read_flags(void *client, const char *const *addresses, size_t count, struct deadline deadline,

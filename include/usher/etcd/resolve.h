@@ -1,6 +1,6 @@
-/* Resolves dns:NAME:PORT and srv:DOMAIN to client URLs within a deadline. getaddrinfo and res_query have no timeout, so
- * each lookup runs in its own thread, which is abandoned at the deadline. Start all lookups before finishing any, so
- * that they share one deadline. */
+/* Resolves dns:NAME:PORT and srv:DOMAIN to client URLs. getaddrinfo and res_query have no timeout, so each lookup has a
+ * thread, which is abandoned at the deadline. Start all lookups before finishing any, so that they share one
+ * deadline. */
 #pragma once
 
 #include "usher/core/cluster/cluster_view.h"
@@ -27,7 +27,6 @@ struct resolve_job;
  * _etcd-client-ssl._tcp, then _etcd-client._tcp, like etcdctl's --discovery-srv. Returns NULL if no thread can be
  * started; resolve_finish() accepts NULL and reports that error. */
 struct resolve_job *resolve_start(const char *text, bool uses_tls);
-/* Waits until the deadline at most, and releases the job. Unless the result is RESOLVE_FOUND, err has the resolver's
- * message and *out is untouched. */
+/* Waits until the deadline at most, and releases the job. RESOLVE_FOUND sets *out; any other result sets only err. */
 USHER_MUST_CHECK enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline deadline,
                                                      struct resolved *out, struct usher_error *err);

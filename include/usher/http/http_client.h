@@ -1,6 +1,6 @@
-/* The HTTP client, based on libcurl. It runs requests in parallel under one monotonic deadline, with keep-alive and a
- * body size limit, and without redirects or proxies. It distinguishes "not sent" from "sent, outcome unknown". Use one
- * client per thread. */
+/* The HTTP client, based on libcurl; use one per thread. It runs requests in parallel under one monotonic deadline,
+ * with keep-alive and a body size limit, without redirects or proxies. It tells "not sent" from "sent, outcome
+ * unknown". */
 #pragma once
 
 #include <stddef.h>
@@ -58,8 +58,7 @@ struct http_request {
     bool is_grpc_first;           /* start with gRPC; the caller handles any fallback to JSON */
     size_t max_body_bytes;
     bool accepts_gzip; /* accept a compressed body, if libcurl supports gzip */
-    /* Called after each chunk of the body. Returning true skips the rest, and completes the reply as ANSWERED. NULL =
-     * read the whole body. */
+    /* Optional; called after each chunk of the body. True skips the rest, and completes the reply as ANSWERED. */
     bool (*is_enough)(const char *body, size_t bytes);
     /* Streams a body of any length: each chunk is passed on, and not stored. A reply with a status other than 200 is
      * buffered as usual. Returning false aborts the transfer. NULL = buffer the body. */
@@ -79,8 +78,7 @@ enum http_rejection { HTTP_REJECTION_UNKNOWN = 0, HTTP_SERVER_UNTRUSTED, HTTP_CL
 struct http_reply {
     enum http_outcome outcome;
     bool tcp_accepted; /* the server accepted the TCP connection */
-    /* The failure says nothing about the server: the DNS lookup did not finish in time, or this machine had no socket
-     * or memory for the attempt. */
+    /* The failure says nothing about the server: DNS timed out, or this machine had no socket or memory. */
     bool is_inconclusive;
     bool was_refused;    /* connection refused, as opposed to a timeout or "no route" */
     bool name_not_found; /* no such name, or the name server failed */
@@ -88,8 +86,7 @@ struct http_reply {
     enum http_rejection rejection;
     bool has_invalid_dates; /* a certificate is expired or not yet valid; `problem` has the dates */
     bool speaks_http2;      /* the server supports only HTTP/2 */
-    /* the connection closed after the request, without a response: the server died, or uses another protocol over
-     * TLS */
+    /* Closed after the request, without a response: the server died, or uses another protocol over TLS. */
     bool was_hung_up;
     long status; /* if ANSWERED */
     /* The server's Retry-After (seconds or a date) as a delay, capped at one hour; 0 = none. */
@@ -122,8 +119,7 @@ bool http_client_speaks_grpc(const struct http_client *client, const char *url);
 struct certificate_times http_client_certificate_times(const struct http_client *client, const char *url);
 /* Returns the number of servers that accept only the certificates from before the last rotation. */
 size_t http_client_previous_tls_hosts(const struct http_client *client);
-/* Returns true if the client certificate and key have been unusable for 10 s, as with a new certificate and an old
- * key. */
+/* Returns true if the client certificate and key have been unusable for 10 s, as when only one was rotated. */
 bool http_client_files_are_unusable(const struct http_client *client);
 
 /* Starts a batch that ends by the deadline; add requests, then run it. A client has one batch at a time, apart from

@@ -23,19 +23,18 @@ struct agents_api {
     /* Asks the agent next to this client URL. Answers from agents of cluster `ours` are ignored. */
     void (*identify)(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
                      struct agent_identity *out);
-    /* Asks the agents beside these members for the free bytes on their data volumes, by index. Entries stay as they are
-     * where no agent reports them. */
+    /* Reads the free bytes on each member's data volume, by index. Leaves an entry as it is if no agent reports it. */
     void (*read_free_space)(void *self, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX]);
-    /* Reads the snapshot status of each member's agent, by index; zeroed = no snapshot, or no response. */
+    /* Reads the snapshot status of the agent on each member's host, by index, without checking its member ID. Zeroed =
+     * no snapshot, or no response. */
     void (*read_snapshots)(void *self, const struct member_list *list, struct deadline deadline,
                            struct reported_snapshot out[MEMBERS_MAX]);
     /* Reads the volume status of the agent next to each client URL, in parallel. Pass `out` zeroed; an entry stays
      * zeroed without a response. Each agent also reads the set record in its next iteration. */
     void (*read_volumes)(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
                          struct volume_report *out);
-    /* Asks each member's agent whether its pod is terminating, in parallel and by index. For members whose pods the API
-     * does not know. */
+    /* Asks each member's agent, in parallel and by index, whether its pod is terminating. For pods the API lacks. */
     void (*read_terminations)(void *self, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX]);
 };

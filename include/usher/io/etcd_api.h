@@ -9,16 +9,14 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-/* The endpoints to poll: client URLs, dns:NAME:PORT or srv:DOMAIN. The world resolves them within the deadline. It
- * skips our own addresses, including loopback, and unresolvable ones (which stay in the view as UNREACHABLE, with the
- * error). */
+/* The endpoints to poll: client URLs, dns:NAME:PORT or srv:DOMAIN, resolved within the deadline. Our own addresses,
+ * including loopback, are skipped. Unresolvable ones stay in the view as UNREACHABLE, with the error. */
 struct poll_request {
     size_t address_count;
     struct {
         const char *text;
         bool is_remembered;
-        /* It did not respond in the last poll. Once all others have responded, it gets only as long again as they
-         * took. */
+        /* In the last poll. Once all others have responded, it gets only as long again as they took. */
         bool was_unresponsive;
     } addresses[ENDPOINTS_MAX];
     /* Return once one endpoint has served a linearizable read and the others have had a grace period (as long again as
@@ -27,14 +25,12 @@ struct poll_request {
     bool first_linearizable_read_is_enough;
     /* Minimum grace period for the other endpoints, which may be distant; 0 = the default above. */
     int64_t others_grace_ms;
-    /* Take the member list only from an endpoint of this cluster (0 = any cluster). Endpoints of other clusters still
-     * appear in the view. */
+    /* Take the member list only from this cluster (0 = any). Endpoints of other clusters still appear in the view. */
     struct cluster_id wanted;
     /* The first of `addresses` is the local etcd, and is polled too. It gets at least 500 ms, however fast the others
      * are. Only the sidecar sets this: for init, an etcd at that address is not another member. */
     bool includes_own;
-    /* `wanted` is the cluster of our own data, or 0 if there is none. When it changes, the tokens of the previous
-     * cluster are discarded. */
+    /* `wanted` is the cluster of our own data (0 = none). A change discards the previous cluster's tokens. */
     bool wanted_is_ours;
 };
 
@@ -70,8 +66,7 @@ struct etcd_api {
     /* Reads the peer metrics about `target` from /metrics of each address, in parallel. */
     void (*read_peer_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
                               struct deadline deadline, struct peer_metrics *out_readings);
-    /* Reads statuses and peer metrics in one round trip. The first address is that of `target`, which has no peer
-     * metrics about itself. */
+    /* Reads both in one round trip. The first address is that of `target`, which has no metrics about itself. */
     void (*read_statuses_and_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
                                       struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
                                       struct peer_metrics *out_readings);
@@ -83,6 +78,7 @@ struct etcd_api {
     void (*read_flags)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                        struct member_settings *out);
     /* Each write goes to one address, without checking which etcd is there; `out` identifies its cluster. */
+
     /* `out_list` receives the resulting member list, including the new member; count 0 = etcd returned none. */
     void (*add_learner)(void *self, const char *address, const struct url_list *peer_urls, struct deadline,
                         struct etcd_answer *out, struct member_list *out_list);
@@ -91,10 +87,9 @@ struct etcd_api {
                       struct etcd_answer *out, struct member_list *out_list);
     void (*promote)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
     void (*remove)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
+    /* Never call this with an empty list (asserted), or for a learner. */
     void (*update_peer_urls)(void *self, const char *address, struct member_id id, const struct url_list *,
-                             struct deadline,
-                             /* Never call this with an empty list (asserted), or for a learner. */
-                             struct etcd_answer *out);
+                             struct deadline, struct etcd_answer *out);
     void (*move_leader)(void *self, const char *address, struct member_id to, struct deadline, struct etcd_answer *out);
     /* Proposes a no-op raft entry (an alarm list request to a voter), to unblock whatever waits for the next entry. */
     void (*propose_noop)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);

@@ -22,13 +22,11 @@ struct host_api {
      * process, or at the deadline. Only one runs at a time. */
     USHER_MUST_CHECK bool (*begin_snapshot)(void *self, struct member_id from, struct deadline deadline,
                                             struct usher_error *err);
-    /* Returns the progress without blocking. DONE fills `out`, and FAILED fills err with the child's last error; each
-     * is returned once. */
+    /* Does not block. DONE fills `out`, and FAILED sets err to the child's last error; each is returned once. */
     enum snapshot_progress (*poll_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
     /* Tells the child to exit; its progress becomes FAILED shortly afterwards. */
     void (*end_snapshot)(void *self);
-    /* Starts `etcd-usher shrink` as a child process, which exits with this process, or at the deadline. Only one runs
-     * at a time. */
+    /* Starts `etcd-usher shrink` as a child process, with the same limits as begin_snapshot. */
     USHER_MUST_CHECK bool (*begin_defrag)(void *self, struct deadline deadline, struct usher_error *err);
     /* Returns the result without blocking. TRI_UNKNOWN: running, or not started. TRI_NO: err has its last error. */
     enum tri (*poll_defrag)(void *self, struct usher_error *err);

@@ -7,8 +7,7 @@
 #include "usher/util/error.h"
 
 struct kube_api {
-    /* A NULL `name` means our own pod. A failed read gives API_UNKNOWN and sets err, which may be NULL. Each read takes
-     * at most 3 s. */
+    /* `name` NULL = our own pod. Each read takes at most 3 s. A failure gives API_UNKNOWN, and sets err if given. */
     void (*read_pod)(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
                      struct usher_error *err);
     void (*read_set)(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,

@@ -18,8 +18,7 @@ struct snapshot_sink {
 struct plain_response {
     long status;              /* HTTP status; 0 = no complete response, and `text` has the error */
     struct bounded_text text; /* the caller releases it with bounded_text_done() */
-    /* Optional, set by the caller of a GET: receives the body of a 200 response piece by piece, in place of `text`.
-     * False ends the call. */
+    /* Optional, for a GET: receives the body of a 200 response in pieces, in place of `text`. False ends the call. */
     bool (*take_piece)(void *self, const char *piece, size_t bytes);
     void *self;
 };
@@ -30,8 +29,8 @@ struct maintenance_api {
      * received data is not a snapshot. */
     USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *sink,
                                       struct deadline deadline, struct usher_error *err);
-    /* Hashes the keys at `revision`. The member reads all keys and applies no writes meanwhile, so never ask a quorum
-     * at once. */
+    /* Hashes the keys at `revision`. The member reads all and applies no writes meanwhile: never ask a quorum at
+     * once. */
     void (*hash_keys)(void *self, const char *address, uint64_t revision, struct deadline deadline,
                       struct key_hash *out);
     /* Compacts the key history before `revision`. Returns once this member has freed the pages inside its database
@@ -50,9 +49,8 @@ struct maintenance_api {
     /* Checks whether any member has keys in the v2 API. TRI_NO if one responds and has none. TRI_UNKNOWN if that API is
      * disabled (the default), even if v2 data remains. */
     enum tri (*has_v2_keys)(void *self, const char *const *addresses, size_t count, struct deadline deadline);
-    /* Sends one request to one member in etcd's own JSON, for `import-v2` and the maintenance lock. A NULL `body` means
-     * a GET on the v2 API, which may return the whole store. The request may be sent twice, so writes must be
-     * idempotent. */
+    /* Sends one request to one member in etcd's own JSON, for `import-v2` and the maintenance lock. A NULL `body` is a
+     * GET on the v2 API, which may return the whole store. It may be sent twice, so writes must be idempotent. */
     void (*raw_request)(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
                         struct plain_response *out);
     /* Is etcd's authentication enabled? Sends no credentials. */

@@ -10,9 +10,8 @@ struct record_store {
     void *self; /* borrowed; the functions are NULL if no set record is configured */
     /* How long a waiting agent may cache the record, so that it does not query the API server in every iteration. */
     int64_t keep_ms;
-    /* Reads the record into *out, with state EMPTY, CLAIMED or CLUSTER. Returns false if it cannot be read, which never
-     * means that it is empty. err->exit is USHER_EXIT_REFUSED if the store answered that the record is forbidden or
-     * does not exist. */
+    /* Reads the record, with state EMPTY, CLAIMED or CLUSTER. False means unreadable, never empty. err->exit is
+     * USHER_EXIT_REFUSED if the store answered that the record is forbidden or does not exist. */
     bool (*read)(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err);
     /* Writes the record by compare-and-swap on record->version. Returns false and sets *out_conflict if another writer
      * came first. After any other failure the outcome is unknown. In both cases, read the record again. */

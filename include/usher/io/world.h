@@ -1,9 +1,8 @@
-/* The I/O interfaces of the agent. The same code in join/, sidecar/ and operate/ runs against real etcd
- * (agent/world/real_world.c), a simulated cluster (tests/sim) and scripted responses (tests/unit/fake_world.c). The set
- * record has its own interface, record_store.h.
+/* The I/O interfaces of the agent, apart from the set record (record_store.h). The same code in join/, sidecar/ and
+ * operate/ runs against real etcd (agent/world), a simulated cluster (tests/sim) and scripted responses
+ * (tests/unit/fake_world.c).
  *
- * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Use a world from one
- * thread only. */
+ * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Not thread-safe. */
 #pragma once
 
 #include "usher/disk/data_dir.h"

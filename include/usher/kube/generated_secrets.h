@@ -1,7 +1,5 @@
-/* Creates the Secrets of a cluster, and renews its certificates (docs/design.md, Generated Secrets).
- *
- * The CA and the password are created once, and never replaced. A certificate is issued again when pki_renewal_cause()
- * says so. */
+/* Creates the Secrets of a cluster (docs/design.md, Generated Secrets). The CA and the password are never replaced. A
+ * certificate is issued again when pki_renewal_cause() says so. */
 #pragma once
 
 #include "usher/kube/kube_client.h"

@@ -24,8 +24,7 @@ struct kube_reply {
     /* A 404 whose Status names this object. A proxy, or a server that does not (yet) serve the resource, also returns
      * 404, but that says nothing about the object. */
     bool is_missing;
-    bool namespace_is_terminating; /* 403 with the cause NamespaceTerminating, which only a request to create an object
-                                      gets */
+    bool namespace_is_terminating; /* 403 with the cause NamespaceTerminating; only when creating an object */
     int64_t retry_after_ms;        /* Retry-After of a busy or starting API server (429, 503); 0 = none */
     json_t *body;                  /* an object, owned by the caller; NULL = none, or not JSON */
 };
@@ -36,8 +35,7 @@ USHER_MUST_CHECK bool kube_client_init(struct kube_client *client, const struct 
                                        struct usher_error *err);
 void kube_client_done(struct kube_client *client);
 
-/* Builds the path of an object. Returns false if the name is invalid: an empty or truncated name, or one with a slash,
- * would address a different path. */
+/* Builds an object's path. Fails for a name that would address another path: empty, truncated, or with a slash. */
 USHER_MUST_CHECK bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespace,
                                 const char *resource, const char *name, struct usher_error *err);
 
@@ -62,8 +60,7 @@ struct kube_events {
     int64_t minute_began_ms, quiet_until_ms;
     unsigned in_this_minute, count;
     uint64_t instance;             /* makes names unique */
-    bool namespace_is_terminating; /* an event was refused for that reason; a pod has no permission to read its
-                                      namespace */
+    bool namespace_is_terminating; /* learned from a refused event: a pod may not read its namespace */
 };
 
 /* Creates an event on the agent's pod; `type` is Normal or Warning, `reason` CamelCase. Best effort: one POST within

@@ -18,8 +18,7 @@ void kube_record_done(struct kube_record *store);
 
 USHER_MUST_CHECK bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out,
                                        struct usher_error *err);
-/* Writes `record` if the last read returned record->version. Returns false and sets *out_conflict if another client
- * wrote first. */
+/* Writes `record` if the last read returned record->version. Sets *out_conflict and fails if another wrote first. */
 USHER_MUST_CHECK bool kube_record_swap(struct kube_record *store, const struct set_record *record,
                                        struct deadline deadline, bool *out_conflict, struct usher_error *err);
 

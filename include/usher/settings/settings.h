@@ -1,8 +1,6 @@
-/* The settings of all commands. One table in settings_table.c holds each setting's flag, environment variables, parser,
- * default and unit (docs/design.md, Settings).
- * A flag overrides the environment, which overrides the default. Each flag has a variable (--peer-url is
- * USHER_PEER_URL), and etcd's and etcdctl's own variables are accepted too. All invalid settings are reported together,
- * each with its source, its value and the allowed values. */
+/* The settings of all commands, as defined in settings_table.c (docs/design.md, Settings). A flag overrides the
+ * environment, which overrides the default. Each flag has a variable (--peer-url is USHER_PEER_URL), and etcd's and
+ * etcdctl's own are accepted too. All invalid settings are reported together, with source, value and allowed values. */
 #pragma once
 
 #include <stdint.h>
@@ -30,8 +28,7 @@ struct tls_settings {
 enum s3_addressing { S3_ADDRESSING_UNKNOWN = 0, S3_ADDRESSING_PATH, S3_ADDRESSING_VIRTUAL };
 /* The server-side encryption to request. UNKNOWN leaves it to the bucket. */
 enum s3_encryption { S3_ENCRYPTION_UNKNOWN = 0, S3_ENCRYPTION_AES256, S3_ENCRYPTION_KMS };
-/* Where temporary credentials come from if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, if their
- * variables are set. */
+/* The source of credentials if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, by their variables. */
 enum s3_identity_kind {
     S3_IDENTITY_UNKNOWN = 0,
     S3_IDENTITY_WEB,
@@ -160,11 +157,10 @@ enum settings_command {
     SETTINGS_FOR_CHECK_AUTH,
 };
 
-/* Reads the settings of `command` from argv, whose first element is the subcommand's name, and from `environment`, a
- * NULL-terminated array of KEY=VALUE. Allocate `out` with calloc: it must be zeroed, and most of its pages are never
- * written.
- * On failure `out` is unusable, and err lists all invalid settings, one per line, with exit USHER_EXIT_USAGE. The
- * caller handles --help and --version. */
+/* Reads the settings of `command` from argv, which starts with the subcommand's name, and from `environment`, a
+ * NULL-terminated array of KEY=VALUE. `out` must be zeroed: use calloc, as most of its pages are never written. On
+ * failure `out` is unusable, and err lists all invalid settings, one per line, with exit USHER_EXIT_USAGE. The caller
+ * handles --help and --version. */
 USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[],
                                     char *const environment[], struct settings *out, struct usher_error *err);
 /* Returns `environment` plus each given flag as its variable, so that a child command gets the same settings without

@@ -22,6 +22,5 @@ bool bounded_text_add(struct bounded_text *text, const char *data, size_t length
 bool bounded_text_add_c(struct bounded_text *text, const char *data);
 bool bounded_text_printf(struct bounded_text *text, const char *format, ...) USHER_PRINTF(2, 3);
 
-/* Appends to the string in a fixed buffer, and truncates like snprintf(). `separator` comes first, unless the string is
- * empty. */
+/* Appends to the string in a fixed buffer, after `separator` unless the string is empty. Truncates like snprintf(). */
 void text_append(char *text, size_t text_bytes, const char *separator, const char *format, ...) USHER_PRINTF(4, 5);

@@ -27,16 +27,14 @@ struct child {
  * At the deadline the child gets SIGTERM. `child` must be zeroed, or its previous process must have exited. */
 USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
                                   struct deadline deadline, struct usher_error *err);
-/* For child_start_on(): the caller's descriptors for standard input, and for standard output instead of
- * `child->output`. -1 = none. */
+/* The caller's descriptors for standard input, and for standard output instead of `child->output`; -1 = none. */
 struct child_files {
     int input_fd, output_fd;
 };
 USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const argv[],
                                      char *const environment[], const struct child_files *files,
                                      struct deadline deadline, struct usher_error *err);
-/* Collects output without blocking. Returns true if the child has exited and all its output was read, or if there is no
- * child. */
+/* Collects output without blocking. Returns true once the child has exited and all is read, or if there is none. */
 bool child_has_exited(struct child *child);
 bool child_succeeded(const struct child *child); /* it exited normally with status 0 */
 void child_terminate(struct child *child);

@@ -12,6 +12,5 @@ enum { MEMORY_CGROUP_BYTES = 1024 };
  * is known. False: a cgroup limit could not be read, so the real limit may be lower than *out_bytes, which is set in
  * either case. `root` precedes /proc and /sys: "" except in tests. */
 USHER_MUST_CHECK bool memory_limit_read(const char *root, uint64_t *out_bytes, struct usher_error *err);
-/* Finds the path of the memory cgroup in the text of /proc/self/cgroup. It starts with a slash. False if there is none.
- */
+/* Finds the memory cgroup's path, which starts with a slash, in the text of /proc/self/cgroup. False if it has none. */
 bool memory_cgroup_parse(const char *text, char out_path[MEMORY_CGROUP_BYTES], bool *out_is_v1);

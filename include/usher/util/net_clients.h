@@ -1,5 +1,4 @@
-/* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (core/net/tcp_clients.h,
- * tcp_callers.h). */
+/* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (see core/net/). */
 #pragma once
 
 #include "usher/core/net/tcp_callers.h"

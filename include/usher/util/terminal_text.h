@@ -1,5 +1,4 @@
-/* Prepares untrusted text (names, URLs, etcd's messages) for a terminal: removes control characters, and measures,
- * shortens and wraps the result. */
+/* Cleans, measures, shortens and wraps untrusted text (names, URLs, etcd's messages) for a terminal. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,8 +17,7 @@ struct terminal {
 void terminal_text_clean(const struct terminal *terminal, const char *from, char *out, size_t out_bytes);
 /* Returns the display width of a cleaned text. */
 size_t terminal_text_cells(const struct terminal *terminal, const char *clean);
-/* Shortens a cleaned text in place to at most `cells` by eliding its middle, because names mostly differ at their
- * ends. */
+/* Shortens a cleaned text in place to at most `cells`. Elides the middle, as names mostly differ at their ends. */
 void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t cells);
 /* Appends a cleaned text, wrapped to the terminal's width, and a final newline. The cursor must be at column `indent`,
  * and further lines are indented to it. A word longer than a line is broken. Text in backticks is a command, and is
