@@ -146,7 +146,7 @@ static bool fetch(struct restore_run *run, const struct store_limits *limits, co
     if (run->facts.mode == RESTORE_FROM_VOLUME)
         return copy_volume(run, path, limits->deadline, err);
     if (run->store == NULL)
-        return store_fetch_fd(STDIN_FILENO, "the uploaded file", limits, path, err);
+        return store_receive(STDIN_FILENO, "the uploaded file", limits, path, NULL, &(struct store_result){0}, err);
     /* A newer snapshot may have arrived in the folder since it was listed. */
     return store_fetch(run->store, limits, path, err) && name_source(run, store_fetched(run->store), err);
 }

@@ -77,7 +77,7 @@ enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_e
     bool is_intact = snapshot_open_location(admin, &store, err);
 
     if (is_intact) {
-        is_intact = store_check(store, &limits, &result.bytes, result.sum, err);
+        is_intact = store_fetch(store, &limits, NULL, err);
         result = *store_result(store);
         location = store_fetched(store);
     } else {

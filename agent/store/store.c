@@ -168,7 +168,6 @@ static bool read_source(const struct store *store, const struct store_location *
     return false;
 }
 
-/* With `path` NULL it only verifies. */
 bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     struct store_location found;
@@ -188,16 +187,6 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
     return is_done;
 }
 
-bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes,
-                 unsigned char out_sum[STORE_SUM_BYTES], struct usher_error *err)
-{
-    if (!store_fetch(store, limits, NULL, err))
-        return false;
-    *out_bytes = store->result.bytes;
-    memcpy(out_sum, store->result.sum, STORE_SUM_BYTES);
-    return true;
-}
-
 bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
                    struct store_result *out_result, struct usher_error *err)
 {
@@ -213,12 +202,4 @@ bool store_receive(int fd, const char *label, const struct store_limits *limits,
     *out_result = reader.result;
     snapshot_reader_done(&reader);
     return is_done;
-}
-
-bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path,
-                    struct usher_error *err)
-{
-    struct store_result result;
-
-    return store_receive(fd, label, limits, path, NULL, &result, err);
 }

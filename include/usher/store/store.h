@@ -65,14 +65,10 @@ USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_
                                         char out_text[STORE_TEXT_BYTES], struct usher_error *err);
 /* Saves the snapshot that store_find_newest() would select. `path` becomes a verified standard snapshot (the database
  * followed by its SHA-256), whatever the source's format, or is left unchanged. Fails rather than leave less than
- * ATOMIC_FILE_SPARE_BYTES free on the volume. Afterwards, store_fetched() returns the source's location. */
+ * ATOMIC_FILE_SPARE_BYTES free on the volume. With `path` NULL, it only verifies the snapshot. */
 USHER_MUST_CHECK bool store_fetch(struct store *store, const struct store_limits *limits, const char *path,
                                   struct usher_error *err);
-/* Like store_fetch(), but only verifies the snapshot. Returns the size and the checksum of the file that store_fetch()
- * would write. */
-USHER_MUST_CHECK bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes,
-                                  unsigned char out_sum[STORE_SUM_BYTES], struct usher_error *err);
-const char *store_fetched(const struct store *store);
+const char *store_fetched(const struct store *store); /* the location that the last store_fetch() read */
 
 struct store_result {
     enum reason reason; /* one of reason_store.h; on success REASON_STORE_VERIFIED or REASON_STORE_UNVERIFIED */
@@ -82,15 +78,10 @@ struct store_result {
     bool is_bare; /* the source was a database without a checksum */
 };
 
-/* The result of the last store_fetch() or store_check(), or the reason why the last store_find_newest() or store_list()
- * failed. */
+/* The result of the last store_fetch(), or the reason why the last store_find_newest() or store_list() failed. */
 const struct store_result *store_result(const struct store *store);
-/* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names the source in
- * messages. */
-USHER_MUST_CHECK bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path,
-                                     struct usher_error *err);
-/* Like store_fetch_fd(), but also sets *out_result, even on failure. Unless `data_dir` is NULL, it also requires enough
- * free space to restore the snapshot there. */
+/* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names it in messages.
+ * Sets *out_result even on failure. Unless `data_dir` is NULL, requires enough free space for a restore there. */
 USHER_MUST_CHECK bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path,
                                     const char *data_dir, struct store_result *out_result, struct usher_error *err);
 
