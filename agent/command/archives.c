@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "usher/command/commands.h"
-#include "usher/disk/archives.h"
+#include "usher/disk/data_dir.h"
 #include "usher/disk/wal_header.h"
 #include "usher/serve/control.h"
 #include "usher/util/json_fields.h"

@@ -9,7 +9,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/etcd/maintenance.h"
-#include "usher/kube/generated_secrets.h"
+#include "usher/kube/kube_data.h"
 #include "usher/util/text_file.h"
 
 /* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which containers share. */
@@ -59,7 +59,7 @@ enum usher_exit command_install(int argc, char *argv[])
     return command_end("install", install(argv[1], &err) ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
 }
 
-/* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/generated_secrets.h). */
+/* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/kube_data.h). */
 static enum usher_exit run_secrets(const struct settings *settings, const char *name)
 {
     struct usher_error err = {.exit = USHER_EXIT_FAILED};

@@ -8,7 +8,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/core/join/trial_protocol.h"
-#include "usher/store/result_json.h"
+#include "usher/store/store.h"
 
 enum { IDLE_TIMEOUT_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
 

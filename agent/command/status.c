@@ -11,7 +11,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/serve/control.h"
-#include "usher/serve/status_table.h"
+#include "usher/serve/status_formats.h"
 
 enum { STATUS_LIMIT_MS = 5000, POLL_WAIT_MS = 1800, RETRY_MS = 30, WATCH_EVERY_MS = 1000, TABLE_BYTES = 256 * 1024 };
 enum { RECENT_MS = ROUND_EVERY_MS + POLL_WAIT_MS };

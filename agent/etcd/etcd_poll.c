@@ -10,7 +10,6 @@
 #include "poll_parts.h"
 #include "usher/core/cluster/version.h"
 #include "usher/etcd/reach.h"
-#include "usher/etcd/resolve.h"
 
 enum { RESOLVE_MS = 2000, LOGIN_WAIT_MS = 1000, LEARNERS_MS = 500 };
 

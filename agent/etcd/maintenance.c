@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "client_parts.h"
-#include "usher/etcd/snapshot_stream.h"
 
 enum { STEP_MS = 200 };
 

@@ -10,8 +10,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "usher/etcd/resolve.h"
-
 enum { RESOLVE_MS = 2000 };
 
 struct probes {

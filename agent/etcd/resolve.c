@@ -1,4 +1,4 @@
-#include "usher/etcd/resolve.h"
+#include "usher/etcd/reach.h"
 
 #include <arpa/nameser.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "usher/etcd/snapshot_stream.h"
+#include "usher/etcd/maintenance.h"
 
 #include <jansson.h>
 #include <stdlib.h>

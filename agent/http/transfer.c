@@ -200,9 +200,8 @@ static bool set_http1(struct transfer *transfer, int64_t left_ms)
              (request->method == NULL || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK)));
 }
 
-/* Each call has its own connection: libcurl 7.88 fails the second call on an HTTP/2 connection, and sends HTTP/2 over
- * reused HTTP/1.1 ones. Also, a timeout ends only its stream, so later calls would use a connection to a dead
- * machine. */
+/* One connection per call: libcurl 7.88 fails the second call on an HTTP/2 connection, and sends HTTP/2 over reused
+ * HTTP/1.1 ones. Also, a timeout ends only its stream, so later calls would use a connection to a dead machine. */
 static bool set_grpc(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;

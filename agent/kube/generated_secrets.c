@@ -1,4 +1,4 @@
-#include "usher/kube/generated_secrets.h"
+#include "usher/kube/kube_data.h"
 
 #include <openssl/crypto.h>
 #include <openssl/rand.h>
@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "usher/core/kube/secret_decision.h"
-#include "usher/kube/kube_data.h"
 #include "usher/util/log.h"
 #include "usher/util/pki.h"
 

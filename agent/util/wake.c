@@ -68,8 +68,7 @@ void wake_poke(struct wake *wake)
         return;
 }
 
-/* A second Ctrl-C kills the process, for a user who will not wait. The kubelet only sends SIGTERM, and may repeat
- * it. */
+/* A second Ctrl-C kills the process: that user will not wait. The kubelet only sends SIGTERM, and may repeat it. */
 static void let_next_interrupt_kill(void)
 {
     sigset_t interrupt;

@@ -5,7 +5,7 @@
 #include "targets.h"
 #include "usher/etcd/etcd_grpc.h"
 #include "usher/etcd/etcd_wire.h"
-#include "usher/etcd/snapshot_stream.h"
+#include "usher/etcd/maintenance.h"
 #include "usher/import/v2_stream.h"
 
 static void check_member(const struct member *member)

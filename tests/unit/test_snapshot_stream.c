@@ -13,7 +13,6 @@
 
 #include "http_bench.h"
 #include "usher/etcd/maintenance.h"
-#include "usher/etcd/snapshot_stream.h"
 
 enum { DATABASE_BYTES = 10000, PIECE_BYTES = 3000, TEXT_BYTES = 64 * 1024 };
 

@@ -1,6 +1,5 @@
-/* The HTTP client, based on libcurl; use one per thread. It runs requests in parallel under one monotonic deadline,
- * with keep-alive and a body size limit, without redirects or proxies. It tells "not sent" from "sent, outcome
- * unknown". */
+/* The libcurl HTTP client; use one per thread. It runs requests in parallel under one monotonic deadline, with
+ * keep-alive and a body size limit, and no redirects or proxies. It tells "not sent" from "sent, outcome unknown". */
 #pragma once
 
 #include <stddef.h>

@@ -29,8 +29,7 @@ struct maintenance_api {
      * received data is not a snapshot. */
     USHER_MUST_CHECK bool (*snapshot)(void *self, const char *address, const struct snapshot_sink *sink,
                                       struct deadline deadline, struct usher_error *err);
-    /* Hashes the keys at `revision`. The member reads all and applies no writes meanwhile: never ask a quorum at
-     * once. */
+    /* Hashes all keys at `revision`. The member applies no writes meanwhile, so never ask a quorum at once. */
     void (*hash_keys)(void *self, const char *address, uint64_t revision, struct deadline deadline,
                       struct key_hash *out);
     /* Compacts the key history before `revision`. Returns once this member has freed the pages inside its database

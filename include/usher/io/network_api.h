@@ -4,7 +4,7 @@
 #include "usher/core/cluster/certificate_times.h"
 #include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/join_facts.h"
-#include "usher/core/net/tcp_callers.h"
+#include "usher/core/net/tcp_clients.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
