@@ -1,4 +1,4 @@
-#include "usher/disk/archives.h"
+#include "usher/disk/data_dir.h"
 
 #include <errno.h>
 #include <fts.h>
@@ -9,7 +9,6 @@
 #include <time.h>
 
 #include "data_dir_parts.h"
-#include "usher/disk/data_dir.h"
 #include "usher/disk/wal_header.h"
 
 enum { STAT_BLOCK_BYTES = 512 };

@@ -15,7 +15,6 @@
 
 #include "data_dir_parts.h"
 #include "usher/core/join/trial_protocol.h"
-#include "usher/disk/archives.h"
 #include "usher/disk/wal_header.h"
 
 static bool is_directory(const char *path)

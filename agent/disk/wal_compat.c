@@ -1,7 +1,7 @@
 /* Determines which etcd versions can replay the WAL. Only the start of each record is read: the Raft entry (1 type, 2
  * term, 3 index, 4 request). Up to 3.5 a v2 request is stored directly (1 ID, 2 method, 3 path), and other requests as
  * fields of a wrapper message. */
-#include "usher/disk/wal_compat.h"
+#include "usher/disk/data_health.h"
 
 #include <stdlib.h>
 #include <string.h>

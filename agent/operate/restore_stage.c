@@ -8,7 +8,6 @@
 #include "restore_parts.h"
 #include "snapshot_location.h"
 #include "usher/disk/snapshot_file.h"
-#include "usher/disk/volume_copy.h"
 #include "usher/util/atomic_file.h"
 
 enum { LIST_MS = 30 * 1000 };

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "usher/serve/serve.h"
-#include "usher/serve/status_json.h"
+#include "usher/serve/status_formats.h"
 #include "usher/util/net_clients.h"
 
 enum client_state {

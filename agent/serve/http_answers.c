@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "http_parts.h"
-#include "usher/serve/page_html.h"
-#include "usher/serve/status_json.h"
+#include "usher/serve/status_formats.h"
 #include "usher/util/deadline.h"
 #include "usher/util/net_clients.h"
 

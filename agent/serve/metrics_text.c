@@ -1,4 +1,4 @@
-#include "usher/serve/metrics_text.h"
+#include "usher/serve/status_formats.h"
 
 #include <inttypes.h>
 #include <math.h>

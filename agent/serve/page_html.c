@@ -1,4 +1,4 @@
-#include "usher/serve/page_html.h"
+#include "usher/serve/status_formats.h"
 
 #include <stdlib.h>
 #include <string.h>

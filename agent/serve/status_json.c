@@ -1,4 +1,4 @@
-#include "usher/serve/status_json.h"
+#include "usher/serve/status_formats.h"
 
 #include <arpa/inet.h>
 #include <string.h>

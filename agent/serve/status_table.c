@@ -1,4 +1,4 @@
-#include "usher/serve/status_table.h"
+#include "usher/serve/status_formats.h"
 
 #include <stdio.h>
 #include <stdlib.h>

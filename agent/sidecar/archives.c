@@ -2,7 +2,7 @@
  * changes (one was created or deleted), and at a long interval in case files in them were deleted by hand. */
 #include <sys/stat.h>
 
-#include "usher/disk/archives.h"
+#include "usher/disk/data_dir.h"
 #include "usher/sidecar/task.h"
 
 enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };

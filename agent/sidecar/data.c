@@ -3,7 +3,7 @@
  * etcd's last log lines are quoted, but never cause a change. */
 #include <string.h>
 
-#include "usher/core/join/damage_decision.h"
+#include "usher/core/join/join_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/exit_log.h"
 #include "usher/join/observe.h"

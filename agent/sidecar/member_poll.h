@@ -3,7 +3,7 @@
 #pragma once
 
 #include "usher/core/cluster/probe_result.h"
-#include "usher/core/net/tcp_callers.h"
+#include "usher/core/net/tcp_clients.h"
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/core/sidecar/reached.h"
 #include "usher/sidecar/iteration.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/join/lost_quorum.h"
+#include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/health_verdict.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"

@@ -1,4 +1,4 @@
-#include "usher/store/result_json.h"
+#include "usher/store/store.h"
 
 #include "usher/util/json_fields.h"
 

@@ -1,4 +1,4 @@
-#include "snapshot_format.h"
+#include "unpack.h"
 
 #include <string.h>
 

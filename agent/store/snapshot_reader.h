@@ -2,7 +2,6 @@
  * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only once it is verified. */
 #pragma once
 
-#include "snapshot_format.h"
 #include "unpack.h"
 #include "usher/disk/bolt_stream.h"
 #include "usher/disk/snapshot_checksum.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "snapshot_format.h"
 #include "store_parts.h"
 
 enum { UNPACK_WINDOW_BYTES = 192 * 1024 /* holds the longest zip header */, UNPACK_OUTPUT_BYTES = 64 * 1024 };

@@ -6,7 +6,6 @@
 
 #include "../../agent/store/s3_call.h"
 #include "../../agent/store/s3_xml.h"
-#include "../../agent/store/snapshot_format.h"
 #include "../../agent/store/unpack.h"
 #include "targets.h"
 #include "usher/core/join/join_decision.h"
@@ -16,7 +15,7 @@
 #include "usher/join/facts_json.h"
 #include "usher/record/record_json.h"
 #include "usher/serve/listen_address.h"
-#include "usher/serve/status_table.h"
+#include "usher/serve/status_formats.h"
 #include "usher/settings/settings.h"
 #include "usher/util/memory_limit.h"
 #include "usher/util/net_clients.h"

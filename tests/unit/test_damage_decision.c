@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "join_bench.h"
-#include "usher/core/join/damage_decision.h"
+#include "usher/core/join/join_decision.h"
 
 static void nothing(struct bench *bench) { (void)bench; }
 static void etcd_runs(struct bench *bench) { bench->facts.etcd_runs_here = TRI_YES; }

@@ -15,7 +15,6 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/disk/archives.h"
 #include "usher/disk/data_dir.h"
 #include "usher/disk/wal_header.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/join/lost_quorum.h"
+#include "usher/core/join/join_decision.h"
 
 static const struct lost_row {
     const char *name, *empty_slot;

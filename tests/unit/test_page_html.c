@@ -12,8 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster_scene.h"
-#include "usher/serve/page_html.h"
-#include "usher/serve/status_json.h"
+#include "usher/serve/status_formats.h"
 
 enum { PAGE_BYTES = 256 * 1024 };
 

@@ -12,8 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster_scene.h"
-#include "usher/serve/status_json.h"
-#include "usher/serve/status_table.h"
+#include "usher/serve/status_formats.h"
 
 enum { LONG_BYTES = 250 };
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/disk/wal_compat.h"
+#include "usher/disk/data_health.h"
 
 enum { ENTRY = 2, STATE = 3 };
 

@@ -1,4 +1,4 @@
-#include "usher/core/join/damage_decision.h"
+#include "usher/core/join/join_decision.h"
 
 #include "join_rows.h"
 

@@ -1,4 +1,4 @@
-#include "usher/core/join/lost_quorum.h"
+#include "usher/core/join/join_decision.h"
 
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* Parses /proc/net/tcp and /proc/net/tcp6. */
 #include <string.h>
 
-#include "usher/core/net/tcp_callers.h"
 #include "usher/core/net/tcp_clients.h"
 
 enum { ESTABLISHED = 1, IPV4_DIGITS = 8, FIELDS_TO_INODE = 5 };

@@ -1,11 +1,15 @@
-/* Inspects the data directory, archives its data on the same volume, and prunes archives. Member data that has a WAL is
- * never deleted in place without a permit. */
+/* Inspects the data directory, archives its data on the same volume, and lists and deletes archives. Member data that
+ * has a WAL is never deleted in place without a permit. */
 #pragma once
 
+#include <limits.h>
+
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/util/error.h"
 
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
+#define ARCHIVE_WHY_REPLACED "replaced"
 
 /* Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
  * DATA_DIR_WAL_IS_MOUNT. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
@@ -30,7 +34,7 @@ USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *w
                                              struct usher_error *err);
 /* Keeps the newest `keep` archives that contain a WAL, and deletes the rest. An archive's half beside a separate WAL
  * directory is kept or deleted with it. Archives without a WAL are deleted, and do not count. Archives of data that a
- * restore replaced (archives.h) are neither deleted nor counted. */
+ * restore replaced are neither deleted nor counted. */
 USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep,
                                               struct usher_error *err);
 
@@ -38,3 +42,30 @@ USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *
  * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
  * without member/, that WAL is deleted too, so the volume is empty again. */
 USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err);
+
+/* A directory usher-archive-TIME-WHY-MEMBER in the data directory. A separate WAL directory (`wal_dir`; else "" or
+ * NULL) has a second half of the same name next to it; both count as one archive. */
+struct archive {
+    char name[NAME_MAX + 1];
+    char time[24];  /* RFC 3339; "" if the name does not contain one */
+    char why[24];   /* "replaced", "removed", "damaged", ...; "" if the name does not say */
+    uint64_t bytes; /* allocated on disk, both halves */
+};
+
+struct archive_list {
+    size_t count;
+    struct archive *archives; /* newest first */
+};
+
+/* True if the archive of this name holds data that a restore replaced. */
+bool archive_is_replaced(const char *name);
+
+/* Walks every archive, so call it rarely. Release `out` with archive_list_done(). On failure `out` is untouched. */
+USHER_MUST_CHECK bool archive_list_read(const char *data_dir, const char *wal_dir, struct archive_list *out,
+                                        struct usher_error *err);
+void archive_list_done(struct archive_list *list);
+struct archive_usage archive_list_usage(const struct archive_list *list);
+
+/* Deletes both halves. After a failure the archive is still listed, so the call can be repeated. */
+USHER_MUST_CHECK bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive,
+                                     struct usher_error *err);

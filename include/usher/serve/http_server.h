@@ -12,8 +12,8 @@
 #pragma once
 
 #include "usher/serve/leave_request.h"
-#include "usher/serve/metrics_text.h"
 #include "usher/serve/published_status.h"
+#include "usher/serve/status_formats.h"
 
 enum {
     HTTP_CONNECTIONS_MAX = 192,

@@ -6,6 +6,8 @@
  * after STORE_SILENCE_MS without progress (retried once for S3), or when `is_over` cancels it. Not thread-safe. */
 #pragma once
 
+#include <stdio.h>
+
 #include "usher/core/operate/snapshot_series.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/settings/settings.h"
@@ -102,3 +104,16 @@ struct store_entry {
  * highest revision. The caller releases everything with one free(*out_entries). An incomplete listing is an error. */
 USHER_MUST_CHECK bool store_list(struct store *store, const struct store_limits *limits,
                                  struct store_entry **out_entries, size_t *out_count, struct usher_error *err);
+
+/* The result of reading a snapshot, as the one JSON line of `snapshot --check`, `snapshot --list` and `receive`. */
+enum { STORE_SUM_TEXT_BYTES = 2 * STORE_SUM_BYTES + 1 };
+
+/* Writes the checksum in hexadecimal, and returns `out`. */
+const char *store_sum_text(const unsigned char sum[STORE_SUM_BYTES], char out[STORE_SUM_TEXT_BYTES]);
+
+/* Prints {"ok", "place", "bytes", "sha256", "reason", "bare_database"}, and "space_warning" unless that is NULL.
+ * Returns false if the line cannot be written. */
+USHER_MUST_CHECK bool store_print_result(FILE *to, const char *location, const struct store_result *result,
+                                         const char *space_warning, struct usher_error *err);
+/* Prints {"ok", "place", "reason", "message"}. Best effort: the exit code reports the failure too. */
+void store_print_failure(FILE *to, const char *location, enum reason reason, const char *message);

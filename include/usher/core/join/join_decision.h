@@ -5,6 +5,8 @@
  * Pure: the same facts give the same decision. Zeroed facts give JOIN_WAIT. */
 #pragma once
 
+#include "usher/core/cluster/data_health.h"
+#include "usher/core/cluster/set_record.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/reasons/reason.h"
@@ -125,3 +127,16 @@ enum {
     JOIN_TRIED_AGAIN_MS = 10, /* the next poll itself waits for the trial start to finish */
     JOIN_AGAIN_MS = 1000
 };
+
+/* When etcd fails to start: is its data the cause, and can the cluster do without the member? `facts` must include the
+ * disk state, the permits and the view. Returns JOIN_ARCHIVE (JOIN_DROP with a permit) only if a linearizable list has
+ * our member and the others have a quorum without it; the join table then continues as for a lost volume. JOIN_WAIT
+ * and JOIN_REFUSE change nothing, and etcd may keep retrying. JOIN_UNKNOWN means that there is nothing to report. */
+struct join_decision damage_decide(const struct join_facts *facts, enum data_health health);
+
+/* Detects a permanent quorum loss: the voters that may still have data are no quorum, because the others' pods have
+ * marked their slots as `empty` in the set record. `voters` comes from the last list that one of them has. `empty_slot`
+ * is our slot if our own volume is empty, else NULL. Returns false if the record names no cluster; otherwise *out_lost
+ * receives the number of lost voters. */
+bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
+                    size_t voter_count, size_t *out_lost);
