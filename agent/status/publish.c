@@ -191,73 +191,6 @@ static void fill_counters(const struct usher_counters *from, struct published_co
     out->errors = from->poll_failures;
 }
 
-void publish_fill(const struct sidecar *sidecar, struct published_status *out)
-{
-    const struct usher *usher = &sidecar->usher;
-    struct published_member before[MEMBERS_MAX];
-    size_t before_count = out->member_count;
-    int64_t free_bytes = data_dir_free_bytes(usher->settings->data_dir);
-
-    memcpy(before, out->members, before_count * sizeof before[0]);
-    published_status_init(out);
-    snprintf(out->name, sizeof out->name, "%s", usher->settings->join.name);
-    snprintf(out->slot, sizeof out->slot, "%s", usher->settings->join.slot_name);
-    out->member = sidecar->iteration.id;
-    out->cluster = sidecar->iteration.cluster;
-    if (usher->settings->client_urls.count > 0)
-        memcpy(out->client_url, usher->settings->client_urls.url[0], sizeof out->client_url);
-    out->is_first_endpoint = usher->observed.is_first_endpoint;
-    memcpy(out->reader, usher->observed.reader, sizeof out->reader);
-    out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
-    out->has_free_bytes = free_bytes >= 0;
-    out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
-    out->membership = membership_of(sidecar);
-    out->is_leader = member_id_equals(sidecar->iteration.id, sidecar->iteration.own.leader);
-    fill_health(sidecar, &out->health);
-    out->started_at_ms = sidecar->iteration.started_at_ms;
-    out->plan = sidecar->iteration.plan;
-    out->last_reason = sidecar->last.reason;
-    snprintf(out->last_action, sizeof out->last_action, "%s", sidecar->last.action);
-    message_copy_line(&sidecar->last.message, out->last_text, sizeof out->last_text);
-    out->waiting_for = usher->progress.waiting_for;
-    out->waiting_since_ms = usher->progress.waiting_since_ms;
-    if (usher->progress.waiting_for != REASON_UNKNOWN)
-        message_copy_line(&usher->progress.message, out->waiting_text, sizeof out->waiting_text);
-    out->list_read_at_ms = sidecar->iteration.list_read_at_ms;
-    publish_members(sidecar, before, before_count, out);
-    publish_ports(usher->settings, out);
-    fill_learner(sidecar, out);
-    fill_other_learner(usher, out);
-    out->is_stopping = sidecar->iteration.is_stopping;
-    out->is_leaving = sidecar->iteration.leaving_since_ms >= 0;
-    if (out->is_leaving)
-        snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
-    out->other_cluster = sidecar->report.other_cluster;
-    out->former_clusters = former_clusters_of(&usher->record);
-    (void)add_warning(out, sidecar->report.other_cluster_warning);
-    fill_alarms(&sidecar->report, out);
-    out->auth_is_enabled = sidecar->report.auth_is_enabled;
-    (void)add_warning(out, sidecar->report.auth_warning);
-    if (sidecar->iteration.access != REASON_UNKNOWN)
-        add_reason_warning(out, sidecar->iteration.access);
-    out->certificate_until_s = sidecar->report.certificate_until_s;
-    (void)add_warning(out, sidecar->report.certificate_warning);
-    fill_schedule(sidecar, out);
-    out->archives = sidecar->report.archives;
-    fill_restore(sidecar, out);
-    out->end = sidecar->report.end;
-    if (sidecar->report.last_data != NULL)
-        out->last_data = *sidecar->report.last_data;
-    if (sidecar->report.may_bootstrap_again)
-        add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
-    if (sidecar->iteration.state.other_cluster_is_recorded) {
-        struct message warning;
-        message_set(&warning, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
-        published_status_add_warning(out, &warning);
-    }
-    fill_counters(&usher->counters, &out->counters);
-}
-
 /* The member rows of the published status. An established voter polls only its own etcd in each iteration, so the last
  * responses that any task got from the other members are kept, with their age. Without a quorum the last member list is
  * kept too. */
@@ -345,8 +278,8 @@ static void take_answer(const struct sidecar *sidecar, struct published_member *
     }
 }
 
-void publish_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
-                     struct published_status *out)
+static void fill_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
+                         struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = world_now_ms(usher->world);
@@ -386,10 +319,73 @@ void publish_note_status(struct published_status *out, const char *address, cons
     }
 }
 
-void publish_ports(const struct settings *settings, struct published_status *out)
+void publish_fill(const struct sidecar *sidecar, struct published_status *out)
 {
+    const struct usher *usher = &sidecar->usher;
+    const struct settings *settings = usher->settings;
+    struct published_member before[MEMBERS_MAX];
+    size_t before_count = out->member_count;
+    int64_t free_bytes = data_dir_free_bytes(settings->data_dir);
+
+    memcpy(before, out->members, before_count * sizeof before[0]);
+    published_status_init(out);
+    snprintf(out->name, sizeof out->name, "%s", settings->join.name);
+    snprintf(out->slot, sizeof out->slot, "%s", settings->join.slot_name);
+    out->member = sidecar->iteration.id;
+    out->cluster = sidecar->iteration.cluster;
+    if (settings->client_urls.count > 0)
+        memcpy(out->client_url, settings->client_urls.url[0], sizeof out->client_url);
+    out->is_first_endpoint = usher->observed.is_first_endpoint;
+    memcpy(out->reader, usher->observed.reader, sizeof out->reader);
+    out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
+    out->has_free_bytes = free_bytes >= 0;
+    out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
+    out->membership = membership_of(sidecar);
+    out->is_leader = member_id_equals(sidecar->iteration.id, sidecar->iteration.own.leader);
+    fill_health(sidecar, &out->health);
+    out->started_at_ms = sidecar->iteration.started_at_ms;
+    out->plan = sidecar->iteration.plan;
+    out->last_reason = sidecar->last.reason;
+    snprintf(out->last_action, sizeof out->last_action, "%s", sidecar->last.action);
+    message_copy_line(&sidecar->last.message, out->last_text, sizeof out->last_text);
+    out->waiting_for = usher->progress.waiting_for;
+    out->waiting_since_ms = usher->progress.waiting_since_ms;
+    if (usher->progress.waiting_for != REASON_UNKNOWN)
+        message_copy_line(&usher->progress.message, out->waiting_text, sizeof out->waiting_text);
+    out->list_read_at_ms = sidecar->iteration.list_read_at_ms;
+    fill_members(sidecar, before, before_count, out);
     out->ports.client = url_port(settings->local_endpoint);
     out->ports.peer = settings->join.peer_urls.count > 0 ? url_port(settings->join.peer_urls.url[0]) : 0;
     out->listen_port = url_port(settings->listen);
     out->wants_to_lead = settings->wants_to_lead;
+    fill_learner(sidecar, out);
+    fill_other_learner(usher, out);
+    out->is_stopping = sidecar->iteration.is_stopping;
+    out->is_leaving = sidecar->iteration.leaving_since_ms >= 0;
+    if (out->is_leaving)
+        snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
+    out->other_cluster = sidecar->report.other_cluster;
+    out->former_clusters = former_clusters_of(&usher->record);
+    (void)add_warning(out, sidecar->report.other_cluster_warning);
+    fill_alarms(&sidecar->report, out);
+    out->auth_is_enabled = sidecar->report.auth_is_enabled;
+    (void)add_warning(out, sidecar->report.auth_warning);
+    if (sidecar->iteration.access != REASON_UNKNOWN)
+        add_reason_warning(out, sidecar->iteration.access);
+    out->certificate_until_s = sidecar->report.certificate_until_s;
+    (void)add_warning(out, sidecar->report.certificate_warning);
+    fill_schedule(sidecar, out);
+    out->archives = sidecar->report.archives;
+    fill_restore(sidecar, out);
+    out->end = sidecar->report.end;
+    if (sidecar->report.last_data != NULL)
+        out->last_data = *sidecar->report.last_data;
+    if (sidecar->report.may_bootstrap_again)
+        add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
+    if (sidecar->iteration.state.other_cluster_is_recorded) {
+        struct message warning;
+        message_set(&warning, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
+        published_status_add_warning(out, &warning);
+    }
+    fill_counters(&usher->counters, &out->counters);
 }

@@ -133,7 +133,5 @@ bool text_file_write(const char *path, const char *text, size_t length_bytes, mo
 
 bool text_file_remove(const char *path, struct usher_error *err)
 {
-    if (unlink(path) != 0 && errno != ENOENT)
-        return usher_error_errno(err, errno, "cannot remove %s", path);
-    return true;
+    return unlink(path) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot remove %s", path);
 }

@@ -10,8 +10,3 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out);
 /* Records a member's status that a sidecar task got (NULL = no response), for the next published status. */
 void publish_note_status(struct published_status *out, const char *address, const struct etcd_status *status_or_null,
                          int64_t now_ms);
-
-/* Parts of publish_fill(), exposed for tests. */
-void publish_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
-                     struct published_status *out);
-void publish_ports(const struct settings *settings, struct published_status *out);
