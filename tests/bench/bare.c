@@ -1,5 +1,5 @@
-/* The floor for memory and loading: a program that does nothing with the libraries that etcd-usher stands on. `bare`
- * loads and ends; `bare wait` makes an HTTP client handle and a listening HTTP server, then sleeps. */
+/* The baseline for memory use and load time: a program that only links etcd-usher's libraries. `bare` loads them and
+ * exits. `bare wait` creates an HTTP client handle and a listening HTTP server, then sleeps. */
 #include <curl/curl.h>
 #include <jansson.h>
 #include <microhttpd.h>

@@ -1,5 +1,5 @@
-/* ask_by_grpc URL TOKEN [PATH JSON]...: asks etcd as etcd-usher does where there is no gateway, and prints a line for
- * each answer: its status and its text. `-` = no token. */
+/* ask_by_grpc URL TOKEN [PATH JSON]...: sends gRPC requests to etcd, as etcd-usher does without a gateway, and
+ * prints the status and body of each response on a line. A TOKEN of `-` means none. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,9 +18,9 @@ static void print(void *self, struct http_batch *batch, void *tag, const struct 
     (void)self, (void)batch;
     if (tag == NULL)
         return;
+    /* For a stream, print only the first message. */
     if (reply->outcome == HTTP_ANSWERED)
-        printf("%ld %.*s\n", reply->status, (int)strcspn(reply->body, "\n"),
-               reply->body); /* of a stream the first message */
+        printf("%ld %.*s\n", reply->status, (int)strcspn(reply->body, "\n"), reply->body);
     else
         printf("0 %s\n", reply->problem);
 }
@@ -50,7 +50,7 @@ int main(int argc, char **argv)
     if (argc < 3 || !http_client_new(-1, &client, NULL))
         return 2;
     token = strcmp(argv[2], "-") == 0 ? NULL : argv[2];
-    call.is_wanted = take_no_json; /* and from then on it is known that this server wants gRPC */
+    call.is_wanted = take_no_json; /* the client then remembers that this server needs gRPC */
     ask(client, argv[1], token, first, "{}", &call, NULL);
     for (int i = 3; i + 1 < argc; i += 2)
         ask(client, argv[1], token, argv[i], argv[i + 1], etcd_grpc(argv[i]), argv[i]);

@@ -1,5 +1,5 @@
-/* bolt_tool FILE...    prints a line for each database: the verdicts of the streaming check and of the walk on disk,
- * and the former's message. */
+/* bolt_tool FILE...: prints a line for each database, with the results of the streaming check and the on-disk check,
+ * and the message of the streaming check. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>

@@ -1,8 +1,15 @@
-/* store_tool write PLACE PART_BYTES [MORE_BYTES] <FILE    as `etcd-usher snapshot PLACE` writes what etcd sends: larger
- * files than PART_BYTES in parts, and what breaks off when MORE_BYTES were still to come store_tool write PLACE
- * PART_BYTES drop <FILE            all comes, and its checksum is wrong store_tool fetch PLACE FILE as a restore
- * fetches it store_tool newest PLACE The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a
- * server that stalls or fails. */
+/* Runs the backup store's operations for the cluster tests.
+ *
+ *   store_tool write LOCATION PART_BYTES [MORE_BYTES] <FILE
+ *       Uploads as `etcd-usher snapshot LOCATION` does. A file larger than PART_BYTES is sent in parts. With
+ *       MORE_BYTES, the stream breaks off while that many bytes are outstanding.
+ *   store_tool write LOCATION PART_BYTES drop <FILE
+ *       The whole stream arrives, but its checksum is wrong.
+ *   store_tool fetch LOCATION FILE
+ *       Downloads as a restore does.
+ *   store_tool newest LOCATION
+ *
+ * The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a server that stalls or fails. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +19,7 @@
 
 #include "../../agent/store/s3.h"
 
-enum { PIECE_BYTES = 32 * 1024 /* as etcd sends them */, ATTEMPTS_MAX = 10 };
+enum { PIECE_BYTES = 32 * 1024 /* the size of etcd's snapshot chunks */, ATTEMPTS_MAX = 10 };
 
 static struct store_limits limits = {.deadline = {INT64_MAX}};
 

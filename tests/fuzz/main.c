@@ -1,6 +1,6 @@
-/* fuzz [MUTATIONS]: each target, each file of its corpus as it is and mutated so many times, in a process of its own (a
- * crash says which). The same bytes on each run; `FUZZ_SEED` changes them. Prints `N passed, M failed`: pairs of target
- * and file. */
+/* fuzz [MUTATIONS]: feeds each target every file of its corpus, unchanged and with MUTATIONS mutations. Each pair of
+ * target and file runs in its own process, so that a crash identifies it. The inputs are the same on each run unless
+ * `FUZZ_SEED` is set. Prints `N passed, M failed`, which counts these pairs. */
 #include <dirent.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -12,20 +12,20 @@
 
 #include "targets.h"
 
-enum { FILE_BYTES_MAX = 256 * 1024, ROOM_BYTES = 4096, ALARM_S = 60 };
+enum { FILE_BYTES_MAX = 256 * 1024, SPARE_BYTES = 4096, ALARM_S = 60 };
 
 static unsigned passed, failed;
 static unsigned long mutations = 300;
-static uint64_t chance;
-static char *last_input; /* shared with the parent: what was fed last */
+static uint64_t rng_state;
+static char *last_input; /* the latest input, shared with the parent process */
 static size_t *last_length;
 
 static uint64_t next(void)
 {
-    chance ^= chance >> 12;
-    chance ^= chance << 25;
-    chance ^= chance >> 27;
-    return chance * 2685821657736338717ULL;
+    rng_state ^= rng_state >> 12;
+    rng_state ^= rng_state << 25;
+    rng_state ^= rng_state >> 27;
+    return rng_state * 2685821657736338717ULL;
 }
 
 void fuzz_require(bool holds, const char *promise)
@@ -100,7 +100,7 @@ static size_t mutate(char *bytes, size_t length)
             bytes[at] = (char)next();
         return length;
     case 2: return cut(bytes, length, at, 1 + next() % 32);
-    case 3: return next() % 4 == 0 ? at : length; /* torn */
+    case 3: return next() % 4 == 0 ? at : length; /* truncate */
     case 4: {
         size_t count = length - at < sizeof copied ? length - at : sizeof copied;
         memcpy(copied, bytes + at, count);
@@ -110,7 +110,7 @@ static size_t mutate(char *bytes, size_t length)
     }
 }
 
-/* A buffer of exactly this length, so that a read beyond it is seen. */
+/* Uses a buffer of the exact length, so that the sanitizer detects a read past its end. */
 static void feed(const struct fuzz_target *target, const char *bytes, size_t length)
 {
     char *exact = malloc(length + 1);
@@ -127,7 +127,7 @@ static void feed(const struct fuzz_target *target, const char *bytes, size_t len
 
 static void feed_all(const struct fuzz_target *target, const char *original, size_t length)
 {
-    char *bytes = malloc(FILE_BYTES_MAX + ROOM_BYTES);
+    char *bytes = malloc(FILE_BYTES_MAX + SPARE_BYTES);
 
     if (bytes == NULL)
         abort();
@@ -159,7 +159,7 @@ static void run(const struct fuzz_target *target, const char *path, const char *
     int status = 1;
     pid_t child;
 
-    next(); /* each file its own mutations */
+    next(); /* each file gets different mutations */
     fflush(stdout);
     child = fork();
     if (child == 0) {
@@ -174,7 +174,7 @@ static void run(const struct fuzz_target *target, const char *path, const char *
     keep_input(target, path);
 }
 
-/* Recorded replies are kept with their request; the bytes are their `body`. */
+/* A recorded reply is stored with its request. The input is its `body` field. */
 static void run_file(const struct fuzz_target *target, const char *path)
 {
     char *bytes = malloc(FILE_BYTES_MAX);
@@ -188,7 +188,7 @@ static void run_file(const struct fuzz_target *target, const char *path)
     } else {
         length = fread(bytes, 1, FILE_BYTES_MAX, file);
         if (strstr(path, "/corpus/") != NULL && length > 0 && bytes[length - 1] == '\n')
-            length--; /* the editor's, not the value's */
+            length--; /* the final newline is not part of the value */
         recorded = strstr(path, "/wire/") != NULL ? json_loadb(bytes, length, 0, NULL) : NULL;
         body = json_object_get(recorded, "body");
         if (json_is_string(body))
@@ -247,16 +247,16 @@ int main(int argc, char **argv)
     const struct fuzz_target *const all[] = {fuzz_etcd, fuzz_host, fuzz_kube};
     const char *seed = getenv("FUZZ_SEED");
 
-    chance = (seed == NULL ? 1 : strtoull(seed, NULL, 10)) * 0x9e3779b97f4a7c15ULL | 1;
+    rng_state = (seed == NULL ? 1 : strtoull(seed, NULL, 10)) * 0x9e3779b97f4a7c15ULL | 1;
     if (argc > 1)
         mutations = strtoul(argv[1], NULL, 10);
-    last_input = mmap(NULL, FILE_BYTES_MAX + ROOM_BYTES + sizeof(size_t), PROT_READ | PROT_WRITE,
+    last_input = mmap(NULL, FILE_BYTES_MAX + SPARE_BYTES + sizeof(size_t), PROT_READ | PROT_WRITE,
                       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (last_input == MAP_FAILED || argc > 2 || mutations == 0) {
         fprintf(stderr, "usage: fuzz [MUTATIONS]\n");
         return 2;
     }
-    last_length = (size_t *)(void *)(last_input + FILE_BYTES_MAX + ROOM_BYTES);
+    last_length = (size_t *)(void *)(last_input + FILE_BYTES_MAX + SPARE_BYTES);
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         for (const struct fuzz_target *target = all[i]; target->name != NULL; target++)
             run_target(target);

@@ -1,5 +1,5 @@
-/* What reads bytes that others control, each as a function over any bytes: it must come back, touch nothing outside,
- * and keep what its header promises. `make fuzz` feeds every target with its corpus and mutations of it, under the
+/* Fuzz targets for the parsers of untrusted input. For any input, a target must return, stay within its buffers, and
+ * keep the contract in the parser's header. `make fuzz` feeds every target its corpus and mutations of it, under the
  * address and undefined-behaviour sanitizers. */
 #pragma once
 
@@ -9,14 +9,14 @@
 
 struct fuzz_target {
     const char *name;
-    void (*feed)(const char *bytes, size_t length); /* zero-terminated behind `length` */
-    const char *corpus[4]; /* below tests/: a folder (its files), or "wire/replies" (the bodies of all versions) */
-    const char *only;      /* of that corpus, files whose name begins so; NULL = all */
+    void (*feed)(const char *bytes, size_t length); /* bytes[length] is zero */
+    const char *corpus[4]; /* under tests/: a directory of files, or "wire/replies" (the bodies of all versions) */
+    const char *only;      /* only corpus files with this name prefix; NULL = all */
 };
 
-extern const struct fuzz_target fuzz_etcd[], fuzz_host[], fuzz_kube[]; /* ended by a NULL name */
+extern const struct fuzz_target fuzz_etcd[], fuzz_host[], fuzz_kube[]; /* terminated by a NULL name */
 
-/* A promise was broken: says so and aborts. */
+/* Unless `holds`, prints the violated contract and exits. */
 void fuzz_require(bool holds, const char *promise);
 /* All `size` bytes are still FUZZ_UNTOUCHED. */
 bool fuzz_is_untouched(const void *object, size_t size);

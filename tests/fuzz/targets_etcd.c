@@ -1,4 +1,4 @@
-/* etcd's replies and metrics. */
+/* Fuzz targets for etcd's responses and metrics. */
 #include <string.h>
 
 #include "../../agent/http/grpc_call.h"
@@ -86,7 +86,7 @@ static void feed_answers(const char *bytes, size_t length)
         fuzz_require(memchr(bytes, '{', length) != NULL, "an object has a brace");
 }
 
-static void feed_gauges(const char *bytes, size_t length)
+static void feed_peer_metrics(const char *bytes, size_t length)
 {
     struct peer_metrics reading = {0};
     struct etcd_links links;
@@ -113,7 +113,7 @@ static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t lef
 
     (void)left_bytes;
     (void)err;
-    for (size_t i = 0; i < bytes; i++) /* all of it can be read */
+    for (size_t i = 0; i < bytes; i++) /* every byte must be readable */
         taken->hash += each[i];
     taken->compacted += bytes;
     return true;
@@ -147,7 +147,8 @@ static void feed_key_hash(const char *bytes, size_t length)
         fuzz_require(fuzz_is_untouched(&keys, sizeof keys), "a failed read touches nothing");
 }
 
-/* The first byte chooses the call; cut in two. What comes out is JSON, and no more than one answer to one question. */
+/* The first byte selects the call, and the rest is fed in two pieces. The output must be JSON, with at most one
+ * response to a unary call. */
 static void feed_grpc(const char *bytes, size_t length)
 {
     static const char *const paths[] = {"/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/snapshot",
@@ -224,7 +225,7 @@ const struct fuzz_target fuzz_etcd[] = {
     {"member list", feed_list, {"wire/replies"}, "list"},
     {"status", feed_status, {"wire/replies"}, "status"},
     {"answers", feed_answers, {"wire/replies"}, NULL},
-    {"gauges", feed_gauges, {"wire/replies"}, "metrics"},
+    {"gauges", feed_peer_metrics, {"wire/replies"}, "metrics"},
     {"snapshot", feed_snapshot, {"fuzz/corpus/snapshot"}, NULL},
     {"hash of the keys", feed_key_hash, {"fuzz/corpus/keys"}, NULL},
     {"gRPC", feed_grpc, {"fuzz/corpus/grpc"}, NULL},

@@ -1,4 +1,4 @@
-/* Files that others may have written or torn, and what people type. */
+/* Fuzz targets for files that may be foreign or truncated, and for user input. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,7 +88,7 @@ static void feed_facts(const char *bytes, size_t length)
     }
     fuzz_require(storage.view.endpoint_count <= ENDPOINTS_MAX && storage.view.list.count <= MEMBERS_MAX,
                  "within its bounds");
-    (void)join_decide(&facts); /* any facts have a decision */
+    (void)join_decide(&facts); /* any facts must yield a decision */
 }
 
 static void feed_permits(const char *bytes, size_t length)
@@ -134,7 +134,7 @@ static void feed_clients(const char *bytes, size_t length)
     fuzz_require(sum <= clients.connections, "each connection once");
 }
 
-/* What another pod's sidecar sends goes to a terminal. */
+/* The status from another pod's sidecar is printed to a terminal. */
 static void feed_status(const char *bytes, size_t length)
 {
     const struct terminal terminal = {.columns = TABLE_COLUMNS};
@@ -149,7 +149,7 @@ static void feed_status(const char *bytes, size_t length)
     json_decref(status);
 }
 
-static void feed_place(const char *bytes, size_t length)
+static void feed_location(const char *bytes, size_t length)
 {
     char line[STORE_TEXT_BYTES], text[STORE_TEXT_BYTES], name_text[SNAPSHOT_NAME_BYTES];
     struct snapshot_name name;
@@ -318,7 +318,7 @@ const struct fuzz_target fuzz_host[] = {
     {"facts", feed_facts, {"fuzz/corpus/facts"}, NULL},
     {"permits", feed_permits, {"fuzz/corpus/permits"}, NULL},
     {"typed values", feed_typed, {"fuzz/corpus/typed"}, NULL},
-    {"places", feed_place, {"fuzz/corpus/places"}, NULL},
+    {"places", feed_location, {"fuzz/corpus/places"}, NULL},
     {"URLs", feed_url, {"fuzz/corpus/urls"}, NULL},
     {"S3", feed_s3, {"fuzz/corpus/s3"}, NULL},
     {"credential services", feed_identity, {"fuzz/corpus/identity"}, NULL},

@@ -1,4 +1,4 @@
-/* The Kubernetes API's objects. */
+/* Fuzz target for Kubernetes API objects. */
 #include <jansson.h>
 
 #include "targets.h"

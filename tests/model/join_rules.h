@@ -1,4 +1,4 @@
-/* What must hold for a join decision in a scene. */
+/* The invariants of a join decision in a scene. */
 #pragma once
 
 #include "scene.h"
@@ -9,18 +9,19 @@ struct judged {
 };
 
 void judged_describe(const void *judged);
-/* Safety: what may never be decided. */
+/* Safety: decisions that must never be made. */
 void join_rules_safe(const struct scene *scene, const struct join_decision *decision);
-/* Progress: what has to be decided. */
+/* Liveness: decisions that must be made. */
 void join_rules_live(const struct scene *scene, const struct join_decision *decision);
-/* Adds the permit that a decision names, decides again, takes it back. Slower: the caller samples. */
+/* Adds the permit that a decision names, decides again, and removes the permit. This is slow, so the caller samples. */
 void join_rules_permit_helps(struct scene *scene, const struct join_decision *decision);
 bool join_decisions_equal(const struct join_decision *a, const struct join_decision *b);
 
-/* No guard speaks: nothing lives here, the place is good, this pod was not removed, disk and cluster were looked at. */
+/* No guard applies: etcd is not running, the data directory is usable, this pod's member was not removed, and both
+ * the disk and the cluster were inspected. */
 bool scene_guards_pass(const struct scene *scene);
 bool scene_is_foreign(const struct scene *scene);
-bool scene_shows_life(const struct scene *scene);    /* of our entry, by a gauge */
-bool scene_asks_where_to(const struct scene *scene); /* the set moved away, and this volume knows nothing of it */
-/* What a message may offer: a printed command is a decision. */
+bool scene_shows_connection(const struct scene *scene);     /* peer metrics show that the local member is connected */
+bool scene_needs_rejoin_consent(const struct scene *scene); /* the StatefulSet migrated away, and this volume is new */
+/* Checks the commands that a message suggests, by the same standard as decisions. */
 void join_rules_advice(const struct scene *scene, const struct join_decision *decision);

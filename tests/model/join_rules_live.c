@@ -1,16 +1,17 @@
+/* Liveness rules for the join decision: the situations in which the agent must make progress. */
 #include "join_rules.h"
 #include "rules.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void say(const struct scene *scene, const struct join_decision *decision, enum rule rule, bool holds)
+static void check_rule(const struct scene *scene, const struct join_decision *decision, enum rule rule, bool holds)
 {
     struct judged judged = {scene, decision};
-    rule_says(rule, holds, judged_describe, &judged);
+    rule_check(rule, holds, judged_describe, &judged);
 }
 
-/* Nothing in the scene speaks of another cluster than ours. */
+/* Nothing in the scene refers to another cluster. */
 static bool one_cluster(const struct scene *scene)
 {
     return scene->at[STRAY] == STRAY_ABSENT && scene->at[RECORD] != R_FOREIGN && scene->at[RECORD] != R_FORGOT_OURS &&
@@ -20,17 +21,17 @@ static bool one_cluster(const struct scene *scene)
 static void expects(const struct scene *scene, const struct join_decision *decision, enum rule rule,
                     enum join_action action)
 {
-    say(scene, decision, rule, decision->action == action);
+    check_rule(scene, decision, rule, decision->action == action);
 }
 
-/* An empty directory beside a list of our cluster. */
+/* The data directory is empty, and our cluster's member list was read. */
 static void without_data(const struct scene *scene, const struct join_decision *decision)
 {
     int entry = scene_own_entry(scene);
     bool is_safe = entry >= 0 && scene_removal_is_safe(scene, entry);
     bool is_named, in_record, is_here;
 
-    if (entry == ENTRY_ABSENT && !scene_asks_where_to(scene) && scene->at[NOTES] == 0 &&
+    if (entry == ENTRY_ABSENT && !scene_needs_rejoin_consent(scene) && scene->at[NOTES] == 0 &&
         scene->at[SINCE_REMOVAL] != SINCE_JUST && scene->at[FREE_SPACE] != SPACE_SHORT &&
         (scene->at[RECORD] != R_UNREADABLE || scene->at[LOOKED] == 1))
         expects(scene, decision, I11_JOINS, JOIN_ADD);
@@ -46,21 +47,21 @@ static void without_data(const struct scene *scene, const struct join_decision *
             expects(scene, decision, I11_UNSTARTED_REPLACED, JOIN_REMOVE);
     } else if (!kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == 2 && in_record &&
                scene->at[LOST_DATA] == 0 && is_safe) {
-        /* A machine at another address may only be restarting; no scene has looked for minutes. */
+        /* A machine at another address may only be restarting, and no scene has waited for minutes. */
         is_here =
             scene_holds_our_url(scene, entry) || scene->facts.has_api || decision->used_permit.kind == PERMIT_REPLACE;
         expects(scene, decision, I11_LOST_REPLACED, is_here ? JOIN_REMOVE : JOIN_WAIT);
     }
 }
 
-/* Data with ids of our cluster, beside its list. */
+/* The WAL has our cluster's ID, and that cluster's member list was read. */
 static void with_data(const struct scene *scene, const struct join_decision *decision)
 {
     int entry = scene_own_entry(scene);
 
     if (entry >= 0) {
         if (!kind_is_up(scene_kind_at(scene, entry)) &&
-            (!scene_shows_life(scene) || (scene->at[GAUGE] == G_CONNECTED && scene->at[LOOKED] == 1)) &&
+            (!scene_shows_connection(scene) || (scene->at[GAUGE] == G_CONNECTED && scene->at[LOOKED] == 1)) &&
             scene_holds_our_url(scene, entry) && scene->at[SECOND] == 0)
             expects(scene, decision, I11_LISTED_STARTS, JOIN_START);
         return;
@@ -73,14 +74,14 @@ static void with_data(const struct scene *scene, const struct join_decision *dec
         expects(scene, decision, I11_STALE_ASIDE, JOIN_ARCHIVE);
 }
 
-/* I10: an outage must heal whatever the record says, and whatever a remembered address or, with a recorded or expected
- * cluster, a given one answers. */
+/* I10: the cluster must recover from an outage regardless of the set record and of responses from remembered
+ * addresses. With a recorded or expected cluster ID, responses from configured endpoints must not matter either. */
 static void outage(const struct scene *scene, const struct join_decision *decision)
 {
     bool is_anchored =
         scene->at[EXPECTED] == E_OURS || (scene->at[RECORD] >= R_OURS && scene->at[RECORD] <= R_OURS_NO_SLOT);
     bool stray_may_refuse = scene->at[STRAY] == STRAY_GIVEN && !is_anchored;
-    bool is_copied = scene->at[WAL] == W_IDS && scene->at[REACH] == LOOK_NO_QUORUM_COPY;
+    bool is_copied = scene->at[WAL] == W_IDS && scene->at[REACH] == POLL_NO_QUORUM_COPY;
 
     if (scene->at[LEFT] == LEFT_OURS || stray_may_refuse || is_copied)
         return;
@@ -91,15 +92,15 @@ static void bootstrap(const struct scene *scene, const struct join_decision *dec
 {
     bool is_blank = scene->at[NOTES] == 0 && scene->at[TRACE] == 0 && scene->at[BOOTSTRAP] == B_RECORD &&
                     scene->at[EXPECTED] == E_ANY && scene->at[STRAY] == STRAY_ABSENT &&
-                    scene->at[REACH] == LOOK_NOBODY &&
-                    (scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NOBODY_READY);
+                    scene->at[REACH] == POLL_UNREACHABLE &&
+                    (scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NO_POD_READY);
 
     if (is_blank && ((scene->at[RECORD] == R_EMPTY && scene->at[NONCE] != N_USED) ||
                      (scene->at[RECORD] == R_CLAIMED_OURS && scene->at[NONCE] == N_FRESH)))
-        expects(scene, decision, I1_FOUNDS, JOIN_BOOTSTRAP);
+        expects(scene, decision, I1_BOOTSTRAPS, JOIN_BOOTSTRAP);
 }
 
-/* One action a reason; written down here a second time, so that a row that changes its action is seen. */
+/* Each reason has one action. The mapping is repeated here, so that a change to the agent's table is detected. */
 static enum join_action action_of(enum reason reason)
 {
     switch ((int)reason) {
@@ -153,12 +154,12 @@ static enum join_action action_of(enum reason reason)
 void join_rules_live(const struct scene *scene, const struct join_decision *decision)
 {
     bool is_wait = decision->action == JOIN_WAIT;
-    bool list_is_read = scene->at[REACH] == LOOK_LIST || scene->at[REACH] == LOOK_OTHER_LIST;
+    bool list_is_read = scene->at[REACH] == POLL_LIST || scene->at[REACH] == POLL_OTHER_LIST;
 
-    say(scene, decision, ONE_ROW,
-        decision->reason != REASON_UNKNOWN && decision->action == action_of(decision->reason));
-    say(scene, decision, I11_WAIT_ENDS,
-        is_wait ? decision->again_in_ms > 0 && decision->again_in_ms <= 2000 : decision->again_in_ms == 0);
+    check_rule(scene, decision, ONE_ROW,
+               decision->reason != REASON_UNKNOWN && decision->action == action_of(decision->reason));
+    check_rule(scene, decision, I11_WAIT_ENDS,
+               is_wait ? decision->again_in_ms > 0 && decision->again_in_ms <= 2000 : decision->again_in_ms == 0);
     if (!scene_guards_pass(scene) || scene_is_foreign(scene) ||
         scene_permits(scene, PERMIT_START, scene_wal_member(scene)))
         return;
@@ -167,10 +168,10 @@ void join_rules_live(const struct scene *scene, const struct join_decision *deci
     if (!one_cluster(scene))
         return;
     if (scene_has_ids(scene)) {
-        if (scene->at[REACH] == LOOK_LIST)
+        if (scene->at[REACH] == POLL_LIST)
             with_data(scene, decision);
     } else if (scene->at[WAL] == W_NONE) {
-        if (scene->at[REACH] == LOOK_LIST)
+        if (scene->at[REACH] == POLL_LIST)
             without_data(scene, decision);
         else
             bootstrap(scene, decision);
@@ -200,7 +201,7 @@ void join_rules_permit_helps(struct scene *scene, const struct join_decision *de
     snprintf(line, sizeof line, "%s=%s", permit_kind_name(help->kind), help->id != 0 ? hex : help->name);
     permit_list_parse(list, line, PERMIT_FROM_FILE);
     again = join_decide(&scene->facts);
-    say(scene, decision, I11_PERMIT_HELPS, list->count == count + 1 && again.reason != decision->reason);
+    check_rule(scene, decision, I11_PERMIT_HELPS, list->count == count + 1 && again.reason != decision->reason);
     list->count = count;
     list->has_bad_entry = false;
 }

@@ -1,12 +1,12 @@
-/* model [quick]: every small cluster through the decisions. Prints a line for each rule, how many states were visited,
- * and as its last line `M passed, K failed`, M and K counting rules. */
+/* model [quick]: checks the agent's decisions for every small cluster. Prints a line for each rule, the number of
+ * states visited, and finally `M passed, K failed`, which counts rules. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "rules.h"
 
-uint64_t rules_said[RULE_COUNT], rules_broken[RULE_COUNT], rules_states;
+uint64_t rules_applied[RULE_COUNT], rules_broken[RULE_COUNT], rules_states;
 
 enum { SHOWN_MAX = 3 };
 
@@ -29,11 +29,11 @@ bool rules_print(void)
     unsigned passed = 0;
 
     for (unsigned i = 0; i < RULE_COUNT; i++) {
-        bool holds = rules_broken[i] == 0 && rules_said[i] > 0;
-        printf("%-6s %12" PRIu64 "  %s", holds ? "ok" : "FAIL", rules_said[i], texts[i]);
+        bool holds = rules_broken[i] == 0 && rules_applied[i] > 0;
+        printf("%-6s %12" PRIu64 "  %s", holds ? "ok" : "FAIL", rules_applied[i], texts[i]);
         if (rules_broken[i] > 0)
             printf(" (broken %" PRIu64 " times)", rules_broken[i]);
-        else if (rules_said[i] == 0)
+        else if (rules_applied[i] == 0)
             printf(" (never had anything to say)");
         printf("\n");
         passed += holds ? 1 : 0;

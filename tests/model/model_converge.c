@@ -1,18 +1,18 @@
-/* I11 and I8: from each scene, decisions are applied one after another to the scene itself, and everything is looked at
- * again in between, as the loop does. The first two calls that change something end in every way a call can; then the
- * faults stop. It has to come to rest (start, found, keep, hold, refuse, or wait for something that is not its own
- * doing) within a few turns. Safety is judged at each step. */
+/* Checks I11 and I8. Starting from each scene, decisions are applied to the scene one after another, with a new poll
+ * in between, as in the join loop. The first two mutating calls get every possible outcome, and later calls succeed.
+ * Within a few iterations the agent must reach a stable decision: start, bootstrap, keep, hold, refuse, or wait for
+ * an external event. Safety is checked at each step. */
 #include "join_rules.h"
 #include "rules.h"
 
 #include <string.h>
 
-enum { TURNS_MAX = 12, CALLS = 2 };
+enum { ITERATIONS_MAX = 12, CALLS = 2 };
 enum outcome { DONE, REFUSED, UNKNOWN_APPLIED, UNKNOWN_LOST, OUTCOMES };
 
 static struct scene scene;
 
-/* The parts that a walk may change. */
+/* The dimensions that a decision may change. */
 static const enum dimension moving[] = {SELF, SELF_URL,    WAL,   RECORD, PERMIT,       LOOKED,
                                         LEFT, JOIN_RECORD, NONCE, TRACE,  SINCE_REMOVAL};
 enum { MOVING = sizeof moving / sizeof moving[0] };
@@ -44,7 +44,7 @@ static void empty_the_directory(void)
     scene_set(&scene, TRACE, 1);
 }
 
-/* What a call leaves when it was applied; `answered`: we know about it. */
+/* Applies the effect of a call. `answered`: the agent received the response. */
 static void apply_call(enum join_action action, bool answered)
 {
     switch ((int)action) {
@@ -67,7 +67,7 @@ static void apply_call(enum join_action action, bool answered)
     }
 }
 
-/* False when the decision comes to rest. */
+/* Returns false if the decision is stable. */
 static bool apply(const struct join_decision *decision, enum outcome outcome)
 {
     if (is_call(decision->action)) {
@@ -92,15 +92,15 @@ static bool apply(const struct join_decision *decision, enum outcome outcome)
     }
 }
 
-/* Walks once; returns how many calls were made. */
+/* Runs the loop once, and returns the number of calls made. */
 static unsigned follow(const enum outcome outcomes[CALLS])
 {
     struct join_decision decision = {0};
     struct judged judged = {&scene, &decision};
-    unsigned calls = 0, turns = 0;
+    unsigned calls = 0, iterations = 0;
     bool goes_on = true;
 
-    for (; goes_on && turns < TURNS_MAX; turns++) {
+    for (; goes_on && iterations < ITERATIONS_MAX; iterations++) {
         scene_settle(&scene);
         decision = join_decide(&scene.facts);
         rules_states++;
@@ -108,11 +108,11 @@ static unsigned follow(const enum outcome outcomes[CALLS])
         goes_on = apply(&decision, calls < CALLS ? outcomes[calls] : DONE);
         calls += is_call(decision.action) ? 1 : 0;
     }
-    rule_says(I11_CONVERGES, !goes_on, judged_describe, &judged);
+    rule_check(I11_CONVERGES, !goes_on, judged_describe, &judged);
     return calls;
 }
 
-/* Outcomes of calls that are never made are not tried again. */
+/* Varies only the outcomes of calls that are actually made. */
 static void every_outcome(void)
 {
     unsigned char at[MOVING];
@@ -152,14 +152,14 @@ static void every_circumstance(void)
 
 void model_converge(bool is_quick)
 {
-    static const enum look reaches[] = {LOOK_LIST, LOOK_NOBODY, LOOK_NO_QUORUM};
+    static const enum poll_outcome reaches[] = {POLL_LIST, POLL_UNREACHABLE, POLL_NO_QUORUM};
     unsigned clusters;
 
     scene_init(&scene);
     clusters = others_count(is_quick ? 1 : 2);
     for (unsigned reach = 0; reach < 3; reach++)
-        for (unsigned others = 0; others < (reaches[reach] == LOOK_LIST ? clusters : 1); others++)
-            for (unsigned self = 0; self < (reaches[reach] == LOOK_LIST ? (unsigned)SELVES : 1u); self++)
+        for (unsigned others = 0; others < (reaches[reach] == POLL_LIST ? clusters : 1); others++)
+            for (unsigned self = 0; self < (reaches[reach] == POLL_LIST ? (unsigned)SELVES : 1u); self++)
                 for (unsigned url = 0; url < 4; url += 2) {
                     scene_set(&scene, REACH, reaches[reach]);
                     scene_set(&scene, OTHERS, others);

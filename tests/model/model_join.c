@@ -1,5 +1,6 @@
-/* The join decision over every small cluster, in passes: each pass multiplies the dimensions that can meet each other,
- * all others stay at their plain value; the last one draws all of them at random, from a fixed seed. */
+/* Checks the join decision for every small cluster, in passes. Each pass enumerates the product of dimensions that
+ * interact, and leaves the others at their defaults. The last pass draws all dimensions at random, from a fixed
+ * seed. */
 #include "join_rules.h"
 #include "rules.h"
 
@@ -7,7 +8,7 @@
 
 enum { AXES_MAX = 16, ALL = 0 };
 
-/* `values` NULL: 0 to count - 1; count ALL: every value there is. */
+/* If `values` is NULL, the values are 0 to count - 1. A count of ALL means every value of the dimension. */
 struct axis {
     enum dimension dimension;
     unsigned count;
@@ -28,7 +29,7 @@ static void visit(void)
     if (rules_states % 4 == 0) {
         struct judged judged = {&scene, &decision};
         again = join_decide(&scene.facts);
-        rule_says(SAME_FACTS, join_decisions_equal(&decision, &again), judged_describe, &judged);
+        rule_check(SAME_FACTS, join_decisions_equal(&decision, &again), judged_describe, &judged);
         join_rules_permit_helps(&scene, &decision);
     }
     rules_states++;
@@ -44,10 +45,10 @@ static void axis_set(const struct axis *axis, unsigned at)
     scene_set(&scene, axis->dimension, axis->values != NULL ? axis->values[at] : at);
 }
 
-/* Our URL says nothing where we are not listed. */
+/* Our peer URL is irrelevant if the local member is not listed. */
 static bool is_repeated(void) { return scene.at[SELF] == SELF_ABSENT && scene.at[SELF_URL] != URL_OURS; }
 
-/* The last axis turns fastest; a dimension is set only when it changes. */
+/* The last axis varies fastest. A dimension is set only when it changes. */
 static void walk(const struct axis *axes, unsigned count)
 {
     unsigned at[AXES_MAX] = {0}, turning = count;
@@ -72,18 +73,18 @@ static void walk(const struct axis *axes, unsigned count)
 #define WALK(axes) walk(axes, sizeof axes / sizeof axes[0])
 
 static const unsigned char own_permits[] = {P_NONE, P_REPLACE_SELF, P_START_SELF};
-static const unsigned char lists[] = {LOOK_LIST, LOOK_OTHER_LIST};
-static const unsigned char no_lists[] = {LOOK_NOBODY,    LOOK_NOBODY_BUT_UNASKED, LOOK_NOBODY_BUT_REFUSES,
-                                         LOOK_NO_QUORUM, LOOK_NO_QUORUM_COPY,     LOOK_UNKNOWN,
-                                         LOOK_NOT_LOOKED};
+static const unsigned char lists[] = {POLL_LIST, POLL_OTHER_LIST};
+static const unsigned char no_lists[] = {POLL_UNREACHABLE, POLL_UNREACHABLE_INCOMPLETE, POLL_UNREACHABLE_BUT_REFUSES,
+                                         POLL_NO_QUORUM,   POLL_NO_QUORUM_COPY,         POLL_UNKNOWN,
+                                         POLL_NOT_RUN};
 static const unsigned char with_data[] = {W_IDS, W_IDS_GONE, W_IDS_FOREIGN, W_REMAINS, W_TORN, W_UNREADABLE, W_UNKNOWN};
 static const unsigned char only_none[] = {W_NONE};
 static const unsigned char only_ids[] = {W_IDS, W_IDS_GONE, W_IDS_FOREIGN};
 static const unsigned char main_records[] = {R_EMPTY,   R_OURS,        R_OURS_GONE,  R_OURS_FIRST,
                                              R_FOREIGN, R_FORGOT_OURS, R_UNREADABLE, R_NOT_READ};
-static const unsigned char few[] = {0, 1, 2, 7, 8, 12, 27}; /* nobody, one of some kinds, two */
+static const unsigned char few[] = {0, 1, 2, 7, 8, 12, 27}; /* no other member, some single members, some pairs */
 
-/* Every cluster of up to five, every role of ours in it, all data, all records. */
+/* Every cluster of up to five members, with every role of the local member, WAL state and set record. */
 static void every_cluster(bool is_quick)
 {
     const struct axis axes[] = {{OTHERS, others_count(is_quick ? 1 : 4), NULL},
@@ -108,8 +109,8 @@ static void every_cluster(bool is_quick)
     WALK(five);
 }
 
-/* No list: who may found, and what starts. */
-static void nobody_or_no_quorum(bool is_quick)
+/* Without a member list: which pod may bootstrap, and which data may start. */
+static void without_member_list(bool is_quick)
 {
     const struct axis bootstrap[] = {{REACH, sizeof no_lists, no_lists},
                                      {STRAY, ALL, NULL},
@@ -153,8 +154,8 @@ static void nobody_or_no_quorum(bool is_quick)
     WALK(outside);
 }
 
-/* A list: policies, notes and permits that meet each kind of data. */
-static void beside_a_list(bool is_quick)
+/* With a member list: policies, state files and permits, combined with each kind of data. */
+static void with_member_list(bool is_quick)
 {
     unsigned clusters = is_quick ? 3 : sizeof few;
     const struct axis blank[] = {
@@ -176,17 +177,17 @@ static void beside_a_list(bool is_quick)
                                {STALE_DATA, ALL, NULL},
                                {FREE_SPACE, ALL, NULL},
                                {SLOT, 2, NULL}};
-    const struct axis rests[] = {{REACH, 2, lists},
-                                 {OTHERS, clusters, few},
-                                 {SELF, ALL, NULL},
-                                 {SELF_URL, ALL, NULL},
-                                 {WAL, sizeof with_data, with_data},
-                                 {RECORD, ALL, NULL},
-                                 {PERMIT, ALL, NULL},
-                                 {JOIN_RECORD, ALL, NULL},
-                                 {NONCE, ALL, NULL},
-                                 {FREE_SPACE, ALL, NULL},
-                                 {UNREADABLE_DATA, ALL, NULL}};
+    const struct axis remains[] = {{REACH, 2, lists},
+                                   {OTHERS, clusters, few},
+                                   {SELF, ALL, NULL},
+                                   {SELF_URL, ALL, NULL},
+                                   {WAL, sizeof with_data, with_data},
+                                   {RECORD, ALL, NULL},
+                                   {PERMIT, ALL, NULL},
+                                   {JOIN_RECORD, ALL, NULL},
+                                   {NONCE, ALL, NULL},
+                                   {FREE_SPACE, ALL, NULL},
+                                   {UNREADABLE_DATA, ALL, NULL}};
 
     const struct axis moved[] = {{REACH, 2, lists},   {OTHERS, clusters, few}, {SELF, ALL, NULL},
                                  {WAL, 1, only_none}, {RECORD, ALL, NULL},     {MOVED, 2, NULL},
@@ -197,7 +198,7 @@ static void beside_a_list(bool is_quick)
     WALK(blank);
     WALK(ids);
     if (!is_quick)
-        WALK(rests);
+        WALK(remains);
 }
 
 static void guards(bool is_quick)
@@ -224,8 +225,8 @@ static uint64_t draw(uint64_t *state)
     return value ^ (value >> 31);
 }
 
-/* All dimensions at once. Guards that end every story are drawn seldom. */
-static void anything(unsigned rounds)
+/* Varies all dimensions at once. Guards that preempt all other rules are drawn rarely. */
+static void random_scenes(unsigned rounds)
 {
     uint64_t state = 3;
 
@@ -245,8 +246,8 @@ static void anything(unsigned rounds)
 void model_join(bool is_quick)
 {
     every_cluster(is_quick);
-    nobody_or_no_quorum(is_quick);
-    beside_a_list(is_quick);
+    without_member_list(is_quick);
+    with_member_list(is_quick);
     guards(is_quick);
-    anything(is_quick ? 200000 : 3000000);
+    random_scenes(is_quick ? 200000 : 3000000);
 }

@@ -1,5 +1,5 @@
-/* Leaving: who may ask, in every combination; and whether the cluster can do without us, over every cluster of up to
- * five. */
+/* Checks the leave decision: every combination of request and policy, and whether the cluster can spare the local
+ * member, for every cluster of up to five members. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,9 +10,9 @@ enum { OURS = 0xa0, CLUSTER = 0xc1, OTHER_CLUSTER = 0xc2, OTHERS_MAX = 4, KINDS 
 enum own { OWN_ABSENT, OWN_VOTER, OWN_VOTER_DOWN, OWN_LEARNER, OWNS };
 enum leader { LEADER_NONE, LEADER_OURS, LEADER_FIRST, LEADERS };
 enum record { REC_CLUSTER, REC_NULL, REC_UNREADABLE, RECORDS };
-enum { LOOKS = (int)LEADERS * (int)RECORDS };
+enum { LEADER_RECORD_PAIRS = (int)LEADERS * (int)RECORDS };
 
-/* A kind: 6 ways of a member, in our set or in another. */
+/* A kind is one of 6 member states, either in our StatefulSet or in another. */
 static bool is_learner(unsigned kind) { return kind % 6 >= 3; }
 static bool is_up(unsigned kind) { return kind % 3 == 0; }
 static bool is_started(unsigned kind) { return kind % 3 != 2; }
@@ -27,7 +27,7 @@ static struct {
     enum own own;
     enum leader leader;
     enum record record_kind;
-    bool wants_one; /* the set: pod 1 alone; else nobody */
+    bool wants_one; /* the StatefulSet wants only pod 1; otherwise no pod */
     bool lags;      /* the others are far behind the leader */
     struct leave_decision decision;
 } s;
@@ -47,11 +47,9 @@ static void describe(const void *state)
            (unsigned long long)s.decision.target.value);
 }
 
-static void say(enum rule rule, bool holds) { rule_says(rule, holds, describe, NULL); }
+static void check_rule(enum rule rule, bool holds) { rule_check(rule, holds, describe, NULL); }
 
-/* --- the cluster
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the cluster --- */
 static void add(uint64_t id, bool learner, bool up, bool started)
 {
     size_t at = s.view.list.count++;
@@ -99,19 +97,18 @@ static void build(void)
     s.facts.cluster.view = &s.view;
 }
 
-static bool blind(void)
+static bool lacks_member_list(void)
 {
     return s.facts.cluster.view == NULL || s.view.live != LIVE_REACHABLE || s.view.cluster.value != CLUSTER ||
            s.facts.cluster.ours.value == 0;
 }
 
-/* --- the rules, by counting
- * --------------------------------------------------------------------------------------------------------------- */
-static bool outside_carries(void)
+/* --- the rules, computed independently --- */
+static bool other_sets_have_quorum(void)
 {
     unsigned voters = 0, up = 0;
 
-    if (blind() || s.record_kind != REC_CLUSTER)
+    if (lacks_member_list() || s.record_kind != REC_CLUSTER)
         return false;
     for (unsigned i = 0; i < s.others; i++) {
         if (is_learner(s.kinds[i]) || is_of_our_set(s.kinds[i]))
@@ -122,7 +119,7 @@ static bool outside_carries(void)
     return 2 * up > voters;
 }
 
-static bool may_go_on(void)
+static bool may_leave(void)
 {
     enum leave_policy policy = s.facts.policy;
     enum leave_asked asked = s.facts.asked;
@@ -137,7 +134,7 @@ static bool may_go_on(void)
         return asked == LEAVE_ASKED_HOOK || (asked == LEAVE_ASKED_SIGNAL && s.facts.client_port_accepts == TRI_NO);
     }
     return policy == LEAVE_PROVEN &&
-           (s.facts.proof == PROOF_WILL_NOT_RETURN || (s.facts.proof == PROOF_PAUSED && outside_carries()));
+           (s.facts.proof == PROOF_WILL_NOT_RETURN || (s.facts.proof == PROOF_PAUSED && other_sets_have_quorum()));
 }
 
 static bool others_keep_quorum(void)
@@ -153,7 +150,7 @@ static bool others_keep_quorum(void)
     return voters > 0 && 2 * up > voters;
 }
 
-/* Its slot stands in a record that can be read, and the set wants nobody, or only pod 1. */
+/* True if a readable set record lists the member's slot, and the StatefulSet no longer wants that pod. */
 static bool leaves_too(unsigned at)
 {
     unsigned slot = 1;
@@ -165,7 +162,7 @@ static bool leaves_too(unsigned at)
     return s.set.replicas == 0 || slot != 1;
 }
 
-static bool is_fit(unsigned at)
+static bool can_take_leadership(unsigned at)
 {
     bool is_caught_up = !s.lags || s.facts.cluster.leader.value == OURS + 1 + at ||
                         (s.leader == LEADER_OURS && s.own == OWN_VOTER_DOWN);
@@ -173,10 +170,10 @@ static bool is_fit(unsigned at)
            (is_caught_up || s.facts.cluster.leader.value == 0);
 }
 
-static bool somebody_is_fit(void)
+static bool has_transferee(void)
 {
     for (unsigned i = 0; i < s.others; i++)
-        if (is_fit(i))
+        if (can_take_leadership(i))
             return true;
     return false;
 }
@@ -189,35 +186,35 @@ static void check(void)
     bool changes = action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER || action == LEAVE_GONE;
 
     if (changes) {
-        say(LEAVE_GROUND, may_go_on());
-        say(LEAVE_BLIND, !blind());
+        check_rule(LEAVE_GROUND, may_leave());
+        check_rule(LEAVE_BLIND, !lacks_member_list());
     }
     if (action == LEAVE_REMOVE || action == LEAVE_GONE)
-        say(LEAVE_ITSELF, (action == LEAVE_GONE) == (s.own == OWN_ABSENT) &&
-                              (action == LEAVE_GONE || s.decision.target.value == OURS));
+        check_rule(LEAVE_ITSELF, (action == LEAVE_GONE) == (s.own == OWN_ABSENT) &&
+                                     (action == LEAVE_GONE || s.decision.target.value == OURS));
     if (is_voter() && (action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER))
-        say(LEAVE_QUORUM, others_keep_quorum());
+        check_rule(LEAVE_QUORUM, others_keep_quorum());
     if (action == LEAVE_REMOVE && is_voter() && s.leader == LEADER_OURS && s.facts.leader_moves_tried < 3 &&
         !s.facts.is_deadline_over)
-        say(LEAVE_LEADER_FIRST, !somebody_is_fit());
+        check_rule(LEAVE_LEADER_FIRST, !has_transferee());
     if (action == LEAVE_MOVE_LEADER)
-        say(LEAVE_LEADER_FIT, s.leader == LEADER_OURS && s.decision.target.value > OURS &&
-                                  is_fit((unsigned)(s.decision.target.value - OURS - 1)));
+        check_rule(LEAVE_LEADER_FIT, s.leader == LEADER_OURS && s.decision.target.value > OURS &&
+                                         can_take_leadership((unsigned)(s.decision.target.value - OURS - 1)));
     if (s.facts.is_deadline_over)
-        say(LEAVE_ENDS, action != LEAVE_WAIT);
+        check_rule(LEAVE_ENDS, action != LEAVE_WAIT);
     if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_WILL_NOT_RETURN &&
         (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ADMIN &&
         s.facts.client_port_accepts != TRI_NO)
-        say(LEAVE_LAST_WAITS, s.facts.is_deadline_over);
-    if (may_go_on() && !blind() && is_voter() && others_keep_quorum())
-        say(LEAVE_LEAVES, action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER);
-    if (may_go_on() && !blind() && s.own == OWN_LEARNER)
-        say(LEAVE_LEAVES, action == LEAVE_REMOVE);
-    say(ONE_ROW, s.decision.reason != REASON_UNKNOWN && action != LEAVE_ACTION_UNKNOWN &&
-                     reason_name(s.decision.reason)[0] != '\0');
+        check_rule(LEAVE_LAST_WAITS, s.facts.is_deadline_over);
+    if (may_leave() && !lacks_member_list() && is_voter() && others_keep_quorum())
+        check_rule(LEAVE_LEAVES, action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER);
+    if (may_leave() && !lacks_member_list() && s.own == OWN_LEARNER)
+        check_rule(LEAVE_LEAVES, action == LEAVE_REMOVE);
+    check_rule(ONE_ROW, s.decision.reason != REASON_UNKNOWN && action != LEAVE_ACTION_UNKNOWN &&
+                            reason_name(s.decision.reason)[0] != '\0');
 }
 
-/* Whoever is down and would have left with us: dead only when everything says so. */
+/* A member that is down and was also scaled down is removed as dead only if all evidence agrees. */
 static void check_dead(void)
 {
     static const struct pod_facts pods[] = {
@@ -228,8 +225,8 @@ static void check_dead(void)
     if (dead.value == 0)
         return;
     for (unsigned rest = 0; rest < 4 * 3; rest++) {
-        enum peer_connectivity gauge = (enum peer_connectivity)(rest / 4);
-        struct leave_decision taken = leave_decide_dead(&s.facts, dead, &pods[rest % 4], gauge);
+        enum peer_connectivity connectivity = (enum peer_connectivity)(rest / 4);
+        struct leave_decision taken = leave_decide_dead(&s.facts, dead, &pods[rest % 4], connectivity);
         unsigned at = (unsigned)(dead.value - OURS - 1), voters = s.own == OWN_LEARNER ? 0 : 1,
                  up = s.own == OWN_VOTER ? 1 : 0;
         if (taken.action != LEAVE_REMOVE_DEAD)
@@ -239,9 +236,9 @@ static void check_dead(void)
                 voters++;
                 up += is_up(s.kinds[i]) ? 1 : 0;
             }
-        say(LEAVE_DEAD_PROVEN, gauge == CONNECTIVITY_DISCONNECTED && rest % 4 >= 2 && at < s.others && leaves_too(at) &&
-                                   !is_up(s.kinds[at]) && may_go_on());
-        say(LEAVE_QUORUM, is_learner(s.kinds[at]) || 2 * up > voters);
+        check_rule(LEAVE_DEAD_PROVEN, connectivity == CONNECTIVITY_DISCONNECTED && rest % 4 >= 2 && at < s.others &&
+                                          leaves_too(at) && !is_up(s.kinds[at]) && may_leave());
+        check_rule(LEAVE_QUORUM, is_learner(s.kinds[at]) || 2 * up > voters);
     }
 }
 
@@ -254,13 +251,11 @@ static void visit(void)
     check();
     check_dead();
     again = leave_decide(&s.facts);
-    say(SAME_FACTS, again.action == s.decision.action && again.reason == s.decision.reason &&
-                        again.target.value == s.decision.target.value);
+    check_rule(SAME_FACTS, again.action == s.decision.action && again.reason == s.decision.reason &&
+                               again.target.value == s.decision.target.value);
 }
 
-/* --- the walks
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- enumeration --- */
 static void each_request(void)
 {
     for (int policy = LEAVE_UNKNOWN; policy <= LEAVE_NEVER; policy++)
@@ -278,32 +273,32 @@ static void each_request(void)
                 }
 }
 
-static void order(enum leave_policy policy, enum leave_asked asked, enum leave_proof proof)
+static void visit_request(enum leave_policy policy, enum leave_asked asked, enum leave_proof proof)
 {
     s.facts.policy = policy, s.facts.asked = asked, s.facts.proof = proof;
     visit();
 }
 
-/* With plain requests: every leader, record, number of moves, and what was looked at. */
+/* With simple requests: every leader, set record, replication lag and number of leadership transfers. */
 static void each_circumstance(void)
 {
-    for (unsigned rest = 0; rest < LOOKS * 2 * 2 * 2; rest++) {
+    for (unsigned rest = 0; rest < LEADER_RECORD_PAIRS * 2 * 2 * 2; rest++) {
         s.leader = (enum leader)(rest % LEADERS);
         s.record_kind = (enum record)(rest / LEADERS % RECORDS);
-        s.lags = rest / LOOKS % 2 == 1;
-        s.facts.leader_moves_tried = rest / (LOOKS * 2) % 2 == 0 ? 0 : 3;
-        s.wants_one = rest / (LOOKS * 2 * 2) == 1;
+        s.lags = rest / LEADER_RECORD_PAIRS % 2 == 1;
+        s.facts.leader_moves_tried = rest / (LEADER_RECORD_PAIRS * 2) % 2 == 0 ? 0 : 3;
+        s.wants_one = rest / (LEADER_RECORD_PAIRS * 2 * 2) == 1;
         build();
         for (int over = 0; over < 2; over++) {
             s.facts.is_deadline_over = over != 0;
-            order(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
-            order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, s.wants_one ? PROOF_WILL_NOT_RETURN : PROOF_PAUSED);
+            visit_request(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
+            visit_request(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, s.wants_one ? PROOF_WILL_NOT_RETURN : PROOF_PAUSED);
         }
     }
     s.wants_one = false;
 }
 
-static void each_blindness(void)
+static void each_poll_failure(void)
 {
     static const uint64_t clusters[] = {CLUSTER, OTHER_CLUSTER, 0};
 
@@ -312,8 +307,8 @@ static void each_blindness(void)
         s.view.cluster.value = clusters[rest / 4 % 3];
         s.facts.cluster.ours.value = rest / 12 % 2 == 0 ? OURS : 0;
         s.facts.cluster.view = rest / 24 == 0 ? &s.view : NULL;
-        order(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
-        order(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, PROOF_PAUSED);
+        visit_request(LEAVE_ASKED, LEAVE_ASKED_ADMIN, PROOF_UNKNOWN);
+        visit_request(LEAVE_PROVEN, LEAVE_ASKED_SIGNAL, PROOF_PAUSED);
     }
     s.view.live = LIVE_REACHABLE;
     s.view.cluster.value = CLUSTER;
@@ -329,7 +324,7 @@ static void each_own(void)
         each_circumstance();
         s.leader = LEADER_NONE, s.record_kind = REC_CLUSTER, s.facts.leader_moves_tried = 0;
         build();
-        each_blindness();
+        each_poll_failure();
         if (s.others <= 2)
             each_request();
     }

@@ -1,5 +1,5 @@
-/* The promotion over rows of polls: every first poll, then every second and, narrower, third. The rule keeps its own
- * book of polls. */
+/* Checks the promotion decision for sequences of polls: every first and second poll, and a subset of third polls.
+ * The rule tracks the polls independently of the agent. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,8 +35,8 @@ static bool is_seen(const struct promote_facts *poll)
            poll->own_leader.value != 0;
 }
 
-/* The book: what the leader had committed at one poll is to be applied within a second, at that poll or a later one;
- * then the next poll's is. A poll that cannot see, and a second that passes, start the row anew. */
+/* Counts consecutive in-sync samples. The leader's commit index at one poll must be applied within a second, at that
+ * poll or a later one. The next poll then sets a new target. An incomplete poll or a missed second resets the count. */
 static unsigned in_sync_in_a_row(const struct run *run)
 {
     unsigned row = 0, since = 0;
@@ -81,18 +81,18 @@ static void judge(struct run *run)
     for (unsigned i = 0; i < run->polls; i++)
         run->decision = promote_decide(&progress, &run->poll[i]);
     rules_states++;
-    rule_says(I7_DONE_AGREES, (run->decision.action == PROMOTE_DONE) == agrees, describe, run);
+    rule_check(I7_DONE_AGREES, (run->decision.action == PROMOTE_DONE) == agrees, describe, run);
     if (run->decision.action == PROMOTE_WAIT)
-        rule_says(I11_WAIT_ENDS, run->decision.again_in_ms > 0, describe, run);
+        rule_check(I11_WAIT_ENDS, run->decision.again_in_ms > 0, describe, run);
     if (run->decision.action == PROMOTE_NOW) {
-        rule_says(I7_PROMOTE_READY, is_seen(last) && last->is_reached == TRI_YES, describe, run);
-        rule_says(I7_PROMOTE_IN_SYNC, run->wanted > 0 && in_sync_in_a_row(run) >= run->wanted, describe, run);
+        rule_check(I7_PROMOTE_READY, is_seen(last) && last->is_reached == TRI_YES, describe, run);
+        rule_check(I7_PROMOTE_IN_SYNC, run->wanted > 0 && in_sync_in_a_row(run) >= run->wanted, describe, run);
     }
     if (plainly_in_sync(run) && last->is_reached == TRI_YES)
-        rule_says(I7_PROMOTES, run->decision.action == PROMOTE_NOW, describe, run);
+        rule_check(I7_PROMOTES, run->decision.action == PROMOTE_NOW, describe, run);
 }
 
-/* One poll by its number; false when there are no more. */
+/* Builds the poll with this number. Returns false if the number is out of range. */
 static bool poll_of(unsigned number, unsigned at, unsigned wanted, struct promote_facts *out)
 {
     static const enum tri lists[] = {TRI_YES, TRI_NO, TRI_UNKNOWN};
@@ -133,7 +133,8 @@ void model_promote(bool is_quick)
             for (unsigned second = 0; poll_of(second, 1, wanted, &run.poll[1]); second += is_quick ? 5 : 1) {
                 run.polls = 2;
                 judge(&run);
-                if (first % 27 >= 9 || second % 27 >= 9) /* the third poll: after those that the voters reach alone */
+                /* A third poll follows only polls in which the voters reach the learner. */
+                if (first % 27 >= 9 || second % 27 >= 9)
                     continue;
                 run.polls = 3;
                 for (unsigned third = 0; third < 36 && poll_of(third, 2, wanted, &run.poll[2]); third += third_step)
@@ -149,7 +150,7 @@ static void describe_call(const void *state)
     printf("outcome %d, refusal %d\n", (int)answer->outcome, (int)answer->refusal);
 }
 
-/* Every outcome of a call with every refusal. */
+/* Checks every outcome of a call with every refusal. */
 void model_calls(void)
 {
     for (int outcome = CALL_UNKNOWN; outcome <= CALL_REFUSED; outcome++) {
@@ -160,10 +161,10 @@ void model_calls(void)
                 outcome == CALL_UNKNOWN || refusal == REFUSAL_TIMED_OUT || refusal == REFUSAL_LEADER_CHANGED;
             rules_states++;
             if (is_unknown)
-                rule_says(I8_UNKNOWN_READS, class == RETRY_READ_AGAIN, describe_call, &answer);
+                rule_check(I8_UNKNOWN_READS, class == RETRY_READ_AGAIN, describe_call, &answer);
             for (unsigned attempts = 0; attempts < 40; attempts++) {
                 int64_t delay_ms = retry_delay_ms(class, attempts, attempts * 0x9e3779b97f4a7c15u);
-                rule_says(I8_DELAY_BOUNDED, delay_ms >= 50 && delay_ms <= 2400, describe_call, &answer);
+                rule_check(I8_DELAY_BOUNDED, delay_ms >= 50 && delay_ms <= 2400, describe_call, &answer);
             }
         }
     }

@@ -1,4 +1,5 @@
-/* The quorum rule over every list of up to seven members, against plain counting; and who counts as healthy. */
+/* Checks the quorum rule against simple counting, for every list of up to seven members. Also checks which members
+ * count as healthy. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +23,7 @@ static void describe(const void *state)
 
 static bool is_majority(unsigned healthy, unsigned voters) { return 2 * healthy > voters; }
 
-/* What the change leaves, counted member by member. */
+/* The expected verdict, from counting the members that remain after the removal. */
 static enum quorum_verdict counted(unsigned members, unsigned code)
 {
     unsigned voters = 0, healthy = 0, found = 0, own_kind = 0;
@@ -52,7 +53,7 @@ static void judge(unsigned members, unsigned code)
     for (target = 0; target <= members + 1; target++) {
         verdict = quorum_judge_removal(&view, &health, (struct member_id){target});
         rules_states++;
-        rule_says(QUORUM_ARITHMETIC, verdict == counted(members, code), describe, NULL);
+        rule_check(QUORUM_ARITHMETIC, verdict == counted(members, code), describe, NULL);
     }
 }
 
@@ -63,7 +64,7 @@ static void judge_unknown(void)
         view.live = (enum live_cluster)live;
         verdict = quorum_judge_removal(&view, &health, (struct member_id){target});
         rules_states++;
-        rule_says(QUORUM_UNKNOWN_NEVER, verdict == QUORUM_UNKNOWN, describe, NULL);
+        rule_check(QUORUM_UNKNOWN_NEVER, verdict == QUORUM_UNKNOWN, describe, NULL);
     }
     view.live = LIVE_REACHABLE;
 }
@@ -79,7 +80,7 @@ static void list_of(unsigned members, unsigned code)
 }
 
 /* Two members, two endpoints: every state, every identity, every cluster. */
-static void who_is_healthy(void)
+static void check_health(void)
 {
     struct quorum_health seen;
 
@@ -98,8 +99,8 @@ static void who_is_healthy(void)
                 view.endpoints[0].cluster.value = cluster;
                 quorum_health_from_view(&view, &seen);
                 rules_states++;
-                rule_says(QUORUM_HEALTH, seen.is_healthy[0] == (counts && id == 1), describe, NULL);
-                rule_says(QUORUM_HEALTH, seen.is_healthy[1] == (counts && id == 2), describe, NULL);
+                rule_check(QUORUM_HEALTH, seen.is_healthy[0] == (counts && id == 1), describe, NULL);
+                rule_check(QUORUM_HEALTH, seen.is_healthy[1] == (counts && id == 2), describe, NULL);
             }
         }
     }
@@ -118,5 +119,5 @@ void model_quorum(bool is_quick)
                 judge_unknown();
         }
     }
-    who_is_healthy();
+    check_health();
 }

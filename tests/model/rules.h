@@ -1,5 +1,5 @@
-/* The named checks. Each counts how often it had something to say; a rule that never had is a failure, too: it would
- * hold by itself. */
+/* The named rules. Each counts how often it applied. A rule that never applied also fails, because it would hold
+ * vacuously. */
 #pragma once
 
 #include <stdbool.h>
@@ -7,15 +7,15 @@
 
 /* X(symbol, what must hold) */
 #define RULES(X)                                                                                                       \
-    X(I1_FOUND_ALONE, "I1 founding and claiming happen only where nobody at all answers and no data lies")             \
-    X(I1_FOUND_WITH_RIGHT, "I1 only the holder of the claim, or the one that --bootstrap=once names, founds")          \
+    X(I1_BOOTSTRAP_ALONE, "I1 founding and claiming happen only where nobody at all answers and no data lies")         \
+    X(I1_BOOTSTRAP_ENTITLED, "I1 only the holder of the claim, or the one that --bootstrap=once names, founds")        \
     X(I1_NOT_ON_SILENCE,                                                                                               \
       "I1 founding needs the API's word that no pod of the set is ready, or that every endpoint refuses")              \
-    X(I1_TRACE_NEVER_FOUNDS, "I1 a volume with a trace, a used nonce or unreadable notes never founds")                \
-    X(I1_RECORDED_NEVER_FOUNDS, "I1 a record with a cluster ID never founds again")                                    \
+    X(I1_TRACE_NO_BOOTSTRAP, "I1 a volume with a trace, a used nonce or unreadable notes never founds")                \
+    X(I1_RECORD_NO_BOOTSTRAP, "I1 a record with a cluster ID never founds again")                                      \
     X(I1_FORGET_BY_PERMIT,                                                                                             \
       "I1 a recorded cluster or claim is forgotten only by its permit, and not while another volume may hold it")      \
-    X(I1_FOUNDS, "I11 an untouched set founds: claim, then found")                                                     \
+    X(I1_BOOTSTRAPS, "I11 an untouched set founds: claim, then found")                                                 \
     X(I2_REMOVE_OURS, "I2 what is removed is our own entry, by ID")                                                    \
     X(I2_REMOVE_NOT_ALIVE, "I2 a member that answers is not removed by a joiner")                                      \
     X(I2_STARTED_PROVEN,                                                                                               \
@@ -88,22 +88,22 @@ enum rule {
         RULE_COUNT
 };
 
-/* Called with how many times the rule had something to say (usually once), and whether it held. `describe` is called
- * for the first few breaches of each rule. */
-extern uint64_t rules_said[RULE_COUNT], rules_broken[RULE_COUNT], rules_states;
+/* For each rule, how often it applied and how often it was violated. `describe` is called for the first few
+ * violations of each rule. */
+extern uint64_t rules_applied[RULE_COUNT], rules_broken[RULE_COUNT], rules_states;
 
 void rules_report(enum rule rule, void (*describe)(const void *state), const void *state);
-/* Prints a line for each rule, the states, the sum. True when all held and each had something to say. */
+/* Prints a line for each rule, the number of states, and a summary. Returns true if every rule applied and held. */
 bool rules_print(void);
 
-static inline void rule_says(enum rule rule, bool holds, void (*describe)(const void *state), const void *state)
+static inline void rule_check(enum rule rule, bool holds, void (*describe)(const void *state), const void *state)
 {
-    rules_said[rule]++;
+    rules_applied[rule]++;
     if (!holds)
         rules_report(rule, describe, state);
 }
 
-/* The parts of the model. `is_quick`: small clusters and fewer combinations, for the planted bugs. */
+/* The parts of the model. `is_quick` selects small clusters and fewer combinations, for mutation testing. */
 void model_join(bool is_quick);
 void model_converge(bool is_quick);
 void model_quorum(bool is_quick);

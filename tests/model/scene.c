@@ -10,7 +10,7 @@ static const struct {
     const char *name;
     unsigned count;
 } dimensions[DIMENSIONS] = {
-    [REACH] = {"reach", LOOKS},
+    [REACH] = {"reach", POLL_OUTCOMES},
     [OTHERS] = {"others", 462},
     [SELF] = {"self", SELVES},
     [SELF_URL] = {"self-url", SELF_URLS},
@@ -46,7 +46,7 @@ static const struct {
     [MOVED] = {"moved", 2},
 };
 
-/* Value 0 of each dimension is the plain one: a fresh pod beside a cluster, nothing unknown. */
+/* Value 0 of each dimension is the default: a new pod, a running cluster, and no unknown facts. */
 static const enum tri no_first[] = {TRI_NO, TRI_YES, TRI_UNKNOWN};
 static const enum tri yes_first[] = {TRI_YES, TRI_NO, TRI_UNKNOWN};
 
@@ -75,9 +75,7 @@ unsigned dimension_count(enum dimension dimension) { return dimensions[dimension
 
 static void text(char *out, size_t bytes, const char *from) { snprintf(out, bytes, "%s", from); }
 
-/* --- the others
- * -----------------------------------------------------------------------------------------------------------------------
- */
+/* --- the other members --- */
 static struct {
     unsigned char size;
     unsigned char kinds[OTHERS_MAX];
@@ -113,9 +111,7 @@ size_t others_unpack(unsigned number, enum kind out_kinds[OTHERS_MAX])
     return multisets[number].size;
 }
 
-/* --- the look
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the poll result --- */
 static struct endpoint_view *add_endpoint(struct scene *scene, enum endpoint_state state, uint64_t cluster, uint64_t id)
 {
     struct endpoint_view *endpoint = &scene->view.endpoints[scene->view.endpoint_count++];
@@ -132,7 +128,7 @@ static struct endpoint_view *add_endpoint(struct scene *scene, enum endpoint_sta
     return endpoint;
 }
 
-/* Slots of the array are written in place; names and URLs that stay the same are written once, by scene_init. */
+/* Array entries are overwritten in place. scene_init writes the names and URLs that never change. */
 static void add_member(struct scene *scene, uint64_t id, enum kind kind, bool has_our_url)
 {
     struct member_list *list = &scene->view.list;
@@ -153,7 +149,7 @@ static void build_list(struct scene *scene)
     size_t asked = scene->view.endpoint_count;
 
     scene->view.live = LIVE_REACHABLE;
-    scene->view.cluster.value = scene->at[REACH] == LOOK_LIST ? OUR_CLUSTER : OTHER_CLUSTER;
+    scene->view.cluster.value = scene->at[REACH] == POLL_LIST ? OUR_CLUSTER : OTHER_CLUSTER;
     for (size_t i = 0; i < scene->other_count; i++)
         add_member(scene, FIRST_ID + i, scene->other_kinds[i], i == 0 && scene->at[SECOND]);
     if (self != SELF_ABSENT) {
@@ -165,7 +161,8 @@ static void build_list(struct scene *scene)
         text(member->peer_urls.url[0], URL_BYTES,
              scene->at[SELF_URL] == URL_OURS ? OUR_URL "/" : "http://old-address:2380");
     }
-    if (scene->view.endpoint_count == asked) /* somebody answered the list: an endpoint that did not say as whom */
+    /* Some endpoint returned the list, so add one without a member ID. */
+    if (scene->view.endpoint_count == asked)
         add_endpoint(scene, ENDPOINT_SERVING, scene->view.cluster.value, 0);
 }
 
@@ -173,45 +170,44 @@ static void build_view(struct scene *scene)
 {
     struct cluster_view *view = &scene->view;
 
-    scene->facts.view = scene->at[REACH] == LOOK_NOT_LOOKED ? NULL : view;
+    scene->facts.view = scene->at[REACH] == POLL_NOT_RUN ? NULL : view;
     view->endpoint_count = view->list.count = 0;
     view->cluster.value = 0;
     snprintf(view->list.members[scene->rewritten].peer_urls.url[0], URL_BYTES, "http://pod-%zu:2380",
              scene->rewritten + 1);
     add_endpoint(scene, ENDPOINT_UNREACHABLE, 0, 0);
-    switch ((enum look)scene->at[REACH]) {
-    case LOOK_LIST:
-    case LOOK_OTHER_LIST: build_list(scene); break;
-    case LOOK_NOBODY_BUT_UNASKED:
+    switch ((enum poll_outcome)scene->at[REACH]) {
+    case POLL_LIST:
+    case POLL_OTHER_LIST: build_list(scene); break;
+    case POLL_UNREACHABLE_INCOMPLETE:
         add_endpoint(scene, ENDPOINT_UNKNOWN, 0, 0);
         view->live = LIVE_UNREACHABLE;
         break;
-    case LOOK_NOBODY_BUT_REFUSES:
+    case POLL_UNREACHABLE_BUT_REFUSES:
         add_endpoint(scene, ENDPOINT_REFUSES, 0, 0);
         view->live = LIVE_UNREACHABLE;
         break;
-    case LOOK_NOBODY: view->live = LIVE_UNREACHABLE; break;
-    case LOOK_NO_QUORUM:
+    case POLL_UNREACHABLE: view->live = LIVE_UNREACHABLE; break;
+    case POLL_NO_QUORUM:
         add_endpoint(scene, ENDPOINT_NO_QUORUM, OUR_CLUSTER, FIRST_ID);
         view->live = LIVE_NO_QUORUM;
         break;
-    case LOOK_NO_QUORUM_COPY:
+    case POLL_NO_QUORUM_COPY:
         add_endpoint(scene, ENDPOINT_NO_QUORUM, OUR_CLUSTER, SELF_ID);
         view->live = LIVE_NO_QUORUM;
         break;
-    case LOOK_UNKNOWN:
-    case LOOK_NOT_LOOKED:
-    case LOOKS: view->live = LIVE_UNKNOWN; break;
+    case POLL_UNKNOWN:
+    case POLL_NOT_RUN:
+    case POLL_OUTCOMES: view->live = LIVE_UNKNOWN; break;
     }
     if (scene->at[STRAY] != STRAY_ABSENT)
-        add_endpoint(scene, ENDPOINT_SERVING, scene->at[REACH] == LOOK_OTHER_LIST ? OUR_CLUSTER : OTHER_CLUSTER,
+        add_endpoint(scene, ENDPOINT_SERVING, scene->at[REACH] == POLL_OTHER_LIST ? OUR_CLUSTER : OTHER_CLUSTER,
                      FIRST_ID)
             ->is_remembered = scene->at[STRAY] == STRAY_REMEMBERED;
     scene->is_view_stale = false;
 }
 
-/* --- the record and the permit
- * ---------------------------------------------------------------------------------------------------------- */
+/* --- the record and the permit --- */
 static void set_permit(struct scene *scene)
 {
     const char *list = permits[scene->at[PERMIT]].text;
@@ -290,8 +286,7 @@ static void set_record_to(struct scene *scene, enum record value)
     }
 }
 
-/* --- disk and settings
- * ------------------------------------------------------------------------------------------------------------------ */
+/* --- disk and settings --- */
 static void set_wal(struct scene *scene, enum wal value)
 {
     static const enum wal_state states[WALS] = {
@@ -331,7 +326,7 @@ static void set_join_record(struct volume_facts *volume, enum join_record value)
                                                                         : OUR_CLUSTER;
 }
 
-/* The mark depends on the WAL's ids: see scene_settle. */
+/* The left mark depends on the WAL's IDs: see scene_settle. */
 static void settle_left(struct scene *scene)
 {
     struct volume_facts *volume = &scene->facts.volume;
@@ -343,11 +338,11 @@ static void settle_left(struct scene *scene)
 
 static void set_outside(struct join_facts *facts, enum outside value)
 {
-    facts->has_api = value >= O_NOBODY_READY;
-    facts->set.answer = value >= O_NOBODY_READY && value <= O_NOT_FIRST ? API_FOUND
+    facts->has_api = value >= O_NO_POD_READY;
+    facts->set.answer = value >= O_NO_POD_READY && value <= O_NOT_FIRST ? API_FOUND
                         : value >= O_NO_SET                             ? API_NOT_FOUND
                                                                         : API_UNKNOWN;
-    facts->set.ready = value == O_SOMEBODY_READY ? 1 : 0;
+    facts->set.ready = value == O_POD_READY ? 1 : 0;
     facts->set.start = value == O_NOT_FIRST ? 1 : 0;
     text(facts->set.name, NAME_BYTES, "pod");
 }
@@ -367,7 +362,7 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
     switch ((int)dimension) {
     case GAUGE:
         facts->our_connectivity = gauges[value];
-        facts->our_id_has_traffic = value == G_HEARD;
+        facts->our_id_has_traffic = value == G_RECEIVING;
         break;
     case LOOKED: facts->record_unread_ms = facts->polled_for_ms = value == 0 ? 0 : JOIN_POLL_WINDOW_MS; break;
     case JOIN_RECORD: set_join_record(&facts->volume, (enum join_record)value); break;
@@ -442,7 +437,7 @@ void scene_init(struct scene *scene)
         snprintf(scene->view.list.members[i].client_urls.url[0], URL_BYTES, "http://pod-%zu:2379", i + 1);
         snprintf(scene->view.list.members[i].peer_urls.url[0], URL_BYTES, "http://pod-%zu:2380", i + 1);
         text(scene->view.list.members[i].peer_urls.url[1], URL_BYTES, OUR_URL);
-        text(scene->view.list.members[i].name, NAME_BYTES, OUR_SLOT); /* two sets often use the same names */
+        text(scene->view.list.members[i].name, NAME_BYTES, OUR_SLOT); /* two StatefulSets often use the same names */
     }
     for (unsigned i = 0; i < DIMENSIONS; i++)
         scene_set(scene, (enum dimension)i, 0);

@@ -1,15 +1,15 @@
-/* A scene is one small world as a row of small numbers (dimensions), and the facts that an usher would gather in it.
- * The rules read the numbers, the decision reads the facts: so the two can disagree. Facts are mutated in place; the
- * big arrays are never copied. */
+/* A scene is one situation, encoded as small numbers (dimensions), together with the facts that an agent would
+ * gather in it. The rules read the numbers and the decision reads the facts, so the two are independent. Facts are
+ * mutated in place, and the large arrays are never copied. */
 #pragma once
 
 #include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/quorum.h"
 
 enum {
-    SELF_ID = 0xa0,  /* the member that our volume was, and that the list may call ours */
+    SELF_ID = 0xa0,  /* the member on our volume, which the member list may contain */
     FIRST_ID = 0xa1, /* the others: 0xa1 to 0xa5 */
-    GONE_ID = 0xa9,  /* a member that no list holds */
+    GONE_ID = 0xa9,  /* a member that is in no list */
     OUR_CLUSTER = 0xc1,
     OTHER_CLUSTER = 0xc2,
     OTHERS_MAX = 5,
@@ -48,23 +48,23 @@ enum dimension {
     PLAN,
     POD_REMOVED,
     PLACE,
-    OUTSIDE, /* what speaks for and against a founding where nobody answers */
+    OUTSIDE, /* evidence for or against a bootstrap when no endpoint responds */
     SIBLING, /* another slot of the recorded cluster */
-    MOVED,   /* the record says that its set moved away */
+    MOVED,   /* the set record says that its StatefulSet migrated away */
     DIMENSIONS
 };
 
-enum look {
-    LOOK_LIST, /* a barrier read of our cluster */
-    LOOK_OTHER_LIST,
-    LOOK_NOBODY,
-    LOOK_NOBODY_BUT_UNASKED, /* "unreachable", and one endpoint was not asked to its end */
-    LOOK_NOBODY_BUT_REFUSES,
-    LOOK_NO_QUORUM,
-    LOOK_NO_QUORUM_COPY, /* ... and what answers calls itself our member */
-    LOOK_UNKNOWN,
-    LOOK_NOT_LOOKED,
-    LOOKS
+enum poll_outcome {
+    POLL_LIST, /* a linearizable read of our cluster */
+    POLL_OTHER_LIST,
+    POLL_UNREACHABLE,
+    POLL_UNREACHABLE_INCOMPLETE, /* "unreachable", but one request did not finish */
+    POLL_UNREACHABLE_BUT_REFUSES,
+    POLL_NO_QUORUM,
+    POLL_NO_QUORUM_COPY, /* ... and an endpoint responds with our member ID */
+    POLL_UNKNOWN,
+    POLL_NOT_RUN,
+    POLL_OUTCOMES
 };
 enum kind {
     VOTER_UP,
@@ -91,7 +91,7 @@ enum record {
     R_OURS_NO_SLOT,
     R_FOREIGN,     /* another cluster, our slot is SELF_ID */
     R_FORGOT_OURS, /* empty, and our cluster was declared gone */
-    R_UNREADABLE,  /* with rests of an older reading in it */
+    R_UNREADABLE,  /* with leftovers of an earlier read */
     R_NOT_CONFIGURED,
     R_UNKNOWN,
     R_NOT_READ, /* NULL */
@@ -118,16 +118,16 @@ enum join_record { J_NONE, J_SELF, J_OLDER, J_SELF_OTHER_CLUSTER, JOIN_RECORDS }
 enum nonce { N_NONE, N_FRESH, N_USED, N_ANOTHER, NONCES };
 enum bootstrap { B_RECORD, B_NEVER, B_ONCE_OURS, B_ONCE_OTHER, BOOTSTRAPS };
 enum expected { E_ANY, E_OURS, E_OTHER, EXPECTEDS };
-enum gauge { G_UNKNOWN, G_CONNECTED, G_DOWN, G_HEARD, GAUGES };
+enum gauge { G_UNKNOWN, G_CONNECTED, G_DOWN, G_RECEIVING, GAUGES };
 enum outside {
     O_REFUSED, /* no API; every endpoint refuses the connection */
     O_SILENT,  /* no API */
-    O_NOBODY_READY,
-    O_SOMEBODY_READY,
-    O_NOT_FIRST, /* nobody is ready, and the set begins with another pod */
+    O_NO_POD_READY,
+    O_POD_READY,
+    O_NOT_FIRST, /* no pod is ready, and another pod has the lowest ordinal */
     O_API_UNKNOWN,
-    O_NO_SET,        /* a pod by itself; every endpoint refuses */
-    O_NO_SET_SILENT, /* ... keeps silent */
+    O_NO_SET,        /* a standalone pod; every endpoint refuses */
+    O_NO_SET_SILENT, /* ... times out */
     OUTSIDES
 };
 enum sibling { S_NONE, S_MAY_HOLD_DATA, S_EMPTY, S_LEFT, SIBLINGS };
@@ -143,7 +143,7 @@ struct scene {
     bool is_view_stale;
     size_t other_count;
     enum kind other_kinds[OTHERS_MAX];
-    size_t rewritten; /* the member slot whose URL was last ours */
+    size_t rewritten; /* the index of the member that last had our peer URL */
 };
 
 const char *dimension_name(enum dimension dimension);
@@ -151,14 +151,15 @@ unsigned dimension_count(enum dimension dimension); /* how many values it has */
 
 void scene_init(struct scene *scene);
 void scene_set(struct scene *scene, enum dimension dimension, unsigned value);
-/* After the last scene_set, before the decision. */
+/* Call this after the last scene_set, and before the decision. */
 void scene_settle(struct scene *scene);
 
-/* Multisets of at most OTHERS_MAX kinds, in order of size: how many there are with at most `members`. */
+/* Multisets of at most OTHERS_MAX kinds are numbered in order of size. Returns how many have at most `members`
+ * elements. */
 unsigned others_count(unsigned members);
 size_t others_unpack(unsigned number, enum kind out_kinds[OTHERS_MAX]);
 
-/* What the rules know, from the numbers alone. */
+/* Facts for the rules, derived from the dimensions alone. */
 enum { ENTRY_ABSENT = -1, ENTRY_AMBIGUOUS = -2 };
 int scene_own_entry(const struct scene *scene); /* index in the list */
 bool scene_has_ids(const struct scene *scene);
@@ -171,7 +172,7 @@ bool scene_permits(const struct scene *scene, enum permit_kind kind, uint64_t id
 bool scene_permits_slot(const struct scene *scene, enum permit_kind kind);
 bool scene_record_names_cluster(const struct scene *scene);
 bool scene_removal_is_safe(const struct scene *scene, int index);
-/* Could its voters answer a barrier read at all? */
+/* Returns true if enough voters are up to serve a linearizable read. */
 bool scene_has_quorum(const struct scene *scene);
 
 static inline bool kind_is_learner(enum kind kind) { return kind >= LEARNER_UP && kind <= LEARNER_UNSTARTED; }

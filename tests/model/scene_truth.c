@@ -1,4 +1,4 @@
-/* What is so in a scene, worked out from its numbers without the product's code. */
+/* Facts about a scene, derived from its dimensions without using the agent's code. */
 #include "scene.h"
 
 bool scene_has_ids(const struct scene *scene)
@@ -35,21 +35,22 @@ bool scene_holds_our_url(const struct scene *scene, int index)
     return self_is_listed(scene) && scene->at[SELF_URL] != URL_ANOTHER;
 }
 
-/* Which member the record gives to our slot, as far as the record may be believed about the list that was read. */
+/* Returns the member that the set record assigns to our slot, if the record is for the cluster whose list was read. */
 static int recorded_entry(const struct scene *scene)
 {
     int self = self_is_listed(scene) ? (int)scene->other_count : ENTRY_ABSENT;
 
-    if (scene->at[RECORD] == R_OURS && scene->at[REACH] == LOOK_LIST)
+    if (scene->at[RECORD] == R_OURS && scene->at[REACH] == POLL_LIST)
         return self;
-    if (scene->at[RECORD] == R_FOREIGN && scene->at[REACH] == LOOK_OTHER_LIST)
+    if (scene->at[RECORD] == R_FOREIGN && scene->at[REACH] == POLL_OTHER_LIST)
         return self;
-    if (scene->at[RECORD] == R_OURS_FIRST && scene->at[REACH] == LOOK_LIST && scene->other_count > 0)
+    if (scene->at[RECORD] == R_OURS_FIRST && scene->at[REACH] == POLL_LIST && scene->other_count > 0)
         return 0;
     return ENTRY_ABSENT;
 }
 
-/* Machines that all have one name: whom the record gives to it may be another one's member, which is away just now. */
+/* If all machines have the same name, the member recorded for that name may belong to another machine that is
+ * currently down. */
 static bool name_is_shared(const struct scene *scene, int by_url, int by_record)
 {
     int count = (int)scene->other_count + (self_is_listed(scene) ? 1 : 0);
@@ -68,13 +69,13 @@ int scene_own_entry(const struct scene *scene)
     int by_url = first_holds && self_holds ? ENTRY_AMBIGUOUS : first_holds ? 0 : self_holds ? self : ENTRY_ABSENT;
     int by_record = recorded_entry(scene);
 
-    if (scene->at[REACH] != LOOK_LIST && scene->at[REACH] != LOOK_OTHER_LIST)
+    if (scene->at[REACH] != POLL_LIST && scene->at[REACH] != POLL_OTHER_LIST)
         return ENTRY_ABSENT;
     if (scene_has_ids(scene))
         return scene_wal_member(scene) == SELF_ID ? self : ENTRY_ABSENT;
-    /* Given to this very volume, never started, and our URL has changed since. */
+    /* The member was added for this volume and never started, and our peer URL has changed since. */
     if (self >= 0 && !self_holds &&
-        scene->at[JOIN_RECORD] == (scene->at[REACH] == LOOK_LIST ? J_SELF : J_SELF_OTHER_CLUSTER) &&
+        scene->at[JOIN_RECORD] == (scene->at[REACH] == POLL_LIST ? J_SELF : J_SELF_OTHER_CLUSTER) &&
         !kind_is_started(scene_kind_at(scene, self)))
         return self;
     if (by_url != ENTRY_AMBIGUOUS && by_record >= 0 && by_url != by_record &&
@@ -139,8 +140,8 @@ bool scene_has_quorum(const struct scene *scene)
     return 2 * up > voters;
 }
 
-/* After the member at `index` is gone, at least a quorum of the voters left still answers; and somebody is left. A
- * learner is no voter. */
+/* Returns true if, without the member at `index`, at least one voter remains and a quorum of the remaining voters is
+ * up. Removing a learner is always safe. */
 bool scene_removal_is_safe(const struct scene *scene, int index)
 {
     int members = (int)scene->other_count + (self_is_listed(scene) ? 1 : 0), voters = 0, up = 0;

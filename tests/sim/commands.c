@@ -9,7 +9,7 @@
 enum { COMMANDS_MAX = 24 };
 
 static struct pod_command commands[COMMANDS_MAX];
-static size_t command_count; /* of those that were ever used */
+static size_t command_count; /* entries that have ever been used */
 
 static void print(void *self, const char *line)
 {
@@ -32,8 +32,8 @@ static void run(void *argument)
     command->order->callback_self = command;
     command->exit = admin_run(command->order, command->kind, &command->err);
     command->has_exited = true;
-    sim_say("command in slot %d exited with %d: %.1500s", command->side.slot, (int)command->exit,
-            command->output[0] != '\0' ? command->output : command->err.text);
+    sim_trace("command in slot %d exited with %d: %.1500s", command->caller.slot, (int)command->exit,
+              command->output[0] != '\0' ? command->output : command->err.text);
     if (command->kind == &admin_restore_ops)
         restore_rules_command_exited(command);
 }
@@ -53,10 +53,10 @@ struct pod_command *command_start(int slot, const struct admin_ops *kind)
     command->has_owner = true;
     command->agent_life = pod->agent_life;
     command->began_ms = sim_now_ms();
-    command->side = (struct side){slot, pod, command};
+    command->caller = (struct caller){slot, pod, command};
     command->settings = pod->settings;
     command->settings.output = STATUS_OUTPUT_JSON;
-    sim_world_init(&command->side, &command->world, &command->store);
+    sim_world_init(&command->caller, &command->world, &command->store);
     command->task = task_start(run, command, slot);
     return command;
 }
@@ -77,12 +77,12 @@ void command_kill(struct pod_command *command)
     free(command->order);
     command->order = NULL;
     if (command->kind == &admin_snapshot_ops)
-        backups_scan(pod_set(command->side.slot));
+        backups_scan(pod_set(command->caller.slot));
 }
 
 void command_dies(struct pod_command *command)
 {
-    sim_say("kill -9: a command in slot %d", command->side.slot);
+    sim_trace("kill -9: a command in slot %d", command->caller.slot);
     sim_counts.faults++;
     command_kill(command);
     task_sleep_until(INT64_MAX);
@@ -96,11 +96,11 @@ void command_release(struct pod_command **command)
     *command = NULL;
 }
 
-struct side *command_running_side(void)
+struct caller *command_running_caller(void)
 {
     for (size_t i = 0; i < command_count; i++)
         if (commands[i].task == task_running())
-            return &commands[i].side;
+            return &commands[i].caller;
     return NULL;
 }
 
@@ -109,8 +109,8 @@ void commands_tick(void)
     for (struct pod_command *command = commands; command < commands + command_count; command++) {
         if (command->kind == NULL)
             continue;
-        if (command->has_exited || !pod_runs_agent(command->side.slot) ||
-            command->side.pod->agent_life != command->agent_life)
+        if (command->has_exited || !pod_runs_agent(command->caller.slot) ||
+            command->caller.pod->agent_life != command->agent_life)
             command_kill(command);
         if (command->task == NULL && !command->has_owner)
             command->kind = NULL;

@@ -1,16 +1,16 @@
 /* The StatefulSet controller: which pods it creates and deletes. */
 #include "sim.h"
 
-/* A rolling update: from the highest down, the next one when this one is ready; how those below fare is not looked at.
- */
+/* A rolling update replaces pods from the highest ordinal down, each when the previous one is ready. The state of
+ * lower ordinals is ignored. */
 static void roll(const struct sim_set *set)
 {
-    for (int slot = set->first_slot + set->seats - 1; slot >= set->first_slot; slot--) {
+    for (int slot = set->first_slot + set->slot_count - 1; slot >= set->first_slot; slot--) {
         const struct pod *pod = &sim_pods.of[slot];
         if (!pod_is_wanted(slot) || set->updates_on_delete || pod_ordinal(slot) < set->partition)
             continue;
         if (pod->exists && !pod->is_deleted && pod->revision != set->revision) {
-            sim_say("pod %d is deleted to be made anew", slot);
+            sim_trace("pod %d is deleted to be made anew", slot);
             pod_delete(slot);
             return;
         }
@@ -19,7 +19,7 @@ static void roll(const struct sim_set *set)
     }
 }
 
-/* OrderedReady: one after another, upwards. */
+/* OrderedReady creates pods one at a time, in ascending order. */
 static bool may_create(const struct sim_set *set, int slot)
 {
     for (int lower = set->first_slot; lower < slot && set->is_ordered; lower++)
@@ -28,21 +28,21 @@ static bool may_create(const struct sim_set *set, int slot)
     return true;
 }
 
-/* And downwards: the highest first, each when the one before is gone. */
+/* OrderedReady deletes pods in descending order, each when the previous one is gone. */
 static bool may_delete(const struct sim_set *set, int slot)
 {
-    for (int higher = slot + 1; higher < set->first_slot + set->seats && set->is_ordered; higher++)
+    for (int higher = slot + 1; higher < set->first_slot + set->slot_count && set->is_ordered; higher++)
         if (sim_pods.of[higher].exists && !pod_is_wanted(higher))
             return false;
     return true;
 }
 
-/* The garbage collector's part is here, too: a pod goes with the set that owned it, also when another one of that name
- * is there. */
+/* Also models the garbage collector: a pod is deleted with the StatefulSet that owned it, even if a new StatefulSet
+ * has the same name. */
 void controller_tick(const struct sim_set *set)
 {
     roll(set);
-    for (int slot = set->first_slot; slot < set->first_slot + set->seats; slot++) {
+    for (int slot = set->first_slot; slot < set->first_slot + set->slot_count; slot++) {
         const struct pod *pod = &sim_pods.of[slot];
         bool is_orphan = !set->exists || pod->set_life != set->life;
         if (!pod->exists && pod_is_wanted(slot) && may_create(set, slot))

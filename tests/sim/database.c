@@ -1,5 +1,5 @@
-/* Two meta pages, and one leaf with inline buckets. The only key has the revision of the data, and a value that says
- * which data it is. */
+/* A minimal bbolt file: two meta pages, and one leaf with inline buckets. The only key has the revision of the data,
+ * and a value that identifies the data. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -53,7 +53,7 @@ static size_t put_leaf(uint8_t *page, const struct entry *entries, size_t count,
     return end;
 }
 
-/* Writes the bucket at *space, which is zeroed, and advances that. */
+/* Writes the bucket at *space, which must be zeroed, and advances *space. */
 static struct entry inline_bucket(uint8_t **space, const char *name, const struct entry *entries, size_t count)
 {
     struct entry bucket = {name, *space, strlen(name),

@@ -1,5 +1,5 @@
-/* What makes a restore necessary, and what goes wrong while it runs. Unlike faults.c, nothing here spares the quorum.
- */
+/* Disasters that require a restore, and faults during the restore. Unlike faults.c, this file does not preserve the
+ * quorum. */
 #include <string.h>
 
 #include "restore.h"
@@ -9,7 +9,7 @@ static int some_wanted_slot(void)
     int slot;
 
     do
-        slot = (int)chance_between(0, SLOTS - 1);
+        slot = (int)rng_between(0, SLOTS - 1);
     while (!pod_is_wanted(slot));
     return slot;
 }
@@ -25,7 +25,7 @@ static int count_wanted(void)
 
 static void replace_node(int slot)
 {
-    sim_say("slot %d loses its volume", slot);
+    sim_trace("slot %d loses its volume", slot);
     sim_pods.of[slot].node_is_down = false;
     pod_lose_volume(slot);
 }
@@ -33,29 +33,29 @@ static void replace_node(int slot)
 /* If the node object is deleted, the pod's successor stays Pending: its volume is bound to that node. */
 static void lose_node(int slot)
 {
-    sim_say("the node of slot %d goes down", slot);
+    sim_trace("the node of slot %d goes down", slot);
     sim_pods.of[slot].node_is_down = true;
     pod_die(slot);
-    if (chance_percent(40))
+    if (rng_percent(40))
         pod_gone(slot);
 }
 
-/* A member that falls behind first, so that the volumes differ and a snapshot can be newer than the one that is left.
- */
+/* The survivor may first fall behind, so that the volumes differ and a snapshot can be newer than the remaining
+ * volume. */
 static void lose_majority(void)
 {
     int survivor = some_wanted_slot(), left = count_wanted() / 2 + 1;
-    unsigned node_percent = (unsigned)chance_between(0, 2) * 50;
+    unsigned node_percent = (unsigned)rng_between(0, 2) * 50;
 
-    sim_pods.cut_off[survivor] = chance_percent(50);
-    faults_pass_ms(sim_pods.cut_off[survivor] ? chance_between(100, 20000) : 0);
+    sim_pods.cut_off[survivor] = rng_percent(50);
+    faults_pass_ms(sim_pods.cut_off[survivor] ? rng_between(100, 20000) : 0);
     rules_fault("disaster: most members are lost");
     for (int i = 0, first = some_wanted_slot(); i < SLOTS && left > 0; i++) {
         int slot = (first + i) % SLOTS;
         if (!pod_is_wanted(slot) || (slot == survivor && count_wanted() > 1))
             continue;
         left--;
-        if (slot != survivor && chance_percent(node_percent))
+        if (slot != survivor && rng_percent(node_percent))
             lose_node(slot);
         else
             replace_node(slot);
@@ -71,11 +71,11 @@ static void lose_all_volumes(void)
             replace_node(slot);
 }
 
-/* They may be down, or only cut off and still serving: the operator cannot tell. */
+/* The other sites may be down, or only partitioned and still serving. The operator cannot tell which. */
 static void lose_other_sites(void)
 {
     const struct sim_set *survivor = pod_set(some_wanted_slot());
-    bool are_down = chance_percent(50);
+    bool are_down = rng_percent(50);
 
     rules_fault(are_down ? "disaster: the other sites are down" : "disaster: the other sites are cut off");
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -89,10 +89,10 @@ static void lose_other_sites(void)
 
 void disaster_strike(bool is_complete)
 {
-    int64_t kind = chance_between(0, 9);
+    int64_t kind = rng_between(0, 9);
 
     sim_counts.disasters++;
-    if (is_complete && sim_pods.sets[NORTH].exists && chance_percent(35)) {
+    if (is_complete && sim_pods.sets[NORTH].exists && rng_percent(35)) {
         lose_other_sites();
     } else if (kind < 3) {
         rules_fault("disaster: a client destroys data");
@@ -106,7 +106,7 @@ void disaster_strike(bool is_complete)
 
 void disaster_repair(void)
 {
-    unsigned return_percent = (unsigned)chance_between(0, 2) * 50;
+    unsigned return_percent = (unsigned)rng_between(0, 2) * 50;
 
     rules_fault("lost nodes and sites return, or are replaced");
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -114,7 +114,7 @@ void disaster_repair(void)
         if (!sim_pods.of[slot].node_is_down)
             continue;
         sim_pods.of[slot].node_is_down = false;
-        if (chance_percent(return_percent))
+        if (rng_percent(return_percent))
             pod_reboot(slot);
         else
             replace_node(slot);
@@ -127,8 +127,8 @@ static void fault_of_pod(int slot)
 
     if (!pod->exists || pod->is_dead)
         return;
-    sim_say("a fault strikes slot %d", slot);
-    switch (chance_between(0, 6)) {
+    sim_trace("a fault strikes slot %d", slot);
+    switch (rng_between(0, 6)) {
     case 0:
         rules_fault("etcd's container is killed");
         launcher_kill(slot);
@@ -159,12 +159,12 @@ static void fault_of_pod(int slot)
     }
 }
 
-/* By one pod, and whether or not the cluster can follow. With whenScaled: Delete, the volume goes with the pod. */
+/* Scales by one pod, whatever the state of the cluster. With whenScaled: Delete, the volume is deleted with the pod. */
 static void scale(struct sim_set *site)
 {
-    int64_t replicas = site->replicas + (chance_percent(50) ? 1 : -1);
+    int64_t replicas = site->replicas + (rng_percent(50) ? 1 : -1);
 
-    if (replicas >= 1 && replicas <= site->seats)
+    if (replicas >= 1 && replicas <= site->slot_count)
         owner_scales(site, 0, replicas);
 }
 
@@ -173,12 +173,12 @@ void disaster_add_fault(void)
     int slot = some_wanted_slot(), other = some_wanted_slot();
     struct sim_set *site = pod_set(slot);
 
-    switch (chance_between(0, 12)) {
+    switch (rng_between(0, 12)) {
     case 0:
     case 1:
         rules_fault("the API has trouble");
-        site->api = (enum api_trouble)chance_between(API_SILENT, API_READ_ONLY);
-        site->api_until_ms = sim_now_ms() + chance_between(100, 20000);
+        site->api = (enum api_fault)rng_between(API_TIMES_OUT, API_READ_ONLY);
+        site->api_until_ms = sim_now_ms() + rng_between(100, 20000);
         break;
     case 2:
         rules_fault("a link is cut");

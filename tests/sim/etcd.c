@@ -1,6 +1,6 @@
-/* Raft as far as an usher can tell: who leads, what is committed, who has how much of the log. Conf changes are
- * committed entries; each is checked as etcd 3.5's server does (server/etcdserver/server.go: AddMember, PromoteMember,
- * RemoveMember; membership/cluster.go). */
+/* The parts of Raft that an agent can observe: the leader, the commit index, and the length of each member's log.
+ * Configuration changes are committed entries, and are checked as in etcd 3.5 (server/etcdserver/server.go:
+ * AddMember, PromoteMember, RemoveMember; membership/cluster.go). */
 #include "sim.h"
 
 #include <string.h>
@@ -23,7 +23,8 @@ void etcd_init(void)
 
 struct sim_member *etcd_member(struct member_id id)
 {
-    for (struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.founded; cluster++)
+    for (struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.bootstrapped;
+         cluster++)
         for (size_t i = 0; i < cluster->count; i++)
             if (member_id_equals(cluster->members[i].id, id))
                 return &cluster->members[i];
@@ -32,7 +33,7 @@ struct sim_member *etcd_member(struct member_id id)
 
 struct sim_cluster *etcd_cluster(struct cluster_id id)
 {
-    for (unsigned i = 0; i < sim_etcd.founded; i++)
+    for (unsigned i = 0; i < sim_etcd.bootstrapped; i++)
         if (cluster_id_equals(sim_etcd.clusters[i].id, id))
             return &sim_etcd.clusters[i];
     return NULL;
@@ -62,7 +63,7 @@ int etcd_slot_running(struct member_id id)
 
 bool etcd_was_removed(struct member_id id)
 {
-    for (const struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.founded;
+    for (const struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.bootstrapped;
          cluster++)
         for (size_t i = 0; i < cluster->removed_count; i++)
             if (member_id_equals(cluster->removed[i], id))
@@ -107,7 +108,7 @@ static bool is_voter(int slot)
     return member != NULL && !member->is_learner;
 }
 
-/* The voters that the process at `slot` is linked to since `since_ms`, itself among them. */
+/* Counts the voters that have been connected to the process at `slot` since `since_ms`, including itself. */
 static size_t voters_linked(int slot, int64_t since_ms)
 {
     const struct sim_cluster *cluster = sim_etcd.processes[slot].cluster;
@@ -183,13 +184,13 @@ bool etcd_move_leader(struct sim_cluster *cluster, struct member_id to)
         !are_linked(slot, cluster->leader) || *etcd_logged(to) < *etcd_logged(sim_etcd.processes[cluster->leader].id))
         return false;
     set_leader(cluster, slot);
-    sim_counts.moves++;
+    sim_counts.leader_transfers++;
     return true;
 }
 
 static void elect(struct sim_cluster *cluster)
 {
-    int first = (int)chance_between(0, SLOTS - 1);
+    int first = (int)rng_between(0, SLOTS - 1);
 
     if (cluster->leader >= 0 &&
         (!etcd_answers(cluster->leader) || sim_etcd.processes[cluster->leader].cluster != cluster ||
@@ -241,12 +242,12 @@ static void replicate(struct sim_cluster *cluster, int64_t step_ms)
         struct sim_member *member = &cluster->members[i];
         int slot = etcd_slot_running(member->id);
         int64_t *logged = etcd_logged(member->id),
-                rate = member->is_learner ? chance_between(500, 20000) : VOTER_ENTRIES_A_S;
+                rate = member->is_learner ? rng_between(500, 20000) : VOTER_ENTRIES_A_S;
         if (slot < 0 || !are_linked(leader, slot))
             continue;
         *logged = *logged + rate * step_ms / 1000 < *head ? *logged + rate * step_ms / 1000 : *head;
         member->is_started = member->is_started || *logged >= member->added_at_index;
-        apply_committed(cluster, member->id); /* a follower hears of a commit with the next message */
+        apply_committed(cluster, member->id); /* a follower learns of a commit with the next message */
         sim_etcd.processes[slot].is_mute = false;
         sim_etcd.received[leader][slot]++;
         sim_etcd.received[slot][leader]++;
@@ -289,7 +290,7 @@ void etcd_tick(int64_t step_ms)
 {
     note_links();
     for (struct sim_cluster *cluster = first_cluster;
-         cluster == first_cluster || cluster < sim_etcd.clusters + sim_etcd.founded; cluster++) {
+         cluster == first_cluster || cluster < sim_etcd.clusters + sim_etcd.bootstrapped; cluster++) {
         if (sim_has_restores && cluster->leader < 0 && !has_process(cluster))
             continue;
         elect(cluster);
@@ -304,14 +305,14 @@ static void apply_add(struct sim_cluster *cluster, int peer_slot, struct etcd_an
     struct sim_member *member = &cluster->members[cluster->count++];
     int64_t *head = etcd_logged(sim_etcd.processes[cluster->leader].id);
 
-    *member = (struct sim_member){.id = {chance_next() | 1},
+    *member = (struct sim_member){.id = {rng_next() | 1},
                                   .slot = peer_slot,
                                   .is_learner = true,
                                   .added_at_index = ++*head,
                                   .added_at_ms = sim_now_ms()};
     answer->added = member->id;
     sim_counts.adds++;
-    sim_say("etcd: slot %d was added as %llx", peer_slot, (unsigned long long)member->id.value);
+    sim_trace("etcd: slot %d was added as %llx", peer_slot, (unsigned long long)member->id.value);
 }
 
 static void apply_remove(struct sim_cluster *cluster, struct sim_member *member, int asked_by)
@@ -323,8 +324,8 @@ static void apply_remove(struct sim_cluster *cluster, struct sim_member *member,
     cluster->count--;
     cluster->removed[cluster->removed_count++] = removed.id;
     sim_counts.removals++;
-    sim_say("etcd: %llx (slot %d) was removed, asked by slot %d", (unsigned long long)removed.id.value, removed.slot,
-            asked_by);
+    sim_trace("etcd: %llx (slot %d) was removed, asked by slot %d", (unsigned long long)removed.id.value, removed.slot,
+              asked_by);
     if (!removed.is_learner)
         rules_changed_voters(cluster, "a removal");
 }
@@ -375,14 +376,14 @@ static enum etcd_refusal refuse_remove(const struct sim_cluster *cluster, int sl
         return REFUSAL_NOT_ENOUGH_STARTED;
     target = etcd_slot_running(member->id);
     if (target < 0 || (target != slot && sim_etcd.linked_since_ms[slot][target] < 0))
-        return REFUSAL_UNKNOWN; /* down: safe to take out */
+        return REFUSAL_UNKNOWN; /* the member is down, so it is safe to remove */
     return voters_linked(slot, sim_now_ms() - HEALTH_MS) < 2 + (voter_count(cluster) - 1) / 2
                ? REFUSAL_UNHEALTHY_CLUSTER
                : REFUSAL_UNKNOWN;
 }
 
-/* A change is an entry in the log: it counts when a majority of the voters, as they are before it, has everything up to
- * it. False: the leader reaches too few of them. */
+/* A configuration change is a log entry. It is committed when a majority of the previous voters has the log up to
+ * it. Returns false if the leader reaches too few of them. */
 static bool commit_all(struct sim_cluster *cluster)
 {
     int64_t head = *etcd_logged(sim_etcd.processes[cluster->leader].id);
@@ -441,7 +442,7 @@ struct etcd_answer etcd_change(int slot, enum change change, struct member_id id
         member->is_learner = false;
         cluster->voter_slots |= 1u << member->slot;
         sim_counts.promotions++;
-        sim_say("etcd: %llx (slot %d) is a voter now", (unsigned long long)id.value, member->slot);
+        sim_trace("etcd: %llx (slot %d) is a voter now", (unsigned long long)id.value, member->slot);
         rules_changed_voters(cluster, "a promotion");
     }
     return answer;

@@ -1,5 +1,5 @@
-/* etcd's start from a plan, on real files: the WAL's header and the lock that the usher looks at are there, the rest of
- * the data is not. */
+/* Starts the simulated etcd from a start plan. The WAL header and the database lock, which the agent inspects, are
+ * real files. The rest of the data is not modelled. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -115,8 +115,8 @@ bool etcd_plan_value(int slot, const char *key, char *out, size_t out_bytes)
     return length < out_bytes;
 }
 
-/* Count and URLs of a peer's list must be those of the plan; our own entry must not have been started by another etcd.
- * Returns the cluster of the first peer that answers, or NULL if etcd would exit. */
+/* A peer's member list must match the plan in size and URLs, and the local member must be unstarted in it. Returns
+ * the cluster of the first peer that responds, or NULL if etcd would exit. */
 static struct sim_cluster *cluster_to_join(int slot, const char *initial_cluster)
 {
     char text[INITIAL_CLUSTER_BYTES], *rest = text, *item;
@@ -147,19 +147,18 @@ static struct sim_cluster *cluster_to_join(int slot, const char *initial_cluster
 
 struct sim_cluster *etcd_create_cluster(int slot, const char *data_dir, struct sim_data origin, uint64_t revision)
 {
-    struct sim_cluster *cluster = &sim_etcd.clusters[sim_etcd.founded];
+    struct sim_cluster *cluster = &sim_etcd.clusters[sim_etcd.bootstrapped];
     struct member_id id;
 
-    if (++sim_etcd.founded == CLUSTERS_MAX)
+    if (++sim_etcd.bootstrapped == CLUSTERS_MAX)
         rules_broken("%d clusters were created", CLUSTERS_MAX);
-    cluster->id.value = chance_next() | 1;
-    id.value = chance_next() | 1;
+    cluster->id.value = rng_next() | 1;
+    id.value = rng_next() | 1;
     cluster->origin = origin;
     cluster->count = 1;
     cluster->members[0] = (struct sim_member){.id = id, .slot = slot, .is_started = true};
     cluster->voter_slots = 1u << slot;
-    *etcd_logged(id) = *etcd_applied(id) = cluster->commit =
-        revision == 0 ? chance_between(100, 20000) : RESTORED_INDEX;
+    *etcd_logged(id) = *etcd_applied(id) = cluster->commit = revision == 0 ? rng_between(100, 20000) : RESTORED_INDEX;
     cluster->base_revision = revision == 0 ? 0 : (int64_t)revision - RESTORED_INDEX;
     if (!make_data(data_dir, cluster, id))
         rules_broken("the simulator cannot write to %s", data_dir);
@@ -177,7 +176,7 @@ static bool first_start(int slot, struct sim_process *out)
     if (strcmp(state, "new") == 0) {
         out->cluster = etcd_create_cluster(slot, settings->data_dir, (struct sim_data){0}, 0);
         out->id = out->cluster->members[0].id;
-        rules_founded(slot);
+        rules_bootstrapped(slot);
         return true;
     }
     out->cluster = cluster_to_join(slot, peers);
@@ -200,7 +199,7 @@ bool etcd_start(int slot)
         return false;
     }
     if (wal.state == WAL_IDS && fresh.minor > sim_pods.of[slot].data_minor + 1)
-        return false; /* etcd goes up by one minor at a time */
+        return false; /* etcd cannot skip a minor version */
     if (wal.state == WAL_IDS) {
         fresh.cluster = etcd_cluster(wal.cluster);
         fresh.id = wal.member;
@@ -214,11 +213,11 @@ bool etcd_start(int slot)
         rules_broken("etcd of slot %d cannot lock its data", slot);
     fresh.is_running = true;
     fresh.started_at_ms = sim_now_ms();
-    fresh.ports_at_ms = sim_now_ms() + chance_between(50, 1500);
+    fresh.ports_at_ms = sim_now_ms() + rng_between(50, 1500);
     *process = fresh;
     sim_pods.of[slot].data_minor = fresh.minor;
     sim_counts.starts++;
-    sim_say("etcd: slot %d runs as %llx", slot, (unsigned long long)fresh.id.value);
+    sim_trace("etcd: slot %d runs as %llx", slot, (unsigned long long)fresh.id.value);
     return true;
 }
 
@@ -235,5 +234,5 @@ void etcd_stop(int slot)
     if (process->stop_socket >= 0)
         close(process->stop_socket);
     *process = (struct sim_process){.lock = -1, .stop_socket = -1};
-    sim_say("etcd: slot %d has ended", slot);
+    sim_trace("etcd: slot %d has ended", slot);
 }

@@ -23,15 +23,12 @@ static struct launcher {
     uint64_t bump;
     int64_t restored_at_ms, exits_at_ms;
     char token[2 * NAME_BYTES];
-    char launched[2 *
-                  NAME_BYTES]; /* the mark in the plan directory: the token of a bootstrap plan that has started etcd */
-    unsigned launched_life;    /* of the pod */
+    /* The marker in the plan directory: the token of a bootstrap plan that has started etcd. */
+    char launched[2 * NAME_BYTES];
+    unsigned launched_life; /* of the pod */
 } launchers[SLOTS];
 
-static void back_off(int slot)
-{
-    sim_pods.of[slot].etcd_again_ms = sim_now_ms() + chance_between(POLL_MS, BACK_OFF_MS);
-}
+static void back_off(int slot) { sim_pods.of[slot].etcd_again_ms = sim_now_ms() + rng_between(POLL_MS, BACK_OFF_MS); }
 
 void launcher_kill(int slot)
 {
@@ -72,7 +69,7 @@ static void start_etcd(int slot, bool bootstraps)
     if (plan_says_start(slot, &bootstraps) && etcd_start(slot))
         sim_etcd.processes[slot].stop_socket = open_stop_socket(slot);
     else
-        sim_say("etcd of slot %d exited at its start", slot);
+        sim_trace("etcd of slot %d exited at its start", slot);
 }
 
 static bool has_database(int slot)
@@ -91,10 +88,10 @@ static void begin_restore(int slot, const char *path)
     launcher->snapshot = database_read(path);
     launcher->snapshot_lock = open(path, O_RDONLY | O_CLOEXEC);
     launcher->is_restoring = launcher->snapshot_lock >= 0;
-    launcher->restored_at_ms = sim_now_ms() + chance_between(POLL_MS, RESTORE_MS);
+    launcher->restored_at_ms = sim_now_ms() + rng_between(POLL_MS, RESTORE_MS);
     if (launcher->snapshot.cluster == NULL || flock(launcher->snapshot_lock, LOCK_EX | LOCK_NB) != 0 ||
         !etcd_plan_value(slot, "\nrestore-bump=", bump, sizeof bump)) {
-        sim_say("launcher of slot %d: the snapshot was not restored", slot);
+        sim_trace("launcher of slot %d: the snapshot was not restored", slot);
         launcher_kill(slot);
         back_off(slot);
     }
@@ -111,7 +108,7 @@ static void finish_restore(int slot)
     launcher_kill(slot);
     pod->data_minor = pod->minor;
     restore_rules_restored(slot, cluster, launcher->token);
-    if (!sim_is_calm && chance_percent(10)) {
+    if (!sim_is_calm && rng_percent(10)) {
         rules_fault("the launcher is killed between the restore and the start");
         back_off(slot);
         return;
@@ -119,13 +116,13 @@ static void finish_restore(int slot)
     start_etcd(slot, true);
 }
 
-/* The agent has etcd tried before it adds a member. */
+/* The agent requests a trial run of etcd before it adds a member. */
 static void answer_trial(int slot)
 {
     const struct pod *pod = &sim_pods.of[slot];
     char path[PATH_BYTES + 32];
 
-    if (pod->sidecar == NULL || pod->beside->usher.progress.waiting_for != REASON_ETCD_IS_TRIED)
+    if (pod->sidecar == NULL || pod->sidecar_state->usher.progress.waiting_for != REASON_ETCD_IS_TRIED)
         return;
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, pod->settings.plan_dir);
     if (!text_file_write(path, ETCD_TRIAL_WORKS, strlen(ETCD_TRIAL_WORKS), 0640, false, NULL))
@@ -152,8 +149,8 @@ static void follow_plan(int slot)
         start_etcd(slot, bootstraps);
 }
 
-/* After SIGTERM, etcd goes on serving for a moment. The agent reads the database of a member that has a quorum only by
- * mistake, so it may lag. */
+/* After SIGTERM, etcd keeps serving briefly. The database file may lag while the member has a quorum, because the
+ * agent should not read it then. */
 static void watch_etcd(int slot)
 {
     struct launcher *launcher = &launchers[slot];
@@ -164,7 +161,7 @@ static void watch_etcd(int slot)
         database_flush(slot);
     if (launcher->exits_at_ms == 0 && pod_set(slot)->record.restore.id[0] != '\0' &&
         recv(process->stop_socket, &byte, 1, 0) == 1)
-        launcher->exits_at_ms = sim_now_ms() + chance_between(0, 1500);
+        launcher->exits_at_ms = sim_now_ms() + rng_between(0, 1500);
     if (launcher->exits_at_ms != 0 && sim_now_ms() >= launcher->exits_at_ms) {
         etcd_stop(slot);
         back_off(slot);
@@ -184,7 +181,7 @@ void launcher_tick(int slot)
     launcher->exits_at_ms = 0;
     if (launcher->is_restoring && sim_now_ms() >= launcher->restored_at_ms)
         finish_restore(slot);
-    else if (!launcher->is_restoring && !sim_pods.of[slot].etcd_was_told &&
+    else if (!launcher->is_restoring && !sim_pods.of[slot].etcd_got_sigterm &&
              sim_now_ms() >= sim_pods.of[slot].etcd_again_ms)
         follow_plan(slot);
 }

@@ -44,11 +44,11 @@ int nanosleep(const struct timespec *duration, struct timespec *out_left)
 /* Power cuts are not simulated, so nothing has to reach the disk. */
 int fsync(int fd)
 {
-    struct side *side = sim_has_restores ? sim_running_side() : NULL;
+    struct caller *caller = sim_has_restores ? sim_running_caller() : NULL;
 
     (void)fd;
-    if (side != NULL)
-        sim_may_die(side);
+    if (caller != NULL)
+        sim_may_die(caller);
     return 0;
 }
 

@@ -25,7 +25,7 @@ static struct {
     struct plugin_call call;
     int64_t unadvised_since_ms;
     bool is_told_to_return, is_told_to_add_endpoints;
-    char permit[64]; /* that a pod whose volume is lost asks for; "" = none */
+    char permit[64]; /* requested by a pod whose volume is lost; "" = none */
 } advice[SETS];
 static bool wants_rollback, is_busy;
 
@@ -34,14 +34,11 @@ static bool is_reason(const struct plugin_answer *answer, enum reason reason)
     return strcmp(answer->reason, reason_name(reason)) == 0;
 }
 
-static void pause_ms(int64_t low_ms, int64_t high_ms)
-{
-    task_sleep_until(sim_now_ms() + chance_between(low_ms, high_ms));
-}
+static void pause_ms(int64_t low_ms, int64_t high_ms) { task_sleep_until(sim_now_ms() + rng_between(low_ms, high_ms)); }
 
 static bool is_visible(const struct sim_set *site)
 {
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++)
         if (pod_is_wanted(slot) && sim_pods.of[slot].exists && !sim_pods.of[slot].node_is_down)
             return !site->is_isolated;
     return false;
@@ -50,7 +47,7 @@ static bool is_visible(const struct sim_set *site)
 /* Under OrderedReady, a pod without a quorum can be ready so that the next ones are created. */
 static bool is_serving(const struct sim_set *site)
 {
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++)
         if (pod_is_ready(slot) &&
             sim_now_ms() - sim_pods.of[slot].published->health.quorum_read_at_ms < LAST_DATA_AFTER_MS)
             return is_visible(site);
@@ -73,10 +70,8 @@ static bool some_site_serves(void)
     return false;
 }
 
-/* --- reading
- * -----------------------------------------------------------------------------------------------------------------------------
- */
-/* Takes over the command that `text` names. A volume that is named by a URL is at that URL's site. */
+/* --- reading --- */
+/* Adopts the command that `text` suggests. A volume that is named by a URL is at that URL's site. */
 static bool read_command(const char *text, struct plugin_call *call)
 {
     const char *from = strstr(text, RESTORE_COMMAND), *volume = strstr(text, "the volume of http");
@@ -101,7 +96,7 @@ static bool read_command(const char *text, struct plugin_call *call)
 
 void operator_reads(int slot, const char *text)
 {
-    const struct side *side = sim_running_side();
+    const struct caller *caller = sim_running_caller();
     const char *permit = strstr(text, REPLACE_PERMIT);
     struct plugin_call call = {0};
 
@@ -112,7 +107,7 @@ void operator_reads(int slot, const char *text)
     if (slot >= 0 && permit != NULL)
         snprintf(advice[pod_set(slot) - sim_pods.sets].permit, sizeof advice[0].permit, "replace=%.*s",
                  (int)strcspn(permit + strlen(REPLACE_PERMIT), "}"), permit + strlen(REPLACE_PERMIT));
-    if (slot < 0 || (side != NULL && side->command != NULL) || strstr(text, "`kubectl usher res") == NULL)
+    if (slot < 0 || (caller != NULL && caller->command != NULL) || strstr(text, "`kubectl usher res") == NULL)
         return;
     call.site = pod_set(slot);
     call.action = ACTION_JOIN;
@@ -127,7 +122,7 @@ static bool read_status(const struct sim_set *site)
 {
     bool has_other_cluster = false;
 
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++) {
         const struct published_status *status = sim_pods.of[slot].published;
         if (task_has_ended(sim_pods.of[slot].sidecar))
             continue;
@@ -152,11 +147,12 @@ static void consult_manual(struct sim_set *site)
     advice[at].read_at_ms = advice[at].unadvised_since_ms = sim_now_ms();
 }
 
-/* A site whose only pod has an emptyDir leaves the cluster when that pod is replaced, and then counts as moved away. */
+/* A site whose only pod has an emptyDir leaves the cluster when that pod is replaced, and then counts as migrated
+ * away. */
 static void return_to_cluster(const struct sim_set *site)
 {
     for (int slot = site->first_slot;
-         slot < site->first_slot + site->seats && advice[site - sim_pods.sets].is_told_to_return; slot++) {
+         slot < site->first_slot + site->slot_count && advice[site - sim_pods.sets].is_told_to_return; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         if (pod->settings.join.bootstrap != BOOTSTRAP_NEVER && pod->exists && !pod->is_deleted)
             pod_delete(slot);
@@ -170,7 +166,7 @@ static void give_permit(struct sim_set *site)
 
     if (permit[0] == '\0' || !is_visible(site) || sim_now_ms() < site->api_until_ms)
         return;
-    sim_say("the operator permits %s", permit);
+    sim_trace("the operator permits %s", permit);
     site->record.permits = (struct permit_list){0};
     permit_list_parse(&site->record.permits, permit, PERMIT_FROM_RECORD);
     site->record_writes++;
@@ -183,12 +179,13 @@ static void unblock_pods(struct sim_set *site)
     static int64_t all_existed_at_ms[SETS];
     bool all_exist = true;
 
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++)
         all_exist &= !pod_is_wanted(slot) || sim_pods.of[slot].exists;
     if (all_exist || all_existed_at_ms[site - sim_pods.sets] == 0)
         all_existed_at_ms[site - sim_pods.sets] = sim_now_ms();
     if (site->is_ordered && sim_now_ms() - all_existed_at_ms[site - sim_pods.sets] >= 2 * MANUAL_AFTER_MS) {
-        sim_say("the operator recreates StatefulSet %d with podManagementPolicy Parallel", (int)(site - sim_pods.sets));
+        sim_trace("the operator recreates StatefulSet %d with podManagementPolicy Parallel",
+                  (int)(site - sim_pods.sets));
         site->is_ordered = false;
     }
 }
@@ -215,39 +212,35 @@ static void add_printed_gone(struct plugin_call *call, const char *message)
     }
 }
 
-/* --- choosing a source
- * -------------------------------------------------------------------------------------------------------------------
- */
+/* --- choosing a source --- */
 static void choose_backup(struct plugin_call *call)
 {
     const struct backup *backups[BACKUPS_MAX];
     size_t count = backups_list(call->site, backups, BACKUPS_MAX);
 
     call->action = ACTION_RESTORE;
-    if (count == 0 || chance_percent(40))
+    if (count == 0 || rng_percent(40))
         snprintf(call->from, sizeof call->from, "%s", backups_location(call->site));
     else
         snprintf(call->from, sizeof call->from, "%s/%s", backups[0]->location,
-                 backups[chance_between(0, (int64_t)count - 1)]->name);
+                 backups[rng_between(0, (int64_t)count - 1)]->name);
 }
 
 static void choose_flawed_file(struct plugin_call *call)
 {
     uint8_t snapshot[SNAPSHOT_BYTES];
-    struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.founded - 1];
+    struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.bootstrapped - 1];
 
     database_build_snapshot((struct sim_data){newest, newest->commit},
-                            (enum snapshot_flaw)chance_between(FLAW_NONE + 1, FLAWS - 1), snapshot);
+                            (enum snapshot_flaw)rng_between(FLAW_NONE + 1, FLAWS - 1), snapshot);
     call->action = ACTION_RESTORE;
     snprintf(call->from, sizeof call->from, "file:%s/flawed.db", sim_folder);
     if (!text_file_write(call->from + strlen("file:"), (const char *)snapshot, sizeof snapshot, 0600, false, NULL))
         rules_broken("the simulator cannot write %s", call->from);
 }
 
-/* --- one recovery
- * ------------------------------------------------------------------------------------------------------------------------
- */
-static int64_t patience_ms(void) { return !sim_is_calm && chance_percent(25) ? chance_between(0, 12000) : PATIENCE_MS; }
+/* --- one recovery --- */
+static int64_t patience_ms(void) { return !sim_is_calm && rng_percent(25) ? rng_between(0, 12000) : PATIENCE_MS; }
 
 static void run_once(struct sim_set *site, enum plugin_action action)
 {
@@ -298,7 +291,7 @@ static bool has_endpoint(const struct settings *settings, int slot)
 /* For a site that still waits although the restored cluster serves. Its pods are deleted to get the new setting. */
 static void add_serving_endpoints(const struct sim_set *site)
 {
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         size_t before = pod->settings.endpoint_count;
         for (int other = 0; other < SLOTS; other++)
@@ -324,8 +317,8 @@ static void reconnect_site(const struct sim_set *site)
     add_serving_endpoints(site);
 }
 
-/* The restore has been requested, and does not get on. */
-static void heed_wait(struct plugin_call *call, const struct plugin_answer *answer)
+/* The restore has been requested, and makes no progress. */
+static void follow_wait_advice(struct plugin_call *call, const struct plugin_answer *answer)
 {
     bool is_lost = pod_is_lost(call->site, answer->pod);
 
@@ -333,21 +326,20 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
         !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
         add_gone(call, answer->pod, strlen(answer->pod));
-    else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(sim_is_calm ? 10 : 50))
+    else if (is_reason(answer, REASON_RESTORE_STOPPING) && rng_percent(sim_is_calm ? 10 : 50))
         run_once(call->site, ACTION_CANCEL);
     if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) &&
         !some_site_serves() && !site_is_outdated(call->site))
         call->action = ACTION_RESCUE;
 }
 
-static void heed_source(struct plugin_call *call, const struct plugin_answer *answer)
+static void follow_source_advice(struct plugin_call *call, const struct plugin_answer *answer)
 {
     unsigned older_percent = !wants_rollback ? 25
                              : sim_is_calm   ? 100
                                              : 80; /* each change of mind stops and starts the other sites */
 
-    if (is_reason(answer, REASON_RESTORE_OLDER) &&
-        (chance_percent(older_percent) || !read_command(answer->message, call)))
+    if (is_reason(answer, REASON_RESTORE_OLDER) && (rng_percent(older_percent) || !read_command(answer->message, call)))
         call->allows_older = true;
     else if (!is_reason(answer, REASON_RESTORE_OLDER) && !is_reason(answer, REASON_RESTORE_CHANGED) &&
              !read_command(answer->message, call))
@@ -355,22 +347,22 @@ static void heed_source(struct plugin_call *call, const struct plugin_answer *an
 }
 
 /* Changes the call as the answer advises. False: there is no point in repeating it. */
-static bool heed(struct plugin_call *call, const struct plugin_answer *answer)
+static bool follow_advice(struct plugin_call *call, const struct plugin_answer *answer)
 {
     if (strcmp(answer->step, "wait") == 0) {
-        heed_wait(call, answer);
+        follow_wait_advice(call, answer);
     } else if (strcmp(answer->step, "elsewhere") == 0) {
         if (pod_is_lost(call->site, answer->pod))
             add_gone(call, answer->pod, strlen(answer->pod));
     } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE)) {
-        if (chance_percent(70))
+        if (rng_percent(70))
             add_printed_gone(call, answer->message);
     } else if (is_reason(answer, REASON_RESCUE_UNREAD)) {
-        call->allows_older |= strstr(answer->message, "--allow-older") != NULL && chance_percent(60);
+        call->allows_older |= strstr(answer->message, "--allow-older") != NULL && rng_percent(60);
     } else if (is_reason(answer, REASON_RESTORE_SITE_RUNS)) {
         stop_other_sites(call, answer->message);
     } else if (is_reason(answer, REASON_RESTORE_IN_PROGRESS)) {
-        run_once(call->site, chance_percent(50) ? ACTION_CANCEL : ACTION_WAIT);
+        run_once(call->site, rng_percent(50) ? ACTION_CANCEL : ACTION_WAIT);
     } else if (is_reason(answer, REASON_RESCUE_NOT_NEEDED) || is_reason(answer, REASON_RESTORE_NOT_REQUESTED) ||
                is_reason(answer, REASON_RESTORE_TOO_LATE)) {
         return false;
@@ -383,7 +375,7 @@ static bool heed(struct plugin_call *call, const struct plugin_answer *answer)
         call->gone_count = 0;
     } else if (strcmp(answer->step, "refuse") == 0 && !is_reason(answer, REASON_RECORD_NOT_READABLE) &&
                call->action != ACTION_JOIN) {
-        heed_source(call, answer);
+        follow_source_advice(call, answer);
     } else if (answer->step[0] == '\0') {
         call->is_again = false;
     }
@@ -398,17 +390,16 @@ static bool recover(struct plugin_call *call)
     for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site);
          attempt++) {
         if (call->action != ACTION_JOIN && call->action != ACTION_WAIT &&
-            (site_is_outdated(call->site) ||
-             (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
+            (site_is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && rng_percent(50))))
             return false;
-        call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && chance_percent(10);
+        call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && rng_percent(10);
         plugin_run(call, patience_ms(), &answer);
         if (call->action == ACTION_WAIT && is_reason(&answer, REASON_RESTORE_AWAITS_SITE) &&
             strstr(answer.message, "join.endpoints") != NULL && site_is_outdated(call->site))
             add_serving_endpoints(call->site);
         if (!call->is_dry_run && (strcmp(answer.step, "done") == 0 || strcmp(answer.step, "pause") == 0))
             return true;
-        if (!heed(call, &answer))
+        if (!follow_advice(call, &answer))
             return false;
         waits += strcmp(answer.step, "wait") == 0 ? 1 : 0;
         pause_ms(500, 4000);
@@ -416,17 +407,15 @@ static bool recover(struct plugin_call *call)
     return false;
 }
 
-/* --- the rounds
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- main loop --- */
 static void roll_back(void)
 {
-    struct plugin_call call = {.site = &sim_pods.sets[chance_between(0, SETS - 1)]};
+    struct plugin_call call = {.site = &sim_pods.sets[rng_between(0, SETS - 1)]};
     struct cluster_id before;
 
     for (int i = 0; i < SETS && (!is_visible(call.site) || site_is_outdated(call.site)); i++)
         call.site = &sim_pods.sets[i];
-    if (chance_percent(25))
+    if (rng_percent(25))
         choose_flawed_file(&call);
     else
         choose_backup(&call);
@@ -470,12 +459,11 @@ static bool choose_call(struct sim_set *site, struct plugin_call *out)
         return (has_other_cluster || has_advice) && some_site_serves();
     }
     if (!has_advice || some_site_serves() || some_site_restores())
-        return set_record_restore_phase(&site->record) == RESTORE_PHASE_JOINING && is_serving(site) &&
-               chance_percent(20);
+        return set_record_restore_phase(&site->record) == RESTORE_PHASE_JOINING && is_serving(site) && rng_percent(20);
     advice[at].read_at_ms = 0;
-    if (advice[at].call.action != ACTION_JOIN && chance_percent(70))
+    if (advice[at].call.action != ACTION_JOIN && rng_percent(70))
         *out = advice[at].call;
-    else if (chance_percent(50))
+    else if (rng_percent(50))
         out->action = ACTION_RESCUE;
     else
         choose_backup(out);
@@ -500,7 +488,7 @@ void operator_run(void *argument)
             return_to_cluster(&sim_pods.sets[i]);
             reconnect_site(&sim_pods.sets[i]);
         }
-        for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
+        for (int64_t i = 0, first = rng_between(0, SETS - 1); i < SETS; i++)
             if (is_visible(&sim_pods.sets[(first + i) % SETS]) &&
                 choose_call(&sim_pods.sets[(first + i) % SETS], &call))
                 (void)recover(&call);

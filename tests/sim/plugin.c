@@ -41,7 +41,7 @@ int plugin_slot_named(const struct sim_set *site, const char *word)
     const struct sim_member *member = etcd_member((struct member_id){strtoull(word, NULL, 16)});
     char name[NAME_BYTES];
 
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++) {
         sim_pod_name(slot, name);
         if (strcmp(name, word) == 0)
             return slot;
@@ -64,7 +64,7 @@ static bool await_pod(struct run *run)
 
     for (int64_t until_ms = sim_now_ms() + FOLLOW_MS; !is_interrupted(run) && sim_now_ms() < until_ms;
          task_sleep_until(sim_now_ms() + POD_AGAIN_MS))
-        for (run->slot = site->first_slot; run->slot < site->first_slot + site->seats; run->slot++) {
+        for (run->slot = site->first_slot; run->slot < site->first_slot + site->slot_count; run->slot++) {
             bool is_gone = false;
             for (size_t i = 0; i < run->call->gone_count; i++)
                 is_gone |=
@@ -92,11 +92,11 @@ static void set_source(const struct plugin_call *call, struct pod_command *comma
 /* A `kubectl exec` that is interrupted usually leaves its command running. */
 static void abandon(struct pod_command *command)
 {
-    sim_say("the operator presses Ctrl-C");
-    command->is_terminated = chance_percent(30);
+    sim_trace("the operator presses Ctrl-C");
+    command->is_terminated = rng_percent(30);
     if (command->is_terminated)
         task_wake(command->task);
-    else if (chance_percent(30))
+    else if (rng_percent(30))
         command_kill(command);
 }
 
@@ -146,7 +146,8 @@ static void ask_agent(struct run *run, const char *plan_or_null)
     }
 }
 
-/* Until the plugin says that it is still waiting: then the user looks into it. Leaves the last answer that came. */
+/* Follows the restore until the plugin reports that it is still waiting, at which point the user investigates. Keeps
+ * the last answer. */
 static void follow(struct run *run)
 {
     struct plugin_answer last = *run->answer;
@@ -163,17 +164,17 @@ static void follow(struct run *run)
         *run->answer = last;
 }
 
-static void say_call(const struct plugin_call *call)
+static void trace_call(const struct plugin_call *call)
 {
     static const char *const actions[] = {"restore --wait", "restore --from ", "rescue", "restore --join",
                                           "restore --cancel"};
 
-    sim_say("the operator types at site %d: kubectl usher %s%s%s%s%s", (int)(call->site - sim_pods.sets),
-            actions[call->action], call->action == ACTION_RESTORE ? call->from : "",
-            call->allows_older ? " --allow-older" : "", call->is_again ? " --again" : "",
-            call->is_dry_run ? " --dry-run" : "");
+    sim_trace("the operator types at site %d: kubectl usher %s%s%s%s%s", (int)(call->site - sim_pods.sets),
+              actions[call->action], call->action == ACTION_RESTORE ? call->from : "",
+              call->allows_older ? " --allow-older" : "", call->is_again ? " --again" : "",
+              call->is_dry_run ? " --dry-run" : "");
     for (size_t i = 0; i < call->gone_count; i++)
-        sim_say("    --gone=%s", call->gone[i]);
+        sim_trace("    --gone=%s", call->gone[i]);
 }
 
 void plugin_run(const struct plugin_call *call, int64_t patience_ms, struct plugin_answer *out)
@@ -182,21 +183,21 @@ void plugin_run(const struct plugin_call *call, int64_t patience_ms, struct plug
     char plan[NAME_BYTES] = "";
 
     *out = (struct plugin_answer){0};
-    say_call(call);
+    trace_call(call);
     if (!await_pod(&run))
         return;
     if (call->action == ACTION_WAIT) {
         snprintf(out->step, sizeof out->step, "wait");
     } else if (call->action == ACTION_CANCEL || call->is_dry_run) {
-        ask_agent(&run, call->is_dry_run && chance_percent(50) ? plan : NULL);
+        ask_agent(&run, call->is_dry_run && rng_percent(50) ? plan : NULL);
         return;
-    } else if (chance_percent(50)) { /* --yes */
+    } else if (rng_percent(50)) { /* --yes */
         ask_agent(&run, plan);
     } else {
         ask_agent(&run, NULL);
         memcpy(plan, out->plan, sizeof plan);
         if (has_step(&run, "confirm")) {
-            task_sleep_until(sim_now_ms() + chance_between(500, 5000));
+            task_sleep_until(sim_now_ms() + rng_between(500, 5000));
             ask_agent(&run, plan);
         }
     }

@@ -16,7 +16,7 @@ enum { DATABASE_PAGE_BYTES = 2048, DATABASE_BYTES = 3 * DATABASE_PAGE_BYTES, SNA
 
 enum snapshot_flaw { FLAW_NONE = 0, FLAW_CHECKSUM, FLAW_PAGE, FLAW_TOO_NEW, FLAWS };
 
-/* By the order in which the clusters were created, then by index. */
+/* Compares by the order in which the clusters were created, then by index. */
 bool data_is_newer(struct sim_data data, struct sim_data than);
 void database_build(struct sim_data data, uint8_t out[DATABASE_BYTES]);
 void database_build_snapshot(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[SNAPSHOT_BYTES]);
@@ -33,7 +33,7 @@ void launcher_kill(int slot); /* ends a restore that etcdutl has not finished */
 struct pod_command {
     const struct admin_ops *kind; /* NULL = this entry is free */
     struct task *task;            /* NULL once it has ended */
-    bool has_owner;               /* somebody still wants its result */
+    bool has_owner;               /* a caller still waits for its result */
     bool is_terminated;           /* SIGTERM */
     bool has_exited;              /* by itself: `exit`, `output` and `err` are valid */
     enum usher_exit exit;
@@ -48,7 +48,7 @@ struct pod_command {
     const struct sim_cluster *wrote_to; /* the cluster that accepted its write */
     char staged_before[NONCE_BYTES];    /* the pending request whose snapshot was on this volume when it began */
 
-    struct side side;
+    struct caller caller;
     struct world world;
     struct record_store store;
     struct settings settings;
@@ -56,13 +56,13 @@ struct pod_command {
     struct admin_command *order;
 };
 
-/* It has the pod's settings, and starts when the caller next sleeps: add words and flags before that. */
+/* The command has the pod's settings, and starts when the caller next sleeps. Add arguments and flags before that. */
 struct pod_command *command_start(int slot, const struct admin_ops *kind);
 void command_add_word(struct pod_command *command, const char *word);
 void command_kill(struct pod_command *command);
 _Noreturn void command_dies(struct pod_command *command); /* called by its own task */
 void command_release(struct pod_command **command);       /* it may go on running. NULL is allowed; sets NULL */
-struct side *command_running_side(void);
+struct caller *command_running_caller(void);
 void commands_tick(void);
 bool commands_are_restoring(void); /* an `etcd-usher restore` runs somewhere */
 
@@ -98,8 +98,8 @@ bool operator_is_idle(void);
 bool site_is_outdated(const struct sim_set *site); /* another site has replaced the cluster that this one still has */
 
 /* -- disasters.c -- */
-void disaster_strike(bool is_complete); /* `is_complete`: nothing is left to repair from the previous one */
-void disaster_add_fault(void);          /* a transient one */
+void disaster_strike(bool is_complete); /* `is_complete`: the previous disaster is fully repaired */
+void disaster_add_fault(void);          /* a transient fault */
 void disaster_end_faults(void);
 void disaster_repair(void); /* nodes and sites return, or are replaced */
 
@@ -126,7 +126,7 @@ void restore_rules_volumes(void);
 void restore_rules_started(int slot, const struct sim_cluster *cluster, struct member_id id);
 void restore_rules_restored(int slot, const struct sim_cluster *cluster, const char *token);
 void restore_rules_volume_lost(int slot);
-void restore_rules_record_written(const struct side *side, const struct set_record *before,
+void restore_rules_record_written(const struct caller *caller, const struct set_record *before,
                                   const struct set_record *after);
 void restore_rules_command_began(struct pod_command *command);
 void restore_rules_command_exited(const struct pod_command *command);

@@ -1,12 +1,15 @@
-/* The invariants of a restore, judged by what really exists and by what the operator really typed. R7 is in
+/* The invariants of a restore, checked against the actual data and the operator's actual commands. R7 is in
  * restore_scenario.c.
  *
- *   R1  No data is passed over without consent: --allow-older, --gone for its member, or a confirmation while the
- * cluster had a quorum. R2  Data is not deleted. A member's data stays on its volume unless the member was removed; a
- * snapshot, until enough newer ones exist. R3  A restored cluster starts above every revision that a client has seen,
- * if etcd can raise revisions. R4  A refused restore and a dry run change nothing. A flawed snapshot is refused. R5
- * Once a restored cluster serves, an earlier one accepts no write, unless a member that it needs for that was declared
- * gone. R6  A reported success is true. */
+ *   R1  Newer data is not skipped without consent: --allow-older, --gone for its member, or a confirmation while the
+ *       cluster had a quorum.
+ *   R2  Data is not deleted. A member's data stays on its volume unless the member was removed. A snapshot stays until
+ *       enough newer ones exist.
+ *   R3  A restored cluster starts above every revision that a client has seen, if etcd can raise revisions.
+ *   R4  A refused restore and a dry run change nothing. A flawed snapshot is refused.
+ *   R5  Once a restored cluster serves, an earlier one accepts no write, unless a member that it needs for that was
+ *       declared gone.
+ *   R6  A reported success is true. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,7 +27,7 @@ struct request {
     char id[NONCE_BYTES];
     struct sim_data source;
     struct sim_cluster *replaces;
-    const struct sim_cluster *created; /* last */
+    const struct sim_cluster *created; /* most recently */
     bool gives_up_newer_data;
 };
 
@@ -55,9 +58,7 @@ static struct request *find_request(const char *text_with_id)
     return NULL;
 }
 
-/* --- R2
- * ----------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- R2 --- */
 static bool holds(const char *directory, struct member_id id)
 {
     struct wal_facts wal = {0};
@@ -107,9 +108,7 @@ void restore_rules_volume_lost(int slot)
             copies[i] = copies[--copy_count];
 }
 
-/* --- R1
- * ----------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- R1 --- */
 /* Data of an earlier cluster was given up by an earlier restore. */
 static bool is_passed_over(const struct request *request, struct sim_data data)
 {
@@ -121,7 +120,7 @@ static bool is_passed_over(const struct request *request, struct sim_data data)
 static void check_backups(const struct request *request, const struct pod_command *command)
 {
     const struct backup *backups[BACKUPS_MAX];
-    size_t count = backups_list(pod_set(command->side.slot), backups, BACKUPS_MAX);
+    size_t count = backups_list(pod_set(command->caller.slot), backups, BACKUPS_MAX);
 
     for (size_t i = 0; i < count; i++)
         if (backups[i]->seen_at_ms < command->began_ms && is_passed_over(request, backups[i]->data))
@@ -181,7 +180,7 @@ static void note_request(const struct pod_command *command, const struct set_rec
     check_backups(request, command);
 }
 
-void restore_rules_record_written(const struct side *side, const struct set_record *before,
+void restore_rules_record_written(const struct caller *caller, const struct set_record *before,
                                   const struct set_record *after)
 {
     const struct restore_request *written = &after->restore;
@@ -189,13 +188,14 @@ void restore_rules_record_written(const struct side *side, const struct set_reco
 
     for (struct copy *copy = copies; copy < copies + copy_count; copy++)
         copy->was_recorded |= set_record_has_id(before, copy->id) || set_record_has_id(after, copy->id);
-    if (side->command != NULL)
-        side->command->record_writes++;
+    if (caller->command != NULL)
+        caller->command->record_writes++;
     if (is_new)
-        note_request(side->command, before, written);
+        note_request(caller->command, before, written);
     if (!is_new && before->restore.state == written->state)
         return;
-    sim_say("record of slot %d: the restore is %s", side->slot, restore_phase_name(set_record_restore_phase(after)));
+    sim_trace("record of slot %d: the restore is %s", caller->slot,
+              restore_phase_name(set_record_restore_phase(after)));
     sim_counts.withdrawn += written->state == REQUEST_WITHDRAWN ? 1 : 0;
     sim_counts.verified += written->state == REQUEST_VERIFIED ? 1 : 0;
     if (written->state != REQUEST_STARTED)
@@ -210,8 +210,8 @@ void restore_rules_restored(int slot, const struct sim_cluster *cluster, const c
 {
     struct request *request = find_request(token);
 
-    sim_say("etcdutl: slot %d restores revision %" PRIu64 " as cluster %" PRIx64, slot, etcd_revision(cluster->origin),
-            cluster->id.value);
+    sim_trace("etcdutl: slot %d restores revision %" PRIu64 " as cluster %" PRIx64, slot,
+              etcd_revision(cluster->origin), cluster->id.value);
     if (request == NULL || request->source.cluster != cluster->origin.cluster ||
         request->source.index != cluster->origin.index)
         rules_broken("R1: slot %d restored a snapshot that was not requested", slot);
@@ -223,9 +223,7 @@ void restore_rules_restored(int slot, const struct sim_cluster *cluster, const c
     restore_rules_started(slot, cluster, cluster->members[0].id);
 }
 
-/* --- R3 and R5
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- R3 and R5 --- */
 static void begin_serving(struct sim_cluster *cluster)
 {
     history_of(cluster)->has_served = true;
@@ -267,7 +265,7 @@ void restore_rules_tick(void)
         if (cluster != NULL && !history_of(cluster)->has_served && etcd_has_quorum(slot) && pod_is_ready(slot))
             begin_serving(cluster);
     }
-    for (unsigned i = sim_etcd.founded; i-- > 0;) {
+    for (unsigned i = sim_etcd.bootstrapped; i-- > 0;) {
         if (is_replaced && histories[i].has_served && sim_etcd.clusters[i].leader >= 0)
             check_split_brain(&sim_etcd.clusters[i]);
         is_replaced |= histories[i].has_served;
@@ -276,9 +274,7 @@ void restore_rules_tick(void)
         restore_rules_volumes();
 }
 
-/* --- R4 and R6
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- R4 and R6 --- */
 static bool is_staged(const struct pod_command *command, const char *id)
 {
     char path[STAGED_PATH_BYTES];
@@ -289,7 +285,7 @@ static bool is_staged(const struct pod_command *command, const char *id)
 
 void restore_rules_command_began(struct pod_command *command)
 {
-    const struct sim_set *site = pod_set(command->side.slot);
+    const struct sim_set *site = pod_set(command->caller.slot);
     const struct set_record *record = &site->record;
     const struct sim_cluster *target =
         etcd_cluster(record->state == RECORD_CLUSTER ? record->cluster : record->restore.replaces);
@@ -305,22 +301,22 @@ void restore_rules_command_began(struct pod_command *command)
 
 static void check_unchanged(const struct pod_command *command)
 {
-    const struct set_record *record = &pod_set(command->side.slot)->record;
+    const struct set_record *record = &pod_set(command->caller.slot)->record;
 
     if (command->record_writes > 0)
         rules_broken("R4: a command in slot %d says that it changed nothing, and has written the set record",
-                     command->side.slot);
+                     command->caller.slot);
     if (set_record_is_restoring(record) && strcmp(record->restore.id, command->staged_before) == 0 &&
         !is_staged(command, record->restore.id))
         rules_broken(
             "R4: a command in slot %d says that it changed nothing, and the snapshot of the running restore is gone",
-            command->side.slot);
+            command->caller.slot);
 }
 
 static void check_voters(const struct pod_command *command, const struct request *request,
                          const struct sim_cluster *cluster)
 {
-    const struct sim_set *site = pod_set(command->side.slot);
+    const struct sim_set *site = pod_set(command->caller.slot);
 
     for (const struct sim_member *old = request->replaces->members;
          old < request->replaces->members + request->replaces->count; old++) {

@@ -15,35 +15,35 @@ enum layout {
     LAYOUT_THREE_SITES,
 };
 
-static void lay_out_site(enum set_name name, int first_slot, int seats, int64_t replicas, unsigned minor)
+static void lay_out_site(enum set_name name, int first_slot, int slot_count, int64_t replicas, unsigned minor)
 {
     struct sim_set *site = &sim_pods.sets[name];
 
     *site = (struct sim_set){.first_slot = first_slot,
-                             .seats = seats,
+                             .slot_count = slot_count,
                              .exists = replicas > 0,
                              .life = 1,
                              .replicas = replicas,
                              .revision = 1,
                              .minor = minor};
-    site->deletes_scaled_volumes = chance_percent(50);
-    site->updates_on_delete = chance_percent(25);
-    site->is_ordered = chance_percent(15);
-    site->partition = chance_percent(25) ? chance_between(1, 2) : 0;
+    site->deletes_scaled_volumes = rng_percent(50);
+    site->updates_on_delete = rng_percent(25);
+    site->is_ordered = rng_percent(15);
+    site->partition = rng_percent(25) ? rng_between(1, 2) : 0;
 }
 
 static void lay_out_sites(enum layout layout)
 {
     static const int64_t sizes[] = {1, 2, 3, 3, 3, 3, 3, 5};
-    unsigned minor = (unsigned)chance_between(4, 7);
+    unsigned minor = (unsigned)rng_between(4, 7);
 
     if (layout == LAYOUT_THREE_SITES) {
-        lay_out_site(WEST, 0, 3, chance_percent(60) ? 1 : chance_between(2, 3), minor);
-        lay_out_site(EAST, 3, 3, chance_percent(70) ? 1 : 2, minor);
+        lay_out_site(WEST, 0, 3, rng_percent(60) ? 1 : rng_between(2, 3), minor);
+        lay_out_site(EAST, 3, 3, rng_percent(70) ? 1 : 2, minor);
         lay_out_site(NORTH, 6, 2, 1, minor);
         return;
     }
-    lay_out_site(WEST, 0, WEST_SLOTS, sizes[chance_between(0, sizeof sizes / sizeof sizes[0] - 1)], minor);
+    lay_out_site(WEST, 0, WEST_SLOTS, sizes[rng_between(0, sizeof sizes / sizeof sizes[0] - 1)], minor);
     lay_out_site(EAST, WEST_SLOTS, SLOTS - WEST_SLOTS, layout == LAYOUT_MIGRATED ? 1 : 0, minor);
     lay_out_site(NORTH, SLOTS, 0, 0, minor);
 }
@@ -51,10 +51,9 @@ static void lay_out_sites(enum layout layout)
 /* A site knows its own pods, and those of the site that it joins. Anything else comes from its set record. */
 static void configure_pods(const struct sim_set *first_site)
 {
-    bool has_native_sidecars = chance_percent(60), shares_backups = chance_percent(60),
-         knows_all_sites = chance_percent(30);
-    int64_t every_ms = chance_between(10, 30) * 1000;
-    unsigned keep = (unsigned)chance_between(0, 3);
+    bool has_native_sidecars = rng_percent(60), shares_backups = rng_percent(60), knows_all_sites = rng_percent(30);
+    int64_t every_ms = rng_between(10, 30) * 1000;
+    unsigned keep = (unsigned)rng_between(0, 3);
 
     for (int slot = 0; slot < SLOTS; slot++) {
         struct settings *settings = &sim_pods.of[slot].settings;
@@ -77,7 +76,7 @@ static void configure_pods(const struct sim_set *first_site)
     }
 }
 
-/* The kubelet reports readiness; when a node falls silent, the API keeps its last word for a while. */
+/* The kubelet reports readiness. When a node becomes unresponsive, the API keeps the last report for a while. */
 void restore_scenario_tick(void)
 {
     commands_tick();
@@ -110,7 +109,7 @@ static bool is_complete(void)
     return cluster->count == wanted;
 }
 
-/* The nodes that are still down must not stand in the way. If the operator can reach no pod of the newest cluster,
+/* Nodes that are still down must not block the recovery. If the operator can reach no pod of the newest cluster,
  * nothing is expected. */
 static bool is_serving(void)
 {
@@ -147,41 +146,39 @@ static void must_reach(bool (*is_reached)(void), const char *goal)
         faults_pass_ms(STEP_MS);
         since_ms = is_reached() ? since_ms : sim_now_ms();
     }
-    sim_say("the cluster is %s", goal);
+    sim_trace("the cluster is %s", goal);
 }
 
 static void install(void)
 {
-    enum layout layout = chance_percent(50)   ? LAYOUT_BOOTSTRAPPED
-                         : chance_percent(35) ? LAYOUT_MIGRATED
-                                              : LAYOUT_THREE_SITES;
+    enum layout layout = rng_percent(50) ? LAYOUT_BOOTSTRAPPED : rng_percent(35) ? LAYOUT_MIGRATED : LAYOUT_THREE_SITES;
 
-    sim_pods.is_ephemeral = chance_percent(15);
-    sim_pods.starts_mute = chance_percent(50);
+    sim_pods.is_ephemeral = rng_percent(15);
+    sim_pods.starts_mute = rng_percent(50);
     lay_out_sites(layout);
     pods_create_folders();
     configure_pods(&sim_pods.sets[layout == LAYOUT_MIGRATED ? EAST : WEST]);
-    sim_say("layout %d, etcd 3.%u, %s, %s", (int)layout, sim_pods.sets[WEST].minor,
-            sim_pods.is_ephemeral ? "emptyDir" : "persistent volumes",
-            sim_pods.of[0].settings.with_init ? "native sidecars" : "init containers");
+    sim_trace("layout %d, etcd 3.%u, %s, %s", (int)layout, sim_pods.sets[WEST].minor,
+              sim_pods.is_ephemeral ? "emptyDir" : "persistent volumes",
+              sim_pods.of[0].settings.with_init ? "native sidecars" : "init containers");
     sim_is_calm = true;
     must_reach(is_complete, "complete");
     if (layout == LAYOUT_MIGRATED)
         owner_scales(&sim_pods.sets[EAST], 0, 0);
-    for (int slot = 0, expects_id = chance_percent(20); slot < SLOTS && expects_id; slot++)
+    for (int slot = 0, expects_id = rng_percent(20); slot < SLOTS && expects_id; slot++)
         sim_pods.of[slot].settings.join.expected_cluster = first_cluster->id;
     must_reach(has_backup, "backed up");
-    sim_pods.attaches_slowly = chance_percent(30);
+    sim_pods.attaches_slowly = rng_percent(30);
 }
 
 static void storm(void)
 {
-    int64_t until_ms = sim_now_ms() + chance_between(0, STORM_MS), longest_gap_ms = chance_between(3000, 40000);
-    int64_t repair_at_ms = chance_percent(25) ? chance_between(sim_now_ms(), until_ms) : INT64_MAX;
+    int64_t until_ms = sim_now_ms() + rng_between(0, STORM_MS), longest_gap_ms = rng_between(3000, 40000);
+    int64_t repair_at_ms = rng_percent(25) ? rng_between(sim_now_ms(), until_ms) : INT64_MAX;
 
     sim_is_calm = false;
     while (sim_now_ms() < until_ms) {
-        faults_pass_ms(chance_between(0, longest_gap_ms));
+        faults_pass_ms(rng_between(0, longest_gap_ms));
         disaster_add_fault();
         if (sim_now_ms() >= repair_at_ms) {
             disaster_repair();
@@ -196,11 +193,11 @@ void restore_scenario(void *argument)
 
     (void)argument;
     install();
-    task_start(operator_run, NULL, A_PERSON);
-    for (int64_t left = chance_between(1, 3); left-- > 0;) {
+    task_start(operator_run, NULL, BY_USER);
+    for (int64_t left = rng_between(1, 3); left-- > 0;) {
         disaster_strike(was_complete);
         storm();
-        was_complete = left == 0 || chance_percent(70);
+        was_complete = left == 0 || rng_percent(70);
         if (!was_complete)
             continue;
         sim_is_calm = true;
@@ -209,6 +206,6 @@ void restore_scenario(void *argument)
         disaster_repair();
         must_reach(is_complete, "complete");
         restore_rules_volumes();
-        faults_pass_ms(left > 0 ? chance_between(0, 15000) : 0);
+        faults_pass_ms(left > 0 ? rng_between(0, 15000) : 0);
     }
 }

@@ -1,12 +1,12 @@
-/* The invariants (I1 to I12) as far as they can be seen from outside, checked at the very step that would break them.
- * What the cluster really is, is known here: whose data lies on which volume, which pod is wanted, who runs. */
+/* The externally observable invariants of I1 to I12, checked at the step that would violate them. The checks use the
+ * true state: which volume holds which member's data, which pods are desired, and which members run. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "restore.h"
 
-/* A decision rests on a look: what happened since could not be known. */
+/* A decision is based on a poll, so the agent cannot know what has happened since. */
 enum { FRESH_MS = 6000, LATE_MS = 20000, START_MS = 3500 };
 enum { BLOCKER_MS = 5 * 60 * 1000 };
 
@@ -14,7 +14,7 @@ struct sim_counts sim_counts;
 static int64_t last_fault_ms;
 static bool is_over;
 
-void sim_say(const char *format, ...)
+void sim_trace(const char *format, ...)
 {
     va_list arguments;
 
@@ -48,14 +48,14 @@ void rules_fault(const char *what)
 {
     last_fault_ms = sim_now_ms();
     sim_counts.faults++;
-    sim_say("fault: %s", what);
+    sim_trace("fault: %s", what);
 }
 
-void rules_founded(int slot)
+void rules_bootstrapped(int slot)
 {
-    sim_counts.founded++;
-    sim_say("etcd: slot %d founds a cluster", slot);
-    if (sim_etcd.founded > 1)
+    sim_counts.bootstrapped++;
+    sim_trace("etcd: slot %d founds a cluster", slot);
+    if (sim_etcd.bootstrapped > 1)
         rules_broken("I1: slot %d founded a second cluster", slot);
 }
 
@@ -84,10 +84,10 @@ void rules_started(int slot, const struct sim_cluster *cluster, struct member_id
         rules_broken("I4: slot %d starts on the data of a member that was removed", slot);
 }
 
-/* Now, or so lately that a removal which was asked for then may be applied only now. */
-static bool is_given_up(int slot)
+/* True if the slot is scaled down, or was so recently that a removal requested then may only be applied now. */
+static bool was_scaled_down(int slot)
 {
-    int64_t at_ms = sim_pods.of[slot].given_up_at_ms;
+    int64_t at_ms = sim_pods.of[slot].scaled_down_at_ms;
     return at_ms > 0 && sim_now_ms() - at_ms < LATE_MS;
 }
 
@@ -96,17 +96,16 @@ void rules_removed(const struct sim_member *removed, int asked_by)
     const struct pod *pod = &sim_pods.of[removed->slot];
     int data = slot_with_data_of(removed->id);
 
-    if (is_given_up(removed->slot) || asked_by == A_PERSON)
+    if (was_scaled_down(removed->slot) || asked_by == BY_USER)
         return;
-    /* I2 allows it for a learner of our set that does not start. */
+    /* I2 allows an agent to remove a learner of its own StatefulSet that never starts. */
     if (removed->is_learner && !removed->is_started && data < 0 && asked_by != removed->slot &&
         pod_set(asked_by) == pod_set(removed->slot) && sim_now_ms() - removed->added_at_ms >= BLOCKER_MS)
         return;
     if (asked_by != removed->slot)
         rules_broken("I2: slot %d, whose seat was not given up, was removed by slot %d", removed->slot, asked_by);
-    if (removed->is_learner &&
-        sim_now_ms() - last_fault_ms <
-            LATE_MS) /* init takes back whom it added when it is told to stop, and its call was late */
+    /* On SIGTERM, init removes the learner that it has added, and that request may be applied late. */
+    if (removed->is_learner && sim_now_ms() - last_fault_ms < LATE_MS)
         return;
     if (data >= 0 && !(sim_pods.is_ephemeral && (pod->is_deleted || !pod->exists)))
         rules_broken("I2: slot %d was removed, whose seat was not given up and whose data is there", removed->slot);
@@ -138,7 +137,7 @@ void rules_added(int asked_by)
 {
     const struct pod *pod = &sim_pods.of[asked_by];
 
-    if (pod_set(asked_by)->is_another)
+    if (pod_set(asked_by)->is_foreign)
         rules_broken("slot %d joined a cluster that its set is no part of", asked_by);
     for (int slot = 0; slot < SLOTS; slot++) {
         const struct sim_process *process = &sim_etcd.processes[slot];
@@ -158,7 +157,7 @@ void rules_data(void)
         with_data +=
             !first_cluster->members[i].is_learner && slot_with_data_of(first_cluster->members[i].id) >= 0 ? 1 : 0;
     }
-    if (sim_etcd.founded > 0 && !sim_pods.is_ephemeral && with_data <= voters / 2)
+    if (sim_etcd.bootstrapped > 0 && !sim_pods.is_ephemeral && with_data <= voters / 2)
         rules_broken(
             "I12: the data of only %zu of %zu voters is in its place: acknowledged writes are lost, or in archives",
             with_data, voters);

@@ -1,5 +1,5 @@
-/* The schedules that have a name. One that the product does not bear yet is off, and waits for the rule that it names:
- * `sim -w NAME` plays it all the same. */
+/* The named schedules. A schedule that the agent does not handle yet is disabled until the missing rule exists. `sim
+ * -w NAME` runs it anyway. */
 #include <string.h>
 
 #include "sim.h"
@@ -11,7 +11,7 @@ static struct {
     [SCHEDULE_LATE] = {"late", true},
     [SCHEDULE_OUTER_URLS] = {"outer-urls", true},
     [SCHEDULE_REINSTALLED] = {"reinstalled", true},
-    [SCHEDULE_UPGRADED_IN_A_MOVE] = {"upgraded-in-a-move", true},
+    [SCHEDULE_UPGRADED_IN_MIGRATION] = {"upgraded-in-a-move", true},
     [SCHEDULE_OLD_VOLUME] = {"old-volume", true},
     [SCHEDULE_OLD_RECORD] = {"old-record", true},
     [SCHEDULE_OLD_PERMIT] = {"old-permit", true},
@@ -26,7 +26,7 @@ static struct {
 
 bool schedule_is_on(enum schedule schedule) { return schedules[schedule].is_on; }
 
-bool schedule_turn(const char *name, bool is_on)
+bool schedule_set(const char *name, bool is_on)
 {
     bool is_known = false;
 

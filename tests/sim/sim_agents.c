@@ -1,5 +1,5 @@
-/* What agents tell each other in /status (after agent/etcd/agent_port.c), snapshots, and the write that verifies a
- * restore. */
+/* Simulates what agents report to each other in /status (see agent/etcd/agent_port.c), snapshots, and the write that
+ * verifies a restore. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,24 +14,25 @@ enum { STREAM_MS = 3000 };
 static struct pod_command *scheduled[SLOTS];
 
 /* NULL if no agent answers there. An init container has no port. */
-static const struct published_status *status_at(const struct side *side, const char *url, bool *in_out_all_spoke)
+static const struct published_status *status_at(const struct caller *caller, const char *url,
+                                                bool *in_out_all_responded)
 {
     int to = sim_slot_of_url(url);
-    bool is_linked = to >= 0 && pods_are_linked(side->slot, to);
+    bool is_linked = to >= 0 && pods_are_linked(caller->slot, to);
 
-    *in_out_all_spoke = *in_out_all_spoke && is_linked;
+    *in_out_all_responded = *in_out_all_responded && is_linked;
     return is_linked && !task_has_ended(sim_pods.of[to].sidecar) && sim_pods.of[to].published->slot[0] != '\0'
                ? sim_pods.of[to].published
                : NULL;
 }
 
-static void await_silent(bool all_spoke, struct deadline deadline)
+static void await_timeout(bool all_responded, struct deadline deadline)
 {
-    if (!all_spoke)
+    if (!all_responded)
         task_sleep_until(deadline.at_ms);
 }
 
-static void tell_volume(const struct published_status *status, struct volume_report *out)
+static void fill_volume_report(const struct published_status *status, struct volume_report *out)
 {
     int64_t quorum_at_ms = status->health.quorum_read_at_ms;
 
@@ -54,92 +55,92 @@ static void tell_volume(const struct published_status *status, struct volume_rep
 static void read_agent_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
                                struct volume_report *out)
 {
-    bool all_spoke = true;
+    bool all_responded = true;
 
     sim_may_die(self);
     task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
     for (size_t i = 0; i < count; i++) {
-        const struct published_status *status = status_at(self, client_urls[i], &all_spoke);
+        const struct published_status *status = status_at(self, client_urls[i], &all_responded);
         if (status == NULL)
             continue;
-        tell_volume(status, &out[i]);
+        fill_volume_report(status, &out[i]);
         sim_pods.of[sim_slot_of_url(client_urls[i])].is_prompted = true;
     }
-    await_silent(all_spoke, deadline);
+    await_timeout(all_responded, deadline);
 }
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
                                  struct reported_snapshot out[MEMBERS_MAX])
 {
-    bool all_spoke = true;
+    bool all_responded = true;
 
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
     for (size_t i = 0; i < list->count; i++) {
-        const struct published_status *status = status_at(self, list->members[i].peer_urls.url[0], &all_spoke);
+        const struct published_status *status = status_at(self, list->members[i].peer_urls.url[0], &all_responded);
         if (status == NULL)
             continue;
         out[i] = (struct reported_snapshot){.last = status->schedule.last, .is_taking = status->schedule.is_taking};
         out[i].last.cluster = status->cluster;
     }
-    await_silent(all_spoke, deadline);
+    await_timeout(all_responded, deadline);
 }
 
 static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
                            struct agent_identity *out)
 {
-    bool has_spoken = true;
-    const struct published_status *status = status_at(self, client_url, &has_spoken);
+    bool has_responded = true;
+    const struct published_status *status = status_at(self, client_url, &has_responded);
 
     *out = (struct agent_identity){0};
     if (status != NULL && cluster_id_differs(status->cluster, ours))
         *out = (struct agent_identity){status->cluster, pod_is_ready(sim_slot_of_url(client_url)),
                                        status->former_clusters};
-    await_silent(has_spoken, deadline);
+    await_timeout(has_responded, deadline);
 }
 
 /* The database is read at once: the writes of the one round trip between naming and reading a snapshot are not
  * simulated. */
-static bool stream_snapshot(void *self, const char *address, const struct snapshot_sink *taker,
-                            struct deadline deadline, struct usher_error *err)
+static bool stream_snapshot(void *self, const char *address, const struct snapshot_sink *sink, struct deadline deadline,
+                            struct usher_error *err)
 {
-    struct side *side = self;
+    struct caller *caller = self;
     int from = sim_slot_of_url(address);
     uint8_t snapshot[SNAPSHOT_BYTES];
     int64_t started_at_ms;
 
     (void)deadline;
-    if (sim_reach(side->slot, address) != REACH_ACCEPTS || sim_etcd.processes[from].is_mute)
+    if (sim_reach(caller->slot, address) != REACH_ACCEPTS || sim_etcd.processes[from].is_mute)
         return usher_error_set(err, "no answer");
     started_at_ms = sim_etcd.processes[from].started_at_ms;
     database_build_snapshot(etcd_data(from), FLAW_NONE, snapshot);
-    if (!taker->take(taker->self, snapshot, DATABASE_BYTES, 0, err))
+    if (!sink->take(sink->self, snapshot, DATABASE_BYTES, 0, err))
         return false;
-    task_sleep_until(sim_now_ms() + chance_between(10, STREAM_MS));
-    sim_may_die(side);
-    if (side->command->is_terminated || sim_etcd.processes[from].started_at_ms != started_at_ms)
+    task_sleep_until(sim_now_ms() + rng_between(10, STREAM_MS));
+    sim_may_die(caller);
+    if (caller->command->is_terminated || sim_etcd.processes[from].started_at_ms != started_at_ms)
         return usher_error_set(err, "the stream broke off");
-    return taker->take(taker->self, snapshot + DATABASE_BYTES, SNAPSHOT_BYTES - DATABASE_BYTES, 0, err);
+    return sink->take(sink->self, snapshot + DATABASE_BYTES, SNAPSHOT_BYTES - DATABASE_BYTES, 0, err);
 }
 
 static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
 {
-    const struct side *side = self;
+    const struct caller *caller = self;
     char member[ID_TEXT_BYTES];
 
     (void)deadline, (void)err;
     id_to_hex(from.value, member);
-    command_release(&scheduled[side->slot]);
-    scheduled[side->slot] = command_start(side->slot, &admin_snapshot_ops);
-    command_add_word(scheduled[side->slot], side->pod->settings.snapshot_to);
-    command_add_word(scheduled[side->slot], member);
+    command_release(&scheduled[caller->slot]);
+    scheduled[caller->slot] = command_start(caller->slot, &admin_snapshot_ops);
+    command_add_word(scheduled[caller->slot], caller->pod->settings.snapshot_to);
+    command_add_word(scheduled[caller->slot], member);
     return true;
 }
 
 static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
 {
-    const struct side *side = self;
-    const struct pod_command *command = scheduled[side->slot];
+    const struct caller *caller = self;
+    const struct pod_command *command = scheduled[caller->slot];
     json_t *line;
     bool is_taken;
 
@@ -150,28 +151,28 @@ static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *o
     json_decref(line);
     if (!is_taken)
         usher_error_set(err, "%.1000s", command->has_exited ? command->err.text : "it was killed");
-    command_release(&scheduled[side->slot]);
+    command_release(&scheduled[caller->slot]);
     return is_taken ? SNAPSHOT_DONE : SNAPSHOT_FAILED;
 }
 
 static void end_snapshot(void *self)
 {
-    const struct side *side = self;
+    const struct caller *caller = self;
 
-    if (scheduled[side->slot] != NULL)
-        scheduled[side->slot]->is_terminated = true;
+    if (scheduled[caller->slot] != NULL)
+        scheduled[caller->slot]->is_terminated = true;
 }
 
 static void grant_lease(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
-    struct side *side = self;
+    struct caller *caller = self;
     int to;
 
-    if (!sim_is_delivered(side, address, deadline, &to, out))
+    if (!sim_is_delivered(caller, address, deadline, &to, out))
         return;
     out->outcome = CALL_OK;
-    if (side->command != NULL)
-        side->command->wrote_to = sim_etcd.processes[to].cluster;
+    if (caller->command != NULL)
+        caller->command->wrote_to = sim_etcd.processes[to].cluster;
 }
 
 void sim_agents_init(struct world *world)

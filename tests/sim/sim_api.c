@@ -1,5 +1,5 @@
-/* The Kubernetes API of the simulated cluster: pods, their StatefulSet, events, and the set record's ConfigMap. Its
- * troubles last from a moment to minutes: silence, failures that come at once, and 429. */
+/* The simulated Kubernetes API: pods, their StatefulSet, events, and the set record's ConfigMap. Its faults last
+ * from under a second to minutes: timeouts, immediate errors, and status 429. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,30 +10,30 @@ enum { FAILS_PERCENT = 3, CALL_MS = 3000 };
 
 static void sleep_ms(int64_t ms) { task_sleep_until(sim_now_ms() + ms); }
 
-/* False: nothing was learnt, and nothing changed. */
-static bool api_answers(const struct side *side, struct deadline deadline, struct usher_error *err)
+/* Returns false if the request failed without any effect. */
+static bool api_answers(const struct caller *caller, struct deadline deadline, struct usher_error *err)
 {
-    const struct sim_set *set = pod_set(side->slot);
+    const struct sim_set *set = pod_set(caller->slot);
     int64_t limit_ms = deadline_left_ms(deadline) < CALL_MS ? deadline_left_ms(deadline) : CALL_MS;
-    enum api_trouble trouble = sim_now_ms() < set->api_until_ms ? set->api : API_WELL;
+    enum api_fault trouble = sim_now_ms() < set->api_until_ms ? set->api : API_HEALTHY;
 
-    if (trouble == API_SILENT || sim_pods.cut_off[side->slot]) {
+    if (trouble == API_TIMES_OUT || sim_pods.cut_off[caller->slot]) {
         sleep_ms(limit_ms);
         return usher_error_set(err, "the API does not answer");
     }
-    sleep_ms(chance_between(1, 20));
+    sleep_ms(rng_between(1, 20));
     if (trouble == API_BUSY)
         return usher_error_set(err, "the API answers 429, too many requests");
-    if (trouble == API_FAILS || (!sim_is_calm && chance_percent(FAILS_PERCENT)))
+    if (trouble == API_FAILS || (!sim_is_calm && rng_percent(FAILS_PERCENT)))
         return usher_error_set(err, "the API answers 500");
     return true;
 }
 
 /* Retry-After comes with a 429. */
-static int64_t again_in_ms(const struct side *side)
+static int64_t again_in_ms(const struct caller *caller)
 {
-    const struct sim_set *set = pod_set(side->slot);
-    return set->api == API_BUSY && sim_now_ms() < set->api_until_ms && !sim_pods.cut_off[side->slot] ? 1000 : 0;
+    const struct sim_set *set = pod_set(caller->slot);
+    return set->api == API_BUSY && sim_now_ms() < set->api_until_ms && !sim_pods.cut_off[caller->slot] ? 1000 : 0;
 }
 
 /* Sets that share a record are in one namespace. -1 = there is no such pod. */
@@ -53,17 +53,17 @@ static int slot_of_pod(int asked_by, const char *name)
 static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
                      struct usher_error *err)
 {
-    const struct side *side = self;
-    int slot = side->slot;
+    const struct caller *caller = self;
+    int slot = caller->slot;
     const struct pod *pod;
 
     *out = (struct pod_facts){.ordinal = -1, .grace_left_ms = -1};
-    if (!api_answers(side, deadline, err)) {
-        out->again_in_ms = again_in_ms(side);
+    if (!api_answers(caller, deadline, err)) {
+        out->again_in_ms = again_in_ms(caller);
         return;
     }
     if (name != NULL)
-        slot = slot_of_pod(side->slot, name);
+        slot = slot_of_pod(caller->slot, name);
     if (slot < 0) {
         out->answer = API_NOT_FOUND;
         return;
@@ -86,13 +86,13 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
 static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
                      struct usher_error *err)
 {
-    const struct side *side = self;
-    const struct sim_set *set = pod_set(side->slot);
+    const struct caller *caller = self;
+    const struct sim_set *set = pod_set(caller->slot);
 
     (void)name;
     *out = (struct stateful_set_facts){.replicas = -1, .created = -1, .ready = -1};
-    if (!api_answers(side, deadline, err)) {
-        out->again_in_ms = again_in_ms(side);
+    if (!api_answers(caller, deadline, err)) {
+        out->again_in_ms = again_in_ms(caller);
         return;
     }
     out->answer = set->exists || set->lingers ? API_FOUND : API_NOT_FOUND;
@@ -105,7 +105,7 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
     out->replicas = set->replicas;
     out->is_ordered = set->is_ordered;
     out->created = out->ready = 0;
-    for (int slot = set->first_slot; slot < set->first_slot + set->seats; slot++) {
+    for (int slot = set->first_slot; slot < set->first_slot + set->slot_count; slot++) {
         out->created += sim_pods.of[slot].exists ? 1 : 0;
         out->ready += pod_is_ready(slot) ? 1 : 0;
     }
@@ -113,25 +113,25 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
 
 static void event(void *self, bool is_warning, const char *reason, const struct message *message)
 {
-    const struct side *side = self;
+    const struct caller *caller = self;
 
     (void)is_warning;
-    sim_say("event of slot %d: %s: %.300s", side->slot, reason, message->text);
-    person_reads(side->slot, message->text);
+    sim_trace("event of slot %d: %s: %.300s", caller->slot, reason, message->text);
+    user_reads(caller->slot, message->text);
 }
 
 static void set_api_interruptible(void *self, bool is_interruptible) { (void)self, (void)is_interruptible; }
 
 static bool record_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
-    const struct side *side = self;
-    const struct sim_set *set = pod_record_keeper(side->slot);
+    const struct caller *caller = self;
+    const struct sim_set *set = pod_record_owner(caller->slot);
 
-    if (!api_answers(side, deadline, err))
+    if (!api_answers(caller, deadline, err))
         return false;
     *out = set->record;
     snprintf(out->version, sizeof out->version, "%u", set->record_writes);
-    if (side->pod->has_old_usher)
+    if (caller->pod->has_old_usher)
         old_usher_reads(out);
     set_record_update_state(out);
     return true;
@@ -140,14 +140,14 @@ static bool record_read(void *self, struct deadline deadline, struct set_record 
 static bool record_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
                         struct usher_error *err)
 {
-    struct side *side = self;
-    struct sim_set *set = pod_record_keeper(side->slot);
+    struct caller *caller = self;
+    struct sim_set *set = pod_record_owner(caller->slot);
     struct set_record next = *record;
     char version[32];
 
     *out_conflict = false;
-    sim_may_die(side);
-    if (!api_answers(side, deadline, err))
+    sim_may_die(caller);
+    if (!api_answers(caller, deadline, err))
         return false;
     if (set->api == API_READ_ONLY && sim_now_ms() < set->api_until_ms)
         return usher_error_set(err, "the API answers 403, forbidden");
@@ -155,22 +155,22 @@ static bool record_swap(void *self, const struct set_record *record, struct dead
     *out_conflict = strcmp(record->version, version) != 0;
     if (*out_conflict)
         return usher_error_set(err, "somebody else wrote it");
-    if (side->pod->has_old_usher)
+    if (caller->pod->has_old_usher)
         old_usher_writes(&set->record, &next);
     if (sim_has_restores)
-        restore_rules_record_written(side, &set->record, &next);
+        restore_rules_record_written(caller, &set->record, &next);
     set->record = next;
     set->record_writes++;
-    sim_may_die(side);
+    sim_may_die(caller);
     return !sim_answer_is_lost() || usher_error_set(err, "the answer was lost");
 }
 
-void sim_api_init(struct side *side, struct world *out_world, struct record_store *out_store)
+void sim_api_init(struct caller *caller, struct world *out_world, struct record_store *out_store)
 {
     out_world->has_kubernetes = true;
     out_world->kube.read_pod = read_pod;
     out_world->kube.read_set = read_set;
     out_world->kube.record_event = event;
     out_world->kube.set_interruptible = set_api_interruptible;
-    *out_store = (struct record_store){.self = side, .keep_ms = 5000, .read = record_read, .swap = record_swap};
+    *out_store = (struct record_store){.self = caller, .keep_ms = 5000, .read = record_read, .swap = record_swap};
 }

@@ -13,21 +13,20 @@ int64_t sim_grace_ms(void) { return sim_has_site_restarts ? LONG_GRACE_MS : GRAC
 static void lay_out_sites(bool is_single_site)
 {
     static const int first_slots[SETS + 1] = {0, 3, 6, SLOTS};
-    unsigned minor = (unsigned)chance_between(4, 7);
+    unsigned minor = (unsigned)rng_between(4, 7);
 
-    sim_pods.is_ephemeral = chance_percent(40);
+    sim_pods.is_ephemeral = rng_percent(40);
     for (int i = 0; i < SETS; i++)
-        sim_pods.sets[i] =
-            (struct sim_set){.first_slot = first_slots[i],
-                             .seats = first_slots[i + 1] - first_slots[i],
-                             .exists = true,
-                             .life = 1,
-                             .replicas = is_single_site       ? (i == WEST ? 3 : 0)
-                                         : chance_percent(70) ? 1
-                                                              : 2,
-                             .is_ordered = !sim_pods.is_ephemeral && !is_single_site && chance_percent(30),
-                             .revision = 1,
-                             .minor = minor};
+        sim_pods.sets[i] = (struct sim_set){.first_slot = first_slots[i],
+                                            .slot_count = first_slots[i + 1] - first_slots[i],
+                                            .exists = true,
+                                            .life = 1,
+                                            .replicas = is_single_site    ? (i == WEST ? 3 : 0)
+                                                        : rng_percent(70) ? 1
+                                                                          : 2,
+                                            .is_ordered = !sim_pods.is_ephemeral && !is_single_site && rng_percent(30),
+                                            .revision = 1,
+                                            .minor = minor};
     pods_create_folders();
     for (int slot = 0; slot < SLOTS; slot++)
         sim_pods.of[slot].settings.join.bootstrap =
@@ -67,29 +66,29 @@ static bool take_step(void)
 
 static void restart_pods(void)
 {
-    bool is_simultaneous = chance_percent(50);
+    bool is_simultaneous = rng_percent(50);
 
-    for (int turn = 0, first = (int)chance_between(0, SLOTS - 1); turn < SLOTS; turn++) {
-        int slot = (first + turn) % SLOTS;
-        if (!pod_is_wanted(slot) || chance_percent(15))
+    for (int step = 0, first = (int)rng_between(0, SLOTS - 1); step < SLOTS; step++) {
+        int slot = (first + step) % SLOTS;
+        if (!pod_is_wanted(slot) || rng_percent(15))
             continue;
-        sim_pods.of[slot].start_takes_ms = chance_between(0, SLOWEST_START_MS);
-        sim_say("pod %d is deleted", slot);
+        sim_pods.of[slot].start_takes_ms = rng_between(0, SLOWEST_START_MS);
+        sim_trace("pod %d is deleted", slot);
         pod_delete(slot);
-        for (int64_t steps = is_simultaneous ? 0 : chance_between(0, 8000) / STEP_MS; steps > 0; steps--)
+        for (int64_t steps = is_simultaneous ? 0 : rng_between(0, 8000) / STEP_MS; steps > 0; steps--)
             (void)take_step();
     }
 }
 
-static void await_whole_cluster(bool checks_rules)
+static void await_convergence(bool checks_rules)
 {
     int64_t until_ms = sim_now_ms() + 2 * (int64_t)LONG_GRACE_MS;
 
-    for (int64_t whole_for_ms = 0; whole_for_ms < HEADROOM_MS;) {
+    for (int64_t converged_for_ms = 0; converged_for_ms < HEADROOM_MS;) {
         bool is_terminating = checks_rules && take_step();
         if (!checks_rules)
             faults_pass_ms(STEP_MS);
-        whole_for_ms = !is_terminating && sim_is_whole() ? whole_for_ms + STEP_MS : 0;
+        converged_for_ms = !is_terminating && sim_is_converged() ? converged_for_ms + STEP_MS : 0;
         if (sim_now_ms() > until_ms)
             rules_broken("I11: the sites have not formed a complete cluster");
     }
@@ -106,15 +105,15 @@ static void delete_stateful_set(void)
 
 void site_restarts_scenario(void *argument)
 {
-    bool is_single_site = chance_percent(20);
+    bool is_single_site = rng_percent(20);
 
     (void)argument;
     sim_is_calm = true;
     lay_out_sites(is_single_site);
-    await_whole_cluster(false);
+    await_convergence(false);
     for (int round = 0; round < ROUNDS; round++) {
         restart_pods();
-        await_whole_cluster(true);
+        await_convergence(true);
     }
     if (is_single_site)
         delete_stateful_set();

@@ -1,4 +1,5 @@
-/* Tasks on stacks of their own. The clock is virtual (libc.c), so every deadline in the usher runs on it. */
+/* Cooperative tasks, each with its own stack. The clock is virtual (libc.c), and all of the agent's deadlines use
+ * it. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,11 +17,11 @@ struct task {
     int owner;
     bool is_used, has_ended;
     int64_t wake_at_ms;
-    uint64_t order; /* of those that are due together, who fell asleep first */
+    uint64_t order; /* tasks that are due at the same time run in the order in which they slept */
 };
 
 static struct task tasks[TASKS_MAX];
-static size_t task_count; /* of those that were ever used */
+static size_t task_count; /* entries that have ever been used */
 static struct task *running;
 static ucontext_t scheduler;
 static int64_t now_ms = 1000000;
@@ -80,7 +81,7 @@ void task_kill(struct task **task)
 
 bool task_has_ended(const struct task *task) { return task == NULL || task->has_ended; }
 
-/* Whose turn it is, at the time when it comes. */
+/* Returns the next task to run, and advances the clock to its wake-up time. */
 static struct task *next_task(void)
 {
     struct task *next = NULL;

@@ -1,3 +1,4 @@
+/* The default I/O functions that stub_world.h describes. */
 #include "stub_world.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
-/* Every error text that etcd's sources know, in the bodies of both gateways; and what no etcd ever says: nothing of it
- * may be half believed. */
+/* Tests the parsers of etcd's responses with every error text in etcd's sources, in the body formats of both
+ * gateways, and with malformed responses, which must be rejected completely. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -62,7 +62,7 @@ static const struct {
     {"something that etcd 9 may say", REFUSAL_UNKNOWN, true},
 };
 
-static void each_text_in_each_body(void **state)
+static void every_error_text_is_classified_in_every_body_format(void **state)
 {
     static const char *const bodies[] = {
         "{\"error\":\"%s\",\"message\":\"%s\",\"code\":9}",                    /* 3.4, 3.5 */
@@ -93,7 +93,7 @@ static void each_text_in_each_body(void **state)
     }
 }
 
-static void a_client_certificate_with_a_name(void **state)
+static void common_name_error_of_gateway_is_recognized(void **state)
 {
     static const char body[] =
         "CommonName of client sending a request against gateway will be ignored and not used as expected";
@@ -104,20 +104,20 @@ static void a_client_certificate_with_a_name(void **state)
     assert_string_equal(message, body);
 }
 
-static void the_list_of_a_grpc_proxy(void **state)
+static void grpc_proxy_member_list_is_recognized(void **state)
 {
-    static const char proxys[] = "{\"members\":[{\"name\":\"host\",\"clientURLs\":[\"10.0.0.1:23790\"]}]}";
+    static const char proxy_list[] = "{\"members\":[{\"name\":\"host\",\"clientURLs\":[\"10.0.0.1:23790\"]}]}";
     static const char *const others[] = {"{" HEADER ",\"members\":[" MEMBER("\"1\"") "]}",
                                          "{" HEADER ",\"members\":[]}", "{}", "[]", "<html>"};
 
     (void)state;
-    assert_true(etcd_wire_is_proxy_list(proxys, sizeof proxys - 1));
+    assert_true(etcd_wire_is_proxy_list(proxy_list, sizeof proxy_list - 1));
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
         assert_false(etcd_wire_is_proxy_list(others[i], strlen(others[i])));
 }
 
-/* A proxy in between is not etcd: its words are no refusal that one may act upon. */
-static void a_page_with_the_words_of_etcd(void **state)
+/* An error page from a proxy must not be treated as a refusal by etcd, even if it has the same text. */
+static void proxy_error_page_is_not_an_etcd_refusal(void **state)
 {
     static const char *const pages[] = {"<html>403: permission denied</html>", "member not found",
                                         "{\"reason\":\"Peer URLs already exists\"}",
@@ -129,7 +129,7 @@ static void a_page_with_the_words_of_etcd(void **state)
         assert_int_equal(etcd_wire_read_refusal(pages[i], strlen(pages[i]), message, sizeof message), REFUSAL_UNKNOWN);
 }
 
-/* The body stands in memory of exactly its size: a reader that goes on after its end is seen by the sanitizer. */
+/* Copies the body into a buffer of its exact size, so that the sanitizer detects a read past its end. */
 static char *exact_copy(const char *text, size_t bytes)
 {
     char *copy = malloc(bytes > 0 ? bytes : 1);
@@ -139,7 +139,7 @@ static char *exact_copy(const char *text, size_t bytes)
     return copy;
 }
 
-/* Nothing but the truth: all readers say no, and leave what they were given as it was. */
+/* Asserts that every parser rejects the text and leaves its outputs unchanged. */
 static void assert_rejected(const char *what, const char *text, size_t bytes)
 {
     char *copy = exact_copy(text, bytes);
@@ -153,16 +153,16 @@ static void assert_rejected(const char *what, const char *text, size_t bytes)
     assert_non_null(list);
     list->count = 3;
     if (etcd_wire_read_list(copy, bytes, &header, list, &err))
-        fail_msg("%s: taken as a member list", what);
+        fail_msg("%s: accepted as a member list", what);
     if (err.text[0] == '\0')
-        fail_msg("%s: no word about why the list was not taken", what);
+        fail_msg("%s: rejected without an error message", what);
     assert_int_equal(list->count, 3);
     if (etcd_wire_read_status(copy, bytes, &status, &err))
-        fail_msg("%s: taken as a status", what);
+        fail_msg("%s: accepted as a status", what);
     if (etcd_wire_read_added(copy, bytes, &header, &added, &err))
-        fail_msg("%s: taken as a reply to member add", what);
+        fail_msg("%s: accepted as a reply to member add", what);
     if (etcd_wire_read_token(copy, bytes, token, sizeof token, &err))
-        fail_msg("%s: taken as a token", what);
+        fail_msg("%s: accepted as a token", what);
     assert_true(header.cluster.value == 77 && header.member.value == 78 && status.raft_index == 79 &&
                 added.value == 80);
     assert_string_equal(token, "untouched");
@@ -170,7 +170,7 @@ static void assert_rejected(const char *what, const char *text, size_t bytes)
     free(copy);
 }
 
-static void what_no_etcd_says(void **state)
+static void malformed_responses_are_rejected(void **state)
 {
     static const struct {
         const char *what, *text;
@@ -183,7 +183,7 @@ static void what_no_etcd_says(void **state)
         {"a string", "\"members\""},
         {"two documents", LIST(MEMBER("\"1\"")) "{}"},
         {"no header", "{\"members\":[" MEMBER("\"1\"") "]}"},
-        {"header of a wrong kind", "{\"header\":\"x\",\"members\":[" MEMBER("\"1\"") "]}"},
+        {"header of the wrong type", "{\"header\":\"x\",\"members\":[" MEMBER("\"1\"") "]}"},
         {"no cluster", "{\"header\":{\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
         {"cluster 0", "{\"header\":{\"cluster_id\":\"0\",\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
         {"cluster as a number",
@@ -200,15 +200,15 @@ static void what_no_etcd_says(void **state)
         assert_rejected(rows[i].what, rows[i].text, strlen(rows[i].text));
 }
 
-static void lists_that_lie(void **state)
+static void invalid_member_lists_are_rejected(void **state)
 {
     static const struct {
         const char *what, *text;
     } rows[] = {
         {"no members", "{" HEADER "}"},
         {"an empty list", LIST("")},
-        {"members of a wrong kind", "{" HEADER ",\"members\":{}}"},
-        {"a member of a wrong kind", LIST("7")},
+        {"members of the wrong type", "{" HEADER ",\"members\":{}}"},
+        {"a member of the wrong type", LIST("7")},
         {"ID 0", LIST(MEMBER("\"0\""))},
         {"no ID", LIST("{\"peerURLs\":[\"http://a:2380\"]}")},
         {"ID as a number", LIST(MEMBER("1"))},
@@ -222,14 +222,14 @@ static void lists_that_lie(void **state)
         {"an empty peer URL", LIST("{\"ID\":\"1\",\"peerURLs\":[\"\"]}")},
         {"a peer URL as a number", LIST("{\"ID\":\"1\",\"peerURLs\":[1]}")},
         {"peer URLs as text", LIST("{\"ID\":\"1\",\"peerURLs\":\"http://a:2380\"}")},
-        {"a peer URL with a line's end", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\\nstate=start\"]}")},
+        {"a peer URL with a newline", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\\nstate=start\"]}")},
         {"a peer URL with a blank", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a :2380\"]}")},
         {"a client URL with a delete",
          LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a\\u007f:1\"]}")},
-        {"client URLs of a wrong kind", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":7}")},
+        {"client URLs of the wrong type", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":7}")},
         {"learner as text", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"isLearner\":\"true\"}")},
         {"learner as a number", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"isLearner\":1}")},
-        {"a name of a wrong kind", LIST("{\"ID\":\"1\",\"name\":{},\"peerURLs\":[\"http://a:2380\"]}")},
+        {"a name of the wrong type", LIST("{\"ID\":\"1\",\"name\":{},\"peerURLs\":[\"http://a:2380\"]}")},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -238,14 +238,14 @@ static void lists_that_lie(void **state)
         struct usher_error err = {0};
         if (etcd_wire_read_list(rows[i].text, strlen(rows[i].text), &header, &list, &err) || list.count != 5 ||
             header.cluster.value != 77)
-            fail_msg("%s: taken, or touched", rows[i].what);
+            fail_msg("%s: accepted, or the output was modified", rows[i].what);
         assert_true(err.text[0] != '\0');
     }
 }
 
-/* etcd takes a comma in a member add by hand. The list stays readable: all members live by it, and the odd one can be
- * named and removed. */
-static void a_comma_in_a_peer_url(void **state)
+/* etcd accepts a comma in a manual `member add`. The list must stay readable, because all agents depend on it and
+ * the odd member can then be identified and removed. */
+static void comma_in_peer_url_is_accepted(void **state)
 {
     static const char text[] = LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a,b:2380\"],\"isLearner\":true}");
     struct member_list list = {0};
@@ -256,7 +256,7 @@ static void a_comma_in_a_peer_url(void **state)
     assert_string_equal(list.members[0].peer_urls.url[0], "http://a,b:2380");
 }
 
-static void every_cut_of_a_list(void **state)
+static void truncated_member_list_is_rejected(void **state)
 {
     static const char whole[] = LIST(MEMBER("\"1\"") "," MEMBER("\"2\""));
     struct member_list list = {0};
@@ -269,7 +269,7 @@ static void every_cut_of_a_list(void **state)
     assert_int_equal(list.count, 2);
 }
 
-static void ids_above_2_to_the_63(void **state)
+static void ids_above_2_to_the_63_are_parsed(void **state)
 {
     static const char text[] = LIST(MEMBER("\"18446744073709551615\"") "," MEMBER("\"9223372036854775808\""));
     struct member_list list = {0};
@@ -286,7 +286,7 @@ static void repeat(struct bounded_text *text, const char *part, size_t times)
         assert_true(bounded_text_add_c(text, part));
 }
 
-static void deep_nesting(void **state)
+static void deep_nesting_is_rejected(void **state)
 {
     struct bounded_text text;
     char message[PROBLEM_BYTES];
@@ -324,11 +324,11 @@ static void assert_list_rejected(const char *what, const struct bounded_text *te
 
     assert_non_null(list);
     if (etcd_wire_read_list(bounded_text_c(text), text->length_bytes, &header, list, NULL) || list->count != 0)
-        fail_msg("%s: taken, or touched", what);
+        fail_msg("%s: accepted, or the output was modified", what);
     free(list);
 }
 
-static void too_many(void **state)
+static void oversized_member_list_is_rejected(void **state)
 {
     struct bounded_text text;
     struct member_list *list = calloc(1, sizeof *list);
@@ -353,7 +353,7 @@ static void too_many(void **state)
     free(list);
 }
 
-static void statuses_that_lie(void **state)
+static void invalid_statuses_are_rejected(void **state)
 {
     static const char *const rows[] = {
         "{\"version\":\"3.5.0\",\"leader\":\"1\"}",
@@ -372,12 +372,12 @@ static void statuses_that_lie(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (etcd_wire_read_status(rows[i], strlen(rows[i]), &status, NULL) || status.raft_index != 79)
-            fail_msg("taken, or touched: %s", rows[i]);
+            fail_msg("accepted, or the output was modified: %s", rows[i]);
 }
 
-/* Refusals of any length: the message is cut, nothing behind the body is read, control characters do not reach a log.
- */
-static void refusals_that_are_no_json(void **state)
+/* For an error body of any length, the message is truncated, nothing past the body is read, and control characters
+ * do not reach the log. */
+static void non_json_errors_are_truncated_and_sanitized(void **state)
 {
     char body[600], message[PROBLEM_BYTES], small[8];
 
@@ -395,7 +395,7 @@ static void refusals_that_are_no_json(void **state)
     }
 }
 
-static void gauges_that_lie(void **state)
+static void invalid_peer_metrics_are_ignored(void **state)
 {
     static const struct {
         const char *what, *text;
@@ -403,7 +403,7 @@ static void gauges_that_lie(void **state)
     } rows[] = {
         {"empty", "", false, false, false},
         {"HTML", "<html>\n</html>\n", false, false, false},
-        {"another server's", "process_cpu_seconds_total 1\n", false, false, false},
+        {"metrics of another server", "process_cpu_seconds_total 1\n", false, false, false},
         {"connected", "etcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1\netcd_server_has_leader 1\n", true, true,
          false},
         {"no newline at the end", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1",
@@ -422,14 +422,14 @@ static void gauges_that_lie(void **state)
          false, false},
         {"not a number", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} NaN\n", false, false,
          false},
-        {"less than none", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} -1\n", false, false,
+        {"a negative value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} -1\n", false, false,
          false},
-        {"another's is a word", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"c\"} none\n", true, false,
-         false},
+        {"invalid value of another peer", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"c\"} none\n",
+         true, false, false},
         {"bytes that are a word",
          "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} many\n", true, false, false},
-        {"bytes beyond all", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} +Inf\n",
-         true, false, false},
+        {"infinite bytes", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} +Inf\n", true,
+         false, false},
     };
     struct bounded_text text;
     struct peer_metrics reading = {0};
@@ -452,17 +452,17 @@ static void gauges_that_lie(void **state)
         assert_int_equal(reading.is_from_leader, leads);
     }
     bounded_text_init(&text, 1024 * 1024);
-    repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000); /* one endless line */
-    assert_true(
-        bounded_text_add_c(&text, "\netcd_server_has_leader 1\n")); /* etcd's, but who knows what the line said */
+    repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000); /* one very long line */
+    /* The metrics are etcd's, but the long line could have reported a connection. */
+    assert_true(bounded_text_add_c(&text, "\netcd_server_has_leader 1\n"));
     reading = (struct peer_metrics){0};
     etcd_wire_read_peer_metrics(bounded_text_c(&text), text.length_bytes, (struct member_id){0xab}, &reading);
     assert_false(reading.was_read || reading.shows_connected);
     bounded_text_done(&text);
 }
 
-/* A row of who reaches whom is whole, or there is none. */
-static void links_that_lie(void **state)
+/* A member's peer connections are parsed completely or not at all. */
+static void invalid_peer_connections_are_rejected(void **state)
 {
     static const struct {
         const char *what, *text;
@@ -477,11 +477,11 @@ static void links_that_lie(void **state)
         {"no remote", "#\netcd_network_active_peers{Local=\"1\"} 1\n", -1},
         {"no member", "#\netcd_network_active_peers{Remote=\"0\"} 1\n", -1},
         {"a word for an ID", "#\netcd_network_active_peers{Remote=\"xy\"} 1\n", -1},
-        {"an endless ID", "#\netcd_network_active_peers{Remote=\"ab 1\n", -1},
+        {"an unterminated ID", "#\netcd_network_active_peers{Remote=\"ab 1\n", -1},
         {"no value", "#\netcd_network_active_peers{Remote=\"ab\"}\n", -1},
         {"a blank for a value", "#\netcd_network_active_peers{Remote=\"ab\"} \n", -1},
         {"not a number", "#\netcd_network_active_peers{Remote=\"ab\"} NaN\n", -1},
-        {"less than none", "#\netcd_network_active_peers{Remote=\"ab\"} -1\n", -1},
+        {"a negative value", "#\netcd_network_active_peers{Remote=\"ab\"} -1\n", -1},
     };
     struct etcd_links links;
     struct bounded_text text;
@@ -503,59 +503,59 @@ static void links_that_lie(void **state)
     bounded_text_done(&text);
 }
 
-#define WAY(sum, count)                                                                                                \
+#define ROUND_TRIP(sum, count)                                                                                         \
     "#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab\"} " sum                                                 \
     "\netcd_network_peer_round_trip_time_seconds_count{To=\"ab\"} " count "\n"
 
-/* What cannot be read is no way of 0 ms. */
-static void ways_that_lie(void **state)
+/* An unparsable round-trip time must not be reported as 0 ms. */
+static void invalid_round_trip_times_are_ignored(void **state)
 {
     static const struct {
         const char *text;
         int64_t round_trip_ms; /* 0 = none */
     } rows[] = {
-        {WAY("0.25", "2"), 126},
-        {WAY("1e-05", "7"), 1},
-        {WAY("0", "0"), 0},
-        {WAY("0", "1"), 1},
-        {WAY("NaN", "1"), 0},
-        {WAY("-1", "1"), 0},
-        {WAY("1e300", "1"), 0},
-        {WAY("", "1"), 0},
-        {WAY("1", ""), 0},
-        {WAY("1", "x"), 0},
+        {ROUND_TRIP("0.25", "2"), 126},
+        {ROUND_TRIP("1e-05", "7"), 1},
+        {ROUND_TRIP("0", "0"), 0},
+        {ROUND_TRIP("0", "1"), 1},
+        {ROUND_TRIP("NaN", "1"), 0},
+        {ROUND_TRIP("-1", "1"), 0},
+        {ROUND_TRIP("1e300", "1"), 0},
+        {ROUND_TRIP("", "1"), 0},
+        {ROUND_TRIP("1", ""), 0},
+        {ROUND_TRIP("1", "x"), 0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab\"} 1\n", 0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"0\"} "
          "1\netcd_network_peer_round_trip_time_seconds_count{To=\"0\"} 1\n",
          0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab", 0},
     };
-    struct member_round_trips ways;
+    struct member_round_trips round_trips;
     struct bounded_text text;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char *copy = exact_copy(rows[i].text, strlen(rows[i].text));
-        etcd_wire_read_round_trips(copy, strlen(rows[i].text), &ways);
-        if (ways.count != (rows[i].round_trip_ms > 0 ? 1 : 0) ||
-            (ways.count > 0 && ways.of[0].round_trip_ms != rows[i].round_trip_ms))
+        etcd_wire_read_round_trips(copy, strlen(rows[i].text), &round_trips);
+        if (round_trips.count != (rows[i].round_trip_ms > 0 ? 1 : 0) ||
+            (round_trips.count > 0 && round_trips.of[0].round_trip_ms != rows[i].round_trip_ms))
             fail_msg("%s", rows[i].text);
         free(copy);
     }
     bounded_text_init(&text, 1024 * 1024);
-    repeat(&text, WAY("1", "1"), MEMBERS_MAX + 1);
-    etcd_wire_read_round_trips(bounded_text_c(&text), text.length_bytes, &ways);
-    assert_int_equal(ways.count, MEMBERS_MAX);
+    repeat(&text, ROUND_TRIP("1", "1"), MEMBERS_MAX + 1);
+    etcd_wire_read_round_trips(bounded_text_c(&text), text.length_bytes, &round_trips);
+    assert_int_equal(round_trips.count, MEMBERS_MAX);
     bounded_text_done(&text);
 }
 
-/* Cut off anywhere, a number is not taken for a smaller one. */
-static void own_metrics_that_lie(void **state)
+/* A truncated number must not be parsed as a smaller one. */
+static void invalid_local_metrics_are_rejected(void **state)
 {
     static const char whole[] =
         "#\netcd_server_has_leader 1\netcd_server_id{server_id=\"ab\"} 1\netcd_server_proposals_applied_total 1234\n"
         "etcd_server_proposals_committed_total 1240\n";
-    static const char *const lies[] = {
+    static const char *const invalid[] = {
         "#\netcd_server_has_leader 1\netcd_server_id{server_id=\"xy\"} 1\netcd_server_proposals_applied_total 1\n"
         "etcd_server_proposals_committed_total 1\n",
         "#\netcd_server_has_leader 1\netcd_server_id{server_id=\"ab\"} 1\netcd_server_proposals_applied_total NaN\n"
@@ -576,12 +576,12 @@ static void own_metrics_that_lie(void **state)
     }
     assert_true(sees_leader && status.member.value == 0xab && status.raft_applied_index == 1234 &&
                 status.raft_index == 1240);
-    for (size_t i = 0; i < sizeof lies / sizeof lies[0]; i++)
-        assert_false(etcd_wire_read_own_metrics(lies[i], strlen(lies[i]), &status, &sees_leader));
+    for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++)
+        assert_false(etcd_wire_read_own_metrics(invalid[i], strlen(invalid[i]), &status, &sees_leader));
 }
 
-/* An alarm is told as text, in the words of each version's protobuf. */
-static void alarms_in_a_status(void **state)
+/* A status reports alarms as text, in the protobuf text format of each etcd version. */
+static void corrupt_alarm_is_parsed_from_status(void **state)
 {
     static const struct {
         const char *errors;
@@ -623,25 +623,25 @@ static void urls_are_written_as_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_text_in_each_body),
-        cmocka_unit_test(a_client_certificate_with_a_name),
-        cmocka_unit_test(what_no_etcd_says),
-        cmocka_unit_test(lists_that_lie),
-        cmocka_unit_test(a_comma_in_a_peer_url),
-        cmocka_unit_test(every_cut_of_a_list),
-        cmocka_unit_test(ids_above_2_to_the_63),
-        cmocka_unit_test(deep_nesting),
-        cmocka_unit_test(too_many),
-        cmocka_unit_test(statuses_that_lie),
-        cmocka_unit_test(refusals_that_are_no_json),
-        cmocka_unit_test(gauges_that_lie),
-        cmocka_unit_test(links_that_lie),
-        cmocka_unit_test(ways_that_lie),
-        cmocka_unit_test(own_metrics_that_lie),
+        cmocka_unit_test(every_error_text_is_classified_in_every_body_format),
+        cmocka_unit_test(common_name_error_of_gateway_is_recognized),
+        cmocka_unit_test(malformed_responses_are_rejected),
+        cmocka_unit_test(invalid_member_lists_are_rejected),
+        cmocka_unit_test(comma_in_peer_url_is_accepted),
+        cmocka_unit_test(truncated_member_list_is_rejected),
+        cmocka_unit_test(ids_above_2_to_the_63_are_parsed),
+        cmocka_unit_test(deep_nesting_is_rejected),
+        cmocka_unit_test(oversized_member_list_is_rejected),
+        cmocka_unit_test(invalid_statuses_are_rejected),
+        cmocka_unit_test(non_json_errors_are_truncated_and_sanitized),
+        cmocka_unit_test(invalid_peer_metrics_are_ignored),
+        cmocka_unit_test(invalid_peer_connections_are_rejected),
+        cmocka_unit_test(invalid_round_trip_times_are_ignored),
+        cmocka_unit_test(invalid_local_metrics_are_rejected),
         cmocka_unit_test(urls_are_written_as_json),
-        cmocka_unit_test(alarms_in_a_status),
-        cmocka_unit_test(the_list_of_a_grpc_proxy),
-        cmocka_unit_test(a_page_with_the_words_of_etcd),
+        cmocka_unit_test(corrupt_alarm_is_parsed_from_status),
+        cmocka_unit_test(grpc_proxy_member_list_is_recognized),
+        cmocka_unit_test(proxy_error_page_is_not_an_etcd_refusal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
-/* What a real Kubernetes API server answered (kube/, made by record_kube.py in a lab), each through the reader that is
- * for it. */
+/* Tests the parsers with responses of a real Kubernetes API server (kube/, recorded by record_kube.py). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -64,9 +63,9 @@ static struct stateful_set_facts set(const char *name)
     return facts;
 }
 
-static void pods(void **state)
+static void pods_are_parsed(void **state)
 {
-    struct pod_facts facts = pod("pod"), ending = pod("pod-terminating"), orphan = pod("pod-orphaned");
+    struct pod_facts facts = pod("pod"), terminating = pod("pod-terminating"), orphan = pod("pod-orphaned");
 
     (void)state;
     assert_true(facts.answer == API_FOUND && !facts.is_deleted && facts.grace_left_ms == -1);
@@ -75,14 +74,14 @@ static void pods(void **state)
     assert_int_equal(facts.ordinal, 1);
     assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
     assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
-    assert_true(ending.answer == API_FOUND && ending.is_deleted);
-    assert_string_equal(ending.uid, facts.uid);
-    assert_int_equal(ending.grace_left_ms, 30000); /* of a clock that stands in 1970: the whole grace period */
+    assert_true(terminating.answer == API_FOUND && terminating.is_deleted);
+    assert_string_equal(terminating.uid, facts.uid);
+    assert_int_equal(terminating.grace_left_ms, 30000); /* the clock is at 1970, so the whole grace period is left */
     assert_true(orphan.answer == API_FOUND && !orphan.is_deleted);
     assert_string_equal(orphan.set_uid, "");
 }
 
-static void stateful_sets(void **state)
+static void stateful_sets_are_parsed(void **state)
 {
     struct stateful_set_facts facts = set("statefulset"), scaled = set("statefulset-scaled"),
                               deleted = set("statefulset-deleted");
@@ -94,18 +93,18 @@ static void stateful_sets(void **state)
     assert_true(deleted.answer == API_FOUND && deleted.is_deleted);
 }
 
-static void what_they_prove(void **state)
+static void leave_proof_follows_from_pod_and_stateful_set(void **state)
 {
-    struct pod_facts facts = pod("pod"), ending = pod("pod-terminating"), orphan = pod("pod-orphaned");
+    struct pod_facts facts = pod("pod"), terminating = pod("pod-terminating"), orphan = pod("pod-orphaned");
     struct stateful_set_facts before = set("statefulset"), scaled = set("statefulset-scaled"),
                               deleted = set("statefulset-deleted");
 
     (void)state;
     assert_int_equal(leave_prove(&facts, &scaled, facts.uid), PROOF_NONE);
-    assert_int_equal(leave_prove(&ending, &before, facts.uid), PROOF_NONE);
-    assert_int_equal(leave_prove(&ending, &scaled, facts.uid), PROOF_WILL_NOT_RETURN);
-    assert_int_equal(leave_prove(&ending, &scaled, orphan.uid), PROOF_UNKNOWN);
-    assert_int_equal(leave_prove(&ending, &deleted, facts.uid), PROOF_PAUSED);
+    assert_int_equal(leave_prove(&terminating, &before, facts.uid), PROOF_NONE);
+    assert_int_equal(leave_prove(&terminating, &scaled, facts.uid), PROOF_WILL_NOT_RETURN);
+    assert_int_equal(leave_prove(&terminating, &scaled, orphan.uid), PROOF_UNKNOWN);
+    assert_int_equal(leave_prove(&terminating, &deleted, facts.uid), PROOF_PAUSED);
     orphan.is_deleted = true;
     assert_int_equal(leave_prove(&orphan, &scaled, orphan.uid), PROOF_UNKNOWN);
 }
@@ -120,7 +119,7 @@ static bool record(const char *name, struct set_record *out)
     return is_read;
 }
 
-static void records(void **state)
+static void set_records_are_parsed(void **state)
 {
     struct set_record out, written;
 
@@ -133,8 +132,8 @@ static void records(void **state)
     assert_string_not_equal(out.version, written.version);
 }
 
-/* Nothing else that the server says is taken for a pod, a set or a record. */
-static void everything_else_says_nothing(void **state)
+/* No other response is parsed as a pod, a StatefulSet or a set record. */
+static void other_responses_are_rejected(void **state)
 {
     static const char *const names[] = {
         "configmap-missing", "configmap-conflict", "pod-missing", "pod-gone",     "pods",  "statefulset-missing",
@@ -149,7 +148,7 @@ static void everything_else_says_nothing(void **state)
     }
 }
 
-static void which_404_means_missing(void **state)
+static void only_404_for_the_object_means_missing(void **state)
 {
     static const struct {
         const char *name;
@@ -176,12 +175,12 @@ static void which_404_means_missing(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pods),
-        cmocka_unit_test(stateful_sets),
-        cmocka_unit_test(records),
-        cmocka_unit_test(what_they_prove),
-        cmocka_unit_test(everything_else_says_nothing),
-        cmocka_unit_test(which_404_means_missing),
+        cmocka_unit_test(pods_are_parsed),
+        cmocka_unit_test(stateful_sets_are_parsed),
+        cmocka_unit_test(set_records_are_parsed),
+        cmocka_unit_test(leave_proof_follows_from_pod_and_stateful_set),
+        cmocka_unit_test(other_responses_are_rejected),
+        cmocka_unit_test(only_404_for_the_object_means_missing),
     };
     return cmocka_run_group_tests_name("kube_replies", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* What etcd 3.4 to 3.7 really answered (replies/, made by record.py), each through the reader that is for it. */
+/* Tests the parsers with real responses of etcd 3.4 to 3.7 (replies/, recorded by record.py). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,12 +39,12 @@ static struct recorded load_reply(const char *version, const char *name)
 
 static const char *version_of(void **state) { return *state; }
 
-static void refusals_are_told_apart(void **state)
+static void refusals_are_classified(void **state)
 {
     static const struct {
         const char *name;
         enum etcd_refusal refusal;
-        bool is_ambiguous; /* of a write */
+        bool is_ambiguous; /* the outcome of a write is unknown */
     } rows[] = {
         {"bad-urls", REFUSAL_BAD_URLS, false},
         {"peer-url-exists", REFUSAL_PEER_URL_EXISTS, false},
@@ -68,7 +68,7 @@ static void refusals_are_told_apart(void **state)
         {"permission-denied", REFUSAL_PERMISSION_DENIED, false},
         {"barrier-denied", REFUSAL_PERMISSION_DENIED, false},
         {"no-space", REFUSAL_NO_SPACE, false},
-        {"unknown-path", REFUSAL_UNKNOWN, true}, /* no etcd, or one without its gateway */
+        {"unknown-path", REFUSAL_UNKNOWN, true}, /* not etcd, or etcd without its gateway */
         {"wrong-method", REFUSAL_UNKNOWN, true},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -83,7 +83,7 @@ static void refusals_are_told_apart(void **state)
     }
 }
 
-static void lists_are_read_whole(void **state)
+static void member_lists_are_parsed(void **state)
 {
     static const struct {
         const char *name;
@@ -107,7 +107,7 @@ static void lists_are_read_whole(void **state)
         assert_int_equal(learners, rows[i].learners);
         assert_int_equal(unstarted, rows[i].unstarted);
         assert_true(cluster_id_is_known(header.cluster));
-        assert_non_null(member_list_find(&list, header.member)); /* who answered is in the list */
+        assert_non_null(member_list_find(&list, header.member)); /* the responding member is listed */
         json_decref(reply.root);
     }
 }
@@ -133,13 +133,13 @@ static void statuses_are_read(void **state)
 {
     struct etcd_status voter = read_status(version_of(state), "status-voter"),
                        learner = read_status(version_of(state), "status-learner");
-    struct etcd_status lonely = read_status(version_of(state), "status-no-leader"), full;
+    struct etcd_status leaderless = read_status(version_of(state), "status-no-leader"), full;
 
     assert_false(voter.is_learner);
     assert_true(member_id_equals(voter.leader, voter.member));
     assert_true(learner.is_learner);
     assert_true(member_id_equals(learner.leader, voter.member) && cluster_id_equals(learner.cluster, voter.cluster));
-    assert_false(member_id_is_known(lonely.leader));
+    assert_false(member_id_is_known(leaderless.leader));
     assert_true(voter.db_in_use_bytes > 0 && voter.db_in_use_bytes <= voter.db_size_bytes && voter.no_space.count == 0);
     full = read_status(version_of(state), "status-no-space");
     assert_true(full.no_space.count == 1 && member_id_equals(full.no_space.members[0], full.member) &&
@@ -147,8 +147,8 @@ static void statuses_are_read(void **state)
     (void)read_status(version_of(state), "auth-status");
 }
 
-/* As 3.6.14 says it. */
-static void a_downgrade_is_told(void **state)
+/* The response is from etcd 3.6.14. */
+static void downgrade_target_is_parsed(void **state)
 {
     static const char is_on[] = "{\"header\":{\"cluster_id\":\"5716013975821197444\",\"member_id\":"
                                 "\"6598929098562179454\",\"revision\":\"1\",\"raft_term\":\"2\"},"
@@ -163,7 +163,7 @@ static void a_downgrade_is_told(void **state)
     assert_string_equal(read_status(version_of(state), "status-voter").downgrade_to, "");
 }
 
-static void added_members_are_named(void **state)
+static void added_member_id_is_parsed(void **state)
 {
     static const char *const names[] = {"add-learner", "add-voter"};
 
@@ -177,7 +177,7 @@ static void added_members_are_named(void **state)
     }
 }
 
-static void writes_that_went_well(void **state)
+static void successful_responses_are_parsed(void **state)
 {
     static const struct {
         const char *name;
@@ -210,25 +210,26 @@ static void tokens_are_read(void **state)
     json_decref(reply.root);
 }
 
-static void gauges_are_about_one_member(void **state)
+static void peer_metrics_are_read_for_one_member(void **state)
 {
     struct recorded metrics = load_reply(version_of(state), "metrics"),
                     remote = load_reply(version_of(state), "metrics-remote");
     struct member_id target = {strtoull(remote.body, NULL, 10)};
-    struct peer_metrics reading = {0}, stranger = {0};
+    struct peer_metrics reading = {0}, non_member = {0};
     struct etcd_links links = {0};
-    struct member_round_trips ways = {0};
+    struct member_round_trips round_trips = {0};
 
-    etcd_wire_read_round_trips(metrics.body, metrics.bytes, &ways);
-    assert_true(ways.count == 1 && member_id_equals(ways.of[0].to, target) && ways.of[0].round_trip_ms == 1);
+    etcd_wire_read_round_trips(metrics.body, metrics.bytes, &round_trips);
+    assert_true(round_trips.count == 1 && member_id_equals(round_trips.of[0].to, target) &&
+                round_trips.of[0].round_trip_ms == 1);
     assert_true(etcd_wire_read_links(metrics.body, metrics.bytes, &links));
     assert_true(links.count == 1 && member_id_equals(links.of[0].id, target) && links.of[0].is_up);
     etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, target, &reading);
     assert_true(reading.was_read && reading.shows_connected && reading.has_received_bytes);
     assert_true(reading.received_bytes > 0);
-    etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, (struct member_id){target.value + 1}, &stranger);
-    assert_true(stranger.was_read);
-    assert_false(stranger.shows_connected || stranger.has_received_bytes);
+    etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, (struct member_id){target.value + 1}, &non_member);
+    assert_true(non_member.was_read);
+    assert_false(non_member.shows_connected || non_member.has_received_bytes);
     json_decref(metrics.root);
     json_decref(remote.root);
 }
@@ -237,7 +238,7 @@ static void gauges_are_about_one_member(void **state)
     {                                                                                                                  \
         version " " #test, test, NULL, NULL, (void *)(uintptr_t)version                                                \
     }
-/* The bytes of the same answer by gRPC, as the text that is read in the place of the gateway's. */
+/* Converts the recorded gRPC bytes of a response to the JSON that replaces the gateway's. */
 static void read_grpc(const struct recorded *reply, struct bounded_text *out)
 {
     const char *hex = json_string_value(json_object_get(reply->root, "grpc"));
@@ -256,7 +257,7 @@ static void read_grpc(const struct recorded *reply, struct bounded_text *out)
     grpc_reader_done(&reading);
 }
 
-static void grpc_says_the_same(void **state)
+static void grpc_and_gateway_responses_match(void **state)
 {
     struct recorded list = load_reply(version_of(state), "grpc-list"),
                     status = load_reply(version_of(state), "grpc-status");
@@ -288,8 +289,8 @@ static void grpc_says_the_same(void **state)
     json_decref(status.root);
 }
 
-/* As etcd 3.3.27 answers, by gRPC, and as its metrics are: one index, no connections, no learners. */
-static void etcd_3_3_tells_less(void **state)
+/* The gRPC status and the metrics of etcd 3.3.27 have a single index, no peer connections and no learners. */
+static void etcd_3_3_responses_are_parsed(void **state)
 {
     static const char status_text[] = "{\"header\":{\"cluster_id\":\"13763222587404911635\",\"member_id\":"
                                       "\"13268734741009979368\",\"revision\":\"1\",\"raft_term\":"
@@ -312,15 +313,15 @@ static void etcd_3_3_tells_less(void **state)
 }
 
 #define ALL_OF(version)                                                                                                \
-    OF_VERSION(refusals_are_told_apart, version), OF_VERSION(lists_are_read_whole, version),                           \
-        OF_VERSION(statuses_are_read, version), OF_VERSION(a_downgrade_is_told, version),                              \
-        OF_VERSION(added_members_are_named, version), OF_VERSION(writes_that_went_well, version),                      \
-        OF_VERSION(tokens_are_read, version), OF_VERSION(gauges_are_about_one_member, version),                        \
-        OF_VERSION(grpc_says_the_same, version)
+    OF_VERSION(refusals_are_classified, version), OF_VERSION(member_lists_are_parsed, version),                        \
+        OF_VERSION(statuses_are_read, version), OF_VERSION(downgrade_target_is_parsed, version),                       \
+        OF_VERSION(added_member_id_is_parsed, version), OF_VERSION(successful_responses_are_parsed, version),          \
+        OF_VERSION(tokens_are_read, version), OF_VERSION(peer_metrics_are_read_for_one_member, version),               \
+        OF_VERSION(grpc_and_gateway_responses_match, version)
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {ALL_OF("3.4"), ALL_OF("3.5"), ALL_OF("3.6"), ALL_OF("3.7"),
-                                              cmocka_unit_test(etcd_3_3_tells_less)};
+                                              cmocka_unit_test(etcd_3_3_responses_are_parsed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* Names and addresses, and who is reached from where. In some runs each member has an inner URL for its own side and an
- * outer one for the other: from the wrong side nobody answers there. */
+/* Pod names, URLs and reachability. In some runs each member has an internal URL for its own site and an external
+ * one for the other site. A connection to the wrong one times out. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +22,7 @@ static void write_url(int slot, bool is_peer, bool is_outer, char out[URL_BYTES]
 
 void sim_slot_url(int slot, bool is_peer, char out[URL_BYTES]) { write_url(slot, is_peer, false, out); }
 
-/* Sorted, as etcd has them: which one stands first is nobody's choice. */
+/* Sorted, as etcd stores them: the user cannot choose which URL comes first. */
 void sim_slot_urls(int slot, bool is_peer, struct url_list *out)
 {
     bool outer_is_first;
@@ -44,7 +44,7 @@ int sim_slot_of_url(const char *url)
                                                                                 : WEST];
     int ordinal = strncmp(url, prefix, strlen(prefix)) == 0 ? url[strlen(prefix)] - '0' : -1;
 
-    return ordinal >= 0 && ordinal < set->seats ? set->first_slot + ordinal : -1;
+    return ordinal >= 0 && ordinal < set->slot_count ? set->first_slot + ordinal : -1;
 }
 
 bool sim_is_inner(const char *url) { return strstr(url, ".out") == NULL; }
@@ -52,9 +52,9 @@ bool sim_is_inner(const char *url) { return strstr(url, ".out") == NULL; }
 enum reach sim_reach(int from, const char *url)
 {
     int to = sim_slot_of_url(url);
-    bool is_outer = !sim_is_inner(url), is_other_side = to >= 0 && pod_set(from) != pod_set(to);
+    bool is_outer = !sim_is_inner(url), is_other_site = to >= 0 && pod_set(from) != pod_set(to);
 
-    if (sim_pods.has_outer_urls && is_outer != is_other_side)
+    if (sim_pods.has_outer_urls && is_outer != is_other_site)
         return REACH_SILENT;
     if (to < 0 || !pods_are_linked(from, to))
         return REACH_SILENT;

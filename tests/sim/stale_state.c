@@ -1,4 +1,4 @@
-/* What comes back from another day: the backup of a volume, a set record out of a repository, a permit that was never
+/* Brings back outdated state: the backup of a volume, a set record from a repository, or a permit that was never
  * used. */
 #define _XOPEN_SOURCE 700
 #include <ftw.h>
@@ -10,7 +10,7 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/text_file.h"
 
-enum { FILE_BYTES = 64 * 1024, SECOND_MS = 1000, RECORD_TOLD_MS = 600 * 1000 };
+enum { FILE_BYTES = 64 * 1024, SECOND_MS = 1000, RECORD_REFILL_MS = 600 * 1000 };
 
 static struct {
     bool is_there;
@@ -21,16 +21,16 @@ static struct {
 static struct set_record records[SETS];
 static const char *copies_from, *copies_to;
 
-static int copy_one(const char *path, const struct stat *status, int kind, struct FTW *place)
+static int copy_one(const char *path, const struct stat *status, int kind, struct FTW *position)
 {
     char to[PATH_BYTES * 2];
     struct bounded_text text;
     bool is_copied;
 
-    (void)status, (void)place;
+    (void)status, (void)position;
     snprintf(to, sizeof to, "%s%s", copies_to, path + strlen(copies_from));
     if (kind == FTW_D)
-        return mkdir(to, 0700) != 0 && place->level > 0 ? -1 : 0;
+        return mkdir(to, 0700) != 0 && position->level > 0 ? -1 : 0;
     bounded_text_init(&text, FILE_BYTES);
     is_copied = text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ &&
                 text_file_write(to, bounded_text_c(&text), text.length_bytes, 0640, false, NULL);
@@ -51,13 +51,13 @@ static void backup_path(int slot, char out[PATH_BYTES])
     snprintf(out, PATH_BYTES, "%s/slot-%d/backup", sim_folder, slot);
 }
 
-static void keep_volume(int slot)
+static void back_up_volume(int slot)
 {
     char path[PATH_BYTES];
     struct wal_facts wal = {0};
 
-    if (first_cluster->count < 2 || !pod_reads_wal(slot, &wal) ||
-        wal.state != WAL_IDS) /* of the days when its member was alone: not simulated */
+    /* Backups from the time when the cluster had a single member are not simulated. */
+    if (first_cluster->count < 2 || !pod_reads_wal(slot, &wal) || wal.state != WAL_IDS)
         return;
     backup_path(slot, path);
     pod_empty_folder(path);
@@ -68,11 +68,10 @@ static void keep_volume(int slot)
     backups[slot].minor = sim_pods.of[slot].data_minor;
 }
 
-/* Would raft bear it that this member forgets, and votes all the same? Only where a majority has everything without it.
- */
+/* Raft tolerates a voter that loses the end of its log only if a majority without it has all committed entries. */
 static bool can_forget(int slot)
 {
-    size_t voters = 0, whole = 0;
+    size_t voters = 0, up_to_date = 0;
 
     for (size_t i = 0; i < first_cluster->count; i++) {
         const struct sim_member *member = &first_cluster->members[i];
@@ -80,13 +79,13 @@ static bool can_forget(int slot)
         if (member->is_learner)
             continue;
         voters++;
-        whole += member->slot != slot && *etcd_logged(member->id) >= first_cluster->commit &&
-                 pod_reads_wal(member->slot, &wal) && member_id_equals(wal.member, member->id);
+        up_to_date += member->slot != slot && *etcd_logged(member->id) >= first_cluster->commit &&
+                      pod_reads_wal(member->slot, &wal) && member_id_equals(wal.member, member->id);
     }
-    return whole > voters / 2;
+    return up_to_date > voters / 2;
 }
 
-static void put_volume_back(int slot)
+static void restore_old_volume(int slot)
 {
     char path[PATH_BYTES];
 
@@ -100,64 +99,63 @@ static void put_volume_back(int slot)
     sim_pods.of[slot].data_minor = backups[slot].minor;
 }
 
-/* By night, say. */
-static void keep_all(const struct sim_set *set)
+/* For example, a nightly backup. */
+static void back_up_all(const struct sim_set *set)
 {
-    for (int slot = set->first_slot; slot < set->first_slot + set->seats; slot++)
-        keep_volume(slot);
+    for (int slot = set->first_slot; slot < set->first_slot + set->slot_count; slot++)
+        back_up_volume(slot);
     records[set - sim_pods.sets] = set->record;
-    sim_say("backups of the %s are made", set->first_slot == 0 ? "west" : "east");
+    sim_trace("backups of the %s are made", set->first_slot == 0 ? "west" : "east");
 }
 
-/* As a tool does that keeps what stands in a repository. */
-static void put_record_back(struct sim_set *set)
+/* As a GitOps tool does when it reapplies the contents of a repository. */
+static void restore_old_record(struct sim_set *set)
 {
     const struct set_record *kept = &records[set - sim_pods.sets];
 
-    if (kept->state != RECORD_CLUSTER || set->replicas == 0 || !sim_is_whole() || sim_now_ms() < set->api_until_ms)
+    if (kept->state != RECORD_CLUSTER || set->replicas == 0 || !sim_is_converged() || sim_now_ms() < set->api_until_ms)
         return;
     rules_fault("a set record of another day is put back");
     set->record = *kept;
     set->record_writes++;
 }
 
-/* Given when it was needed, perhaps, and never taken out. */
+/* A permit that may once have been needed, and was never removed. */
 static void leave_permit(struct sim_set *set)
 {
     static const char *const kinds[] = {"start", "replace"};
     char text[64];
     const struct sim_member *member =
-        first_cluster->count == 0 ? NULL
-                                  : &first_cluster->members[chance_between(0, (int64_t)first_cluster->count - 1)];
+        first_cluster->count == 0 ? NULL : &first_cluster->members[rng_between(0, (int64_t)first_cluster->count - 1)];
 
-    if (member == NULL || pod_set(member->slot) != set || !sim_is_whole())
+    if (member == NULL || pod_set(member->slot) != set || !sim_is_converged())
         return;
     rules_fault("a permit is left over");
-    snprintf(text, sizeof text, "%s=%llx", kinds[chance_between(0, 1)], (unsigned long long)member->id.value);
+    snprintf(text, sizeof text, "%s=%llx", kinds[rng_between(0, 1)], (unsigned long long)member->id.value);
     set->record.permits = (struct permit_list){0};
     permit_list_parse(&set->record.permits, text, PERMIT_FROM_RECORD);
     set->record_writes++;
-    sim_say("left over: %s", text);
+    sim_trace("left over: %s", text);
 }
 
-void another_day(int slot)
+void stale_state_inject(int slot)
 {
     struct sim_set *set = pod_set(slot);
 
     if (sim_pods.is_ephemeral)
         return;
-    if (records[set - sim_pods.sets].state != RECORD_CLUSTER || chance_percent(20)) {
-        keep_all(set);
+    if (records[set - sim_pods.sets].state != RECORD_CLUSTER || rng_percent(20)) {
+        back_up_all(set);
         return;
     }
-    switch (chance_between(0, 2)) {
+    switch (rng_between(0, 2)) {
     case 0:
         if (schedule_is_on(SCHEDULE_OLD_VOLUME))
-            put_volume_back(slot);
+            restore_old_volume(slot);
         break;
     case 1:
         if (schedule_is_on(SCHEDULE_OLD_RECORD))
-            put_record_back(set);
+            restore_old_record(set);
         break;
     default:
         if (schedule_is_on(SCHEDULE_OLD_PERMIT))

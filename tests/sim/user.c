@@ -1,6 +1,6 @@
-/* A person who reads every line of every log, every event and every verdict, and types each command that they print:
- * soon, or long after. Nothing that we print may do harm then. What a text leaves open (ID, "if that volume is gone for
- * good") is a person's own judgement, and is not typed. */
+/* A user who reads every log line, event and leave result, and runs each command that they suggest, either soon or
+ * much later. No printed command may do harm at either time. Commands that need the user's judgement (a placeholder
+ * ID, "if that volume is gone for good") are not run. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,10 +18,9 @@ enum verb {
     VERB_PERMIT_FILE, /* echo 'WHAT' > 'PATH/usher-permit' */
     VERB_REMOVE,      /* etcd-usher retire WHAT */
     VERB_DELETE_POD,
-    VERB_SCALE,    /* to WHAT, at least */
+    VERB_SCALE,    /* to at least WHAT */
     VERB_RETURN,   /* --bootstrap=never for the whole set */
-    VERB_PARALLEL, /* a StatefulSet anew, with the pods of the old one: kubectl delete --cascade=orphan, then as before
-                      but for its policy */
+    VERB_PARALLEL, /* kubectl delete --cascade=orphan, then recreate with podManagementPolicy Parallel */
 };
 
 static const char *const words[] = {"",
@@ -35,11 +34,11 @@ static const char *const words[] = {"",
 
 struct command {
     enum verb verb;
-    int slot;      /* who said it */
+    int slot;      /* the pod that printed it */
     unsigned life; /* of that pod */
     char what[WHAT_BYTES];
     unsigned typed;
-    int64_t read_at_ms; /* last */
+    int64_t read_at_ms; /* most recently */
 };
 
 static struct command commands[COMMANDS_MAX];
@@ -57,21 +56,20 @@ static void remember(enum verb verb, int slot, const char *what, size_t length)
     for (known = commands; known < command; known++)
         if (known->verb == verb && strcmp(known->what, command->what) == 0 &&
             (verb != VERB_DELETE_POD || known->life == life)) {
-            known->typed = sim_is_calm
-                               ? 0
-                               : known->typed; /* still printed: it did not help, or something else was typed over it */
+            /* If the command is still printed, it did not help, or another command overwrote it. */
+            known->typed = sim_is_calm ? 0 : known->typed;
             known->read_at_ms = sim_now_ms();
             return;
         }
     if (command_count + 1 < COMMANDS_MAX)
         command_count++;
     sim_counts.read++;
-    sim_say("a person reads of slot %d: \"%s %s\"", slot, words[verb], command->what);
+    sim_trace("a person reads of slot %d: \"%s %s\"", slot, words[verb], command->what);
 }
 
-void person_begins_anew(void) { command_count = 0; }
+void user_forgets_commands(void) { command_count = 0; }
 
-/* `before`WHAT`after`, each time that it stands there. */
+/* Remembers each text between `before` and the next character of `end_of_what`. */
 static void find(int slot, const char *text, enum verb verb, const char *before, const char *end_of_what)
 {
     for (const char *at = text; (at = strstr(at, before)) != NULL;) {
@@ -100,7 +98,7 @@ static void find_scale(int slot, const char *text)
     }
 }
 
-void person_reads(int slot, const char *text)
+void user_reads(int slot, const char *text)
 {
     const char *pod = strstr(text, "delete the pod");
     char name[16];
@@ -109,9 +107,9 @@ void person_reads(int slot, const char *text)
         operator_reads(slot, text);
         return;
     }
-    if (strstr(text, "to rejoin that cluster, set --bootstrap=never") !=
-        NULL) { /* one of two answers: the other one begins a second cluster */
-        if (slot < 0 || !pod_set(slot)->is_another)
+    /* The message offers two remedies. The other one bootstraps a second cluster. */
+    if (strstr(text, "to rejoin that cluster, set --bootstrap=never") != NULL) {
+        if (slot < 0 || !pod_set(slot)->is_foreign)
             remember(VERB_RETURN, slot, "--bootstrap=never", strlen("--bootstrap=never"));
         return;
     }
@@ -126,14 +124,14 @@ void person_reads(int slot, const char *text)
     find(slot, text, VERB_REMOVE, "`etcd-usher remove-member ", " `.,;\n");
     find(slot, text, VERB_REMOVE, "etcdctl member remove ", " `.,;\n");
     find_scale(slot, text);
-    if (sim_is_calm && strstr(text, "StatefulSet with podManagementPolicy Parallel") !=
-                           NULL) /* nobody does that before it is sure to last */
+    /* A user does this only once the problem is known to persist. */
+    if (sim_is_calm && strstr(text, "StatefulSet with podManagementPolicy Parallel") != NULL)
         remember(VERB_PARALLEL, slot, "Parallel", strlen("Parallel"));
     if (pod != NULL && slot >= 0)
         remember(VERB_DELETE_POD, slot, name, (size_t)snprintf(name, sizeof name, "%d", slot));
 }
 
-/* `slot` is the running task's: a line is written in one piece. */
+/* Each line is written in one piece, so it belongs to the running task's slot. */
 static ssize_t read_log(void *self, const char *bytes, size_t length)
 {
     char line[8192];
@@ -142,11 +140,11 @@ static ssize_t read_log(void *self, const char *bytes, size_t length)
     snprintf(line, sizeof line, "%.*s", (int)length, bytes);
     if (sim_is_verbose)
         fputs(line, stdout);
-    person_reads(task_owner(), line);
+    user_reads(task_owner(), line);
     return (ssize_t)length;
 }
 
-bool person_reads_logs(void)
+bool user_reads_logs(void)
 {
     FILE *log = fopencookie(NULL, "w", (cookie_io_functions_t){.write = read_log});
 
@@ -160,14 +158,15 @@ bool person_reads_logs(void)
 
 static bool permit(const struct command *command)
 {
-    struct sim_set *set = pod_record_keeper(command->slot);
+    struct sim_set *set = pod_record_owner(command->slot);
 
     if (sim_now_ms() < set->api_until_ms)
         return false;
-    /* Who installed a fresh set wants a cluster of its own, and gets it by this. Two clusters are not simulated. */
-    if (set->is_another && strstr(command->what, "forget=") != NULL)
+    /* The owner of a new installation wants a separate cluster, and this permit would create it. Two clusters are
+     * not simulated. */
+    if (set->is_foreign && strstr(command->what, "forget=") != NULL)
         return true;
-    set->record.permits = (struct permit_list){0}; /* a merge patch: the key is written anew */
+    set->record.permits = (struct permit_list){0}; /* a merge patch replaces the key */
     permit_list_parse(&set->record.permits, command->what, PERMIT_FROM_RECORD);
     if (set->record.permits.has_bad_entry)
         rules_broken("we printed a permit that we cannot read ourselves: %s", command->what);
@@ -195,7 +194,7 @@ static bool remove_member(const struct command *command)
         rules_broken("a person cannot read this command: etcd-usher retire %s", command->what);
     if (first_cluster->leader < 0)
         return false;
-    etcd_change(first_cluster->leader, CHANGE_REMOVE, id, -1, A_PERSON, true);
+    etcd_change(first_cluster->leader, CHANGE_REMOVE, id, -1, BY_USER, true);
     return true;
 }
 
@@ -211,15 +210,15 @@ static bool delete_pod(const struct command *command)
 static bool scale(const struct command *command)
 {
     struct sim_set *set = pod_set(command->slot);
-    long long replicas = 0, start = -1, stood = -1;
+    long long replicas = 0, start = -1, start_when_read = -1;
 
-    if (sscanf(command->what, "%lld from %lld, seen at %lld", &replicas, &start, &stood) != 3 || replicas < 1)
+    if (sscanf(command->what, "%lld from %lld, seen at %lld", &replicas, &start, &start_when_read) != 3 || replicas < 1)
         rules_broken("a person cannot read to which number this scales: %s", command->what);
-    if (start < 0 &&
-        stood != set->start) /* a number alone is for the ordinals that it was said of; they were changed since */
+    /* A replica count alone applies to the ordinals at the time of the message, and those have changed. */
+    if (start < 0 && start_when_read != set->start)
         return true;
     start = start < 0 ? set->start : start;
-    if (start + replicas > set->seats)
+    if (start + replicas > set->slot_count)
         rules_broken("a person is to scale to %lld from %lld, where nobody ever was", replicas, start);
     if (replicas <= set->replicas && start == set->start)
         return true;
@@ -228,12 +227,12 @@ static bool scale(const struct command *command)
     return true;
 }
 
-/* A change of the template; who refuses to start is made anew by hand. */
+/* Changes the pod template, and deletes the pods whose init container refuses to start. */
 static bool return_to_cluster(const struct command *command)
 {
     const struct sim_set *set = pod_set(command->slot);
 
-    for (int slot = set->first_slot; slot < set->first_slot + set->seats; slot++) {
+    for (int slot = set->first_slot; slot < set->first_slot + set->slot_count; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         pod->settings.join.bootstrap = BOOTSTRAP_NEVER;
         if (pod->exists && !pod->is_deleted && !pod->init_is_done)
@@ -242,10 +241,10 @@ static bool return_to_cluster(const struct command *command)
     return true;
 }
 
-static bool type_it(const struct command *command)
+static bool run_command(const struct command *command)
 {
     rules_fault("a person types a command");
-    sim_say("a person %s %s", words[command->verb], command->what);
+    sim_trace("a person %s %s", words[command->verb], command->what);
     switch (command->verb) {
     case VERB_PERMIT: return permit(command);
     case VERB_PERMIT_FILE: return permit_in_file(command);
@@ -259,15 +258,15 @@ static bool type_it(const struct command *command)
     return true;
 }
 
-/* What /status says of each pod: a log says it once. */
+/* Reads each pod's /status, because the log prints a message only once. */
 static void read_statuses(void)
 {
     for (int slot = 0; slot < SLOTS; slot++)
         if (sim_pods.of[slot].exists && sim_pods.of[slot].sidecar != NULL)
-            person_reads(slot, sim_pods.of[slot].published->last_text);
+            user_reads(slot, sim_pods.of[slot].published->last_text);
 }
 
-/* What was said last, and not typed yet. */
+/* Returns the most recently printed command that has not been run yet. */
 static struct command *latest(void)
 {
     struct command *latest = &commands[0];
@@ -278,17 +277,18 @@ static struct command *latest(void)
     return latest;
 }
 
-/* While all goes wrong the person is as hasty as a person is; afterwards nobody needs to hurry. */
-void person_acts(bool is_patient)
+/* During faults the user runs commands in random order. Afterwards the user also reads /status, and prefers the
+ * latest advice. */
+void user_acts(bool is_patient)
 {
     struct command *command;
 
     if (is_patient && sim_now_ms() % STATUS_EVERY_MS == 0)
         read_statuses();
-    if (command_count == 0 || !chance_percent(is_patient ? 10 : 4))
+    if (command_count == 0 || !rng_percent(is_patient ? 10 : 4))
         return;
-    command = is_patient && chance_percent(50) ? latest() : &commands[chance_between(0, (int64_t)command_count - 1)];
-    if (command->typed >= TYPED_MAX || !type_it(command))
+    command = is_patient && rng_percent(50) ? latest() : &commands[rng_between(0, (int64_t)command_count - 1)];
+    if (command->typed >= TYPED_MAX || !run_command(command))
         return;
     command->typed++;
     sim_counts.typed++;

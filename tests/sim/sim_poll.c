@@ -1,5 +1,5 @@
-/* What an usher sees of the cluster. Each member answers in its own time: a look that ends early misses those who are
- * late. */
+/* The agent's poll of the simulated cluster. Each member has its own response time, so a poll that ends early misses
+ * the slow members. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,12 +11,12 @@ static void sleep_ms(int64_t ms) { task_sleep_until(sim_now_ms() + ms); }
 
 static int64_t max_ms(int64_t a, int64_t b) { return a > b ? a : b; }
 
-static void fill_endpoint(const struct side *side, struct endpoint_view *out)
+static void fill_endpoint(const struct caller *caller, struct endpoint_view *out)
 {
     int to = sim_slot_of_url(out->address);
     const struct sim_process *process;
 
-    out->reach = sim_reach(side->slot, out->address);
+    out->reach = sim_reach(caller->slot, out->address);
     if (out->reach != REACH_ACCEPTS) {
         out->state = ENDPOINT_UNREACHABLE;
         snprintf(out->problem, sizeof out->problem, "%s",
@@ -41,14 +41,16 @@ static void fill_endpoint(const struct side *side, struct endpoint_view *out)
     out->state = out->is_learner ? ENDPOINT_LEARNER : etcd_has_quorum(to) ? ENDPOINT_SERVING : ENDPOINT_NO_QUORUM;
 }
 
-/* How long this endpoint takes to say it, after the quickest that could. Nobody is far away from itself. */
-static int64_t answers_after_ms(const struct side *side, const struct endpoint_view *endpoint, int64_t left_ms)
+/* Returns how much later than the fastest possible response this endpoint responds. The local member has no extra
+ * delay. */
+static int64_t answers_after_ms(const struct caller *caller, const struct endpoint_view *endpoint, int64_t left_ms)
 {
     int at = sim_slot_of_url(endpoint->address);
 
-    if (endpoint->reach == REACH_SILENT || endpoint->state == ENDPOINT_NO_QUORUM) /* it asks the others, in vain */
+    /* Without a quorum, the linearizable read blocks until the deadline. */
+    if (endpoint->reach == REACH_SILENT || endpoint->state == ENDPOINT_NO_QUORUM)
         return left_ms;
-    return endpoint->reach == REACH_ACCEPTS && at != side->slot ? sim_pods.late_ms[at] : 0;
+    return endpoint->reach == REACH_ACCEPTS && at != caller->slot ? sim_pods.late_ms[at] : 0;
 }
 
 void sim_list(const struct sim_cluster *cluster, struct member_list *list)
@@ -66,19 +68,19 @@ void sim_list(const struct sim_cluster *cluster, struct member_list *list)
     }
 }
 
-static void add_endpoint(const struct side *side, const struct poll_request *request, size_t i,
+static void add_endpoint(const struct caller *caller, const struct poll_request *request, size_t i,
                          struct cluster_view *view)
 {
     struct endpoint_view *endpoint = &view->endpoints[view->endpoint_count++];
 
     *endpoint = (struct endpoint_view){.is_remembered = request->addresses[i].is_remembered};
     snprintf(endpoint->address, sizeof endpoint->address, "%s", request->addresses[i].text);
-    if (!request->includes_own && sim_slot_of_url(endpoint->address) == side->slot) {
+    if (!request->includes_own && sim_slot_of_url(endpoint->address) == caller->slot) {
         endpoint->state = ENDPOINT_UNREACHABLE;
         endpoint->reach = REACH_REFUSED;
         return;
     }
-    fill_endpoint(side, endpoint);
+    fill_endpoint(caller, endpoint);
 }
 
 static bool gives_list(const struct poll_request *request, const struct endpoint_view *endpoint)
@@ -87,16 +89,16 @@ static bool gives_list(const struct poll_request *request, const struct endpoint
            (request->wanted.value == 0 || cluster_id_equals(request->wanted, endpoint->cluster));
 }
 
-/* The first barrier read counts; it ends the look for those who take longer than the others are given. Returns when
- * that is. */
-static int64_t take_first_list(const struct side *side, const struct poll_request *request, int64_t began_ms,
+/* Takes the member list from the first linearizable read. The other endpoints then get a grace period. Returns the
+ * time at which the poll ends. */
+static int64_t take_first_list(const struct caller *caller, const struct poll_request *request, int64_t began_ms,
                                int64_t left_ms, struct cluster_view *view)
 {
     const struct endpoint_view *first = NULL;
     int64_t first_ms = left_ms, took_ms;
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
-        int64_t after_ms = answers_after_ms(side, &view->endpoints[i], left_ms);
+        int64_t after_ms = answers_after_ms(caller, &view->endpoints[i], left_ms);
         if (!gives_list(request, &view->endpoints[i]) || after_ms >= first_ms)
             continue;
         first = &view->endpoints[i];
@@ -114,14 +116,14 @@ static int64_t take_first_list(const struct side *side, const struct poll_reques
     return first_ms + max_ms(max_ms(took_ms, FAIR_MS), request->others_grace_ms);
 }
 
-/* Waits for all who answer by then, and forgets what the others would have said. */
-static void wait_for_others(const struct side *side, struct cluster_view *view, int64_t end_ms, int64_t left_ms)
+/* Waits for the endpoints that respond by `end_ms`, and discards the responses of the others. */
+static void wait_for_others(const struct caller *caller, struct cluster_view *view, int64_t end_ms, int64_t left_ms)
 {
     int64_t wait_ms = 0;
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
-        int64_t after_ms = answers_after_ms(side, endpoint, left_ms);
+        int64_t after_ms = answers_after_ms(caller, endpoint, left_ms);
         wait_ms = max_ms(wait_ms, after_ms < end_ms ? after_ms : end_ms);
         if (after_ms <= end_ms || endpoint->reach != REACH_ACCEPTS || endpoint->state == ENDPOINT_NO_QUORUM)
             continue;
@@ -139,14 +141,14 @@ static void wait_for_others(const struct side *side, struct cluster_view *view, 
     sleep_ms(wait_ms < left_ms ? wait_ms : left_ms);
 }
 
-bool sim_look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out_view,
+bool sim_poll(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out_view,
               struct usher_error *err)
 {
-    struct side *side = self;
+    struct caller *caller = self;
     int64_t began_ms = sim_now_ms(), left_ms;
 
     (void)err;
-    sim_may_die(side);
+    sim_may_die(caller);
     sleep_ms(sim_latency_ms(deadline));
     left_ms = deadline_left_ms(deadline);
     out_view->live = LIVE_UNREACHABLE;
@@ -155,22 +157,22 @@ bool sim_look(void *self, const struct poll_request *request, struct deadline de
     out_view->list_from = (struct member_id){0};
     out_view->list.count = 0;
     for (size_t i = 0; i < request->address_count; i++)
-        add_endpoint(side, request, i, out_view);
-    wait_for_others(side, out_view, take_first_list(side, request, began_ms, left_ms, out_view), left_ms);
+        add_endpoint(caller, request, i, out_view);
+    wait_for_others(caller, out_view, take_first_list(caller, request, began_ms, left_ms, out_view), left_ms);
     for (size_t i = 0; i < out_view->endpoint_count; i++)
         if (out_view->live == LIVE_UNREACHABLE && out_view->endpoints[i].state != ENDPOINT_UNREACHABLE)
             out_view->live = LIVE_NO_QUORUM;
-    if (side->command != NULL)
-        side->command->saw_quorum |= out_view->live == LIVE_REACHABLE;
+    if (caller->command != NULL)
+        caller->command->saw_quorum |= out_view->live == LIVE_REACHABLE;
     else if (out_view->live == LIVE_REACHABLE)
-        side->pod->must_look = false;
+        caller->pod->must_poll = false;
     return true;
 }
 
 void sim_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                   struct etcd_status *out_statuses, bool *out_known)
 {
-    struct side *side = self;
+    struct caller *caller = self;
     int64_t wait_ms = 0, left_ms;
 
     sleep_ms(sim_latency_ms(deadline));
@@ -179,10 +181,11 @@ void sim_statuses(void *self, const char *const *addresses, size_t count, struct
         struct endpoint_view endpoint = {0};
         int64_t after_ms;
         snprintf(endpoint.address, sizeof endpoint.address, "%s", addresses[i]);
-        fill_endpoint(side, &endpoint);
-        if (endpoint.state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint.member)) /* its own word wants none */
+        fill_endpoint(caller, &endpoint);
+        /* A status request needs no quorum. */
+        if (endpoint.state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint.member))
             endpoint.state = ENDPOINT_LEARNER;
-        after_ms = answers_after_ms(side, &endpoint, left_ms);
+        after_ms = answers_after_ms(caller, &endpoint, left_ms);
         wait_ms = max_ms(wait_ms, after_ms);
         out_known[i] = member_id_is_known(endpoint.member) && after_ms <= left_ms;
         out_statuses[i] = (struct etcd_status){.cluster = endpoint.cluster,
@@ -199,12 +202,12 @@ void sim_statuses(void *self, const char *const *addresses, size_t count, struct
     sleep_ms(wait_ms < left_ms ? wait_ms : left_ms);
 }
 
-/* As it is everywhere: a list that lags behind is not simulated. */
-bool sim_own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
-                  struct member_id *out_from, struct member_list *out_list)
+/* Returns the leader's member list: a stale local list is not simulated. */
+bool sim_local_members(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
+                       struct member_id *out_from, struct member_list *out_list)
 {
-    const struct side *side = self;
-    enum reach reach = sim_reach(side->slot, address);
+    const struct caller *caller = self;
+    enum reach reach = sim_reach(caller->slot, address);
     int at = sim_slot_of_url(address);
 
     sleep_ms(sim_latency_ms(deadline));
