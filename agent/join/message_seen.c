@@ -1,3 +1,5 @@
+#include <inttypes.h>
+
 #include "usher/join/message.h"
 
 #include "usher/core/cluster/cluster_view.h"
@@ -5,12 +7,8 @@
 
 void message_add_hex(struct bounded_text *text, const char *before, uint64_t id)
 {
-    char hex[ID_TEXT_BYTES];
-
-    if (id == 0)
-        return;
-    id_to_hex(id, hex);
-    bounded_text_printf(text, "%s%s", before, hex);
+    if (id != 0)
+        bounded_text_printf(text, "%s%" PRIx64, before, id);
 }
 
 static const char *live_text(const struct cluster_view *view)

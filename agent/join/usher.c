@@ -1,5 +1,6 @@
 #include "usher/join/usher.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "usher/join/observe.h"
@@ -117,14 +118,12 @@ void usher_describe_learner(const struct usher *usher, char *out, size_t out_byt
 {
     const struct learner_watch *watch = &usher->other_learner;
     const struct member *learner = member_list_find(&usher->view.list, watch->id);
-    char hex[ID_TEXT_BYTES];
 
     out[0] = '\0';
     if (!member_id_is_known(watch->id) || learner == NULL)
         return;
-    id_to_hex(watch->id.value, hex);
-    snprintf(out, out_bytes, "learner %s (%.100s, %.200s) %s, seen for %lld s", hex, usher_name_of(usher, learner),
-             learner->peer_urls.count > 0 ? learner->peer_urls.url[0] : "no URL",
+    snprintf(out, out_bytes, "learner %" PRIx64 " (%.100s, %.200s) %s, seen for %lld s", watch->id.value,
+             usher_name_of(usher, learner), learner->peer_urls.count > 0 ? learner->peer_urls.url[0] : "no URL",
              watch->is_started ? "has not been promoted yet" : "was added but never started",
              (long long)((world_now_ms(usher->world) - watch->since_ms) / 1000));
 }

@@ -1,4 +1,5 @@
 /* The output of admin commands. */
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -28,13 +29,11 @@ void admin_print(const struct admin_command *admin, const char *format, ...)
 const char *admin_describe_member(const struct admin_command *admin, struct member_id id, char out[ADMIN_TEXT_BYTES])
 {
     const struct member *member = member_list_find(&admin->usher.view.list, id);
-    char hex[ID_TEXT_BYTES];
 
-    id_to_hex(id.value, hex);
     if (member == NULL)
-        snprintf(out, ADMIN_TEXT_BYTES, "member %s", hex);
+        snprintf(out, ADMIN_TEXT_BYTES, "member %" PRIx64, id.value);
     else
-        snprintf(out, ADMIN_TEXT_BYTES, "%s (%s, %s)", usher_name_of(&admin->usher, member), hex,
+        snprintf(out, ADMIN_TEXT_BYTES, "%s (%" PRIx64 ", %s)", usher_name_of(&admin->usher, member), id.value,
                  member->client_urls.count > 0 ? member->client_urls.url[0]
                  : member->peer_urls.count > 0 ? member->peer_urls.url[0]
                                                : "no URL");
@@ -92,13 +91,7 @@ void admin_print_result(const struct admin_command *admin, enum usher_exit exit,
         json_decref(result);
 }
 
-json_t *admin_id_json(uint64_t id)
-{
-    char text[ID_TEXT_BYTES];
-
-    id_to_hex(id, text);
-    return id == 0 ? json_null() : json_string(text);
-}
+json_t *admin_id_json(uint64_t id) { return id == 0 ? json_null() : json_hex_id(id); }
 
 /* --- Disconnected members, according to the voters' peer metrics --- */
 static size_t print_disconnected_voters(const struct admin_command *admin, const struct member *to,

@@ -1,5 +1,6 @@
 /* Expands the {placeholders} for names, numbers and URLs in the tables of findings. */
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -46,10 +47,8 @@ static void write_id(struct writer *to)
 {
     size_t at = 0;
     const struct member *member = preflight_next_member(to, &at);
-    char hex[ID_TEXT_BYTES];
 
-    id_to_hex(member != NULL ? member->id.value : 0, hex);
-    preflight_add(to, hex);
+    (void)bounded_text_printf(to->out, "%" PRIx64, member != NULL ? member->id.value : 0);
 }
 
 static void add_urls(struct writer *to, const struct url_list *urls)
@@ -109,14 +108,11 @@ static void write_own_hosts(struct writer *to)
 /* --- The cluster --- */
 static void add_endpoint(struct writer *to, const struct endpoint_view *endpoint)
 {
-    char hex[ID_TEXT_BYTES];
-
-    id_to_hex(endpoint->cluster.value, hex);
     preflight_add_item(to, endpoint->address);
     if (endpoint->problem[0] != '\0' || !cluster_id_is_known(endpoint->cluster))
         (void)bounded_text_printf(to->out, ": %s", endpoint->problem[0] != '\0' ? endpoint->problem : "no response");
     else
-        (void)bounded_text_printf(to->out, " belongs to cluster %s", hex);
+        (void)bounded_text_printf(to->out, " belongs to cluster %" PRIx64, endpoint->cluster.value);
 }
 
 static void write_endpoints(struct writer *to)

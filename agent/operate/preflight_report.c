@@ -107,12 +107,9 @@ static json_t *members_of(const struct preflight *preflight, const struct findin
     const struct member_list *list = &preflight->admin.usher.view.list;
     json_t *members = json_array();
 
-    for (size_t i = 0; preflight->admin.usher.view.live == LIVE_REACHABLE && i < list->count; i++) {
-        char hex[ID_TEXT_BYTES];
-        id_to_hex(list->members[i].id.value, hex);
+    for (size_t i = 0; preflight->admin.usher.view.live == LIVE_REACHABLE && i < list->count; i++)
         if ((finding->about >> i & 1U) != 0)
-            (void)json_array_append_new(members, json_string(hex));
-    }
+            (void)json_array_append_new(members, json_hex_id(list->members[i].id.value));
     return members;
 }
 

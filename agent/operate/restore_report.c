@@ -176,16 +176,15 @@ static void add_result(struct message *message, const struct restore_run *run)
 {
     const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
-    char cluster[ID_TEXT_BYTES], old[ID_TEXT_BYTES], age[24];
+    char age[24];
     size_t voters = member_list_voter_count(&usher->view.list);
 
-    id_to_hex(usher->record.cluster.value, cluster);
-    id_to_hex(request->replaces.value, old);
     message_append(message,
-                   ": cluster %s has replaced %s, is at revision %" PRIu64
+                   ": cluster %" PRIx64 " has replaced %" PRIx64 ", is at revision %" PRIu64
                    ", has %zu voter%s and accepts writes. Requested %s ago",
-                   cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters,
-                   voters == 1 ? "" : "s", restore_age_text(request->at_s, age));
+                   usher->record.cluster.value, request->replaces.value,
+                   cluster_view_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
+                   restore_age_text(request->at_s, age));
     if (!restore_request_joins(request))
         message_append(message, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
     if (request->state == REQUEST_VERIFIED)

@@ -1,4 +1,5 @@
 /* `etcd-usher verify`: checks that all members have the same data. It changes nothing. */
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -138,12 +139,11 @@ static void print_member(const struct admin_command *admin, const struct check *
     const struct cluster_view *view = &admin->usher.view;
     const struct member *member = &view->list.members[index];
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
-    char name[NAME_BYTES], id[ID_TEXT_BYTES], keys[CELL_BYTES];
+    char name[NAME_BYTES], keys[CELL_BYTES];
     bool leads = member_id_equals(member->id, admin->facts.leader);
 
     terminal_text_clean(&plain, usher_name_of(&admin->usher, member), name, sizeof name);
-    id_to_hex(member->id.value, id);
-    admin_print(admin, "%-*s  %-16s  %-7s  %-8s  %10llu  %-7s  %s", width, name, id,
+    admin_print(admin, "%-*s  %-16" PRIx64 "  %-7s  %-8s  %10llu  %-7s  %s", width, name, member->id.value,
                 leads                ? "leader"
                 : member->is_learner ? "learner"
                                      : "voter",
@@ -167,24 +167,12 @@ static void print_table(const struct admin_command *admin, const struct check *c
         print_member(admin, check, i, (int)width);
 }
 
-static enum usher_exit report_decision(const struct admin_command *admin, struct admin_decision decision,
-                                       struct usher_error *err)
-{
-    char cluster[ID_TEXT_BYTES];
-
-    if (decision.action != ADMIN_DONE)
-        return admin_explain(admin, &decision, err);
-    id_to_hex(admin->usher.view.cluster.value, cluster);
-    admin_print(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
-    return USHER_EXIT_DONE;
-}
-
 static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
     struct check *check = calloc(1, sizeof *check);
     int64_t timeout_ms = admin->settings->timeout_ms, settle_ms;
     struct admin_decision decision;
-    enum usher_exit result;
+    enum usher_exit result = USHER_EXIT_DONE;
 
     admin_redirect_progress(admin, false);
     if (check == NULL) {
@@ -206,7 +194,11 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     if (admin->usher.view.live == LIVE_REACHABLE)
         print_table(admin, check);
     decision = verify_decide(&check->facts);
-    result = report_decision(admin, decision, err);
+    if (decision.action == ADMIN_DONE)
+        admin_print(admin, "%s (cluster %" PRIx64 ")", reason_sentence(decision.reason),
+                    admin->usher.view.cluster.value);
+    else
+        result = admin_explain(admin, &decision, err);
     admin_print_result(admin, result, decision.reason, err,
                        json_pack("{so so sI}", "member", admin_id_json(decision.target.value), "cluster_id",
                                  admin_id_json(admin->usher.view.cluster.value), "revision",

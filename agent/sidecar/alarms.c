@@ -1,5 +1,6 @@
 /* Reports every active alarm, whichever member it names, with the remedy that applies. etcd never clears an alarm by
  * itself: not when the quota is raised, and not when the member leaves. */
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "usher/core/sidecar/defrag_schedule_decision.h"
@@ -35,12 +36,10 @@ static bool name_members(const struct iteration *iteration, const struct alarm_l
     out[0] = '\0';
     for (size_t i = 0; i < list->count; i++) {
         const struct alarm *alarm = &list->alarms[i];
-        char hex[ID_TEXT_BYTES];
         if (alarm->type != type)
             continue;
         all_have_left &= has_left(iteration, alarm->member);
-        id_to_hex(alarm->member.value, hex);
-        text_append(out, NAMES_BYTES, ", ", "%s%s", hex,
+        text_append(out, NAMES_BYTES, ", ", "%" PRIx64 "%s", alarm->member.value,
                     has_left(iteration, alarm->member) ? " (no longer in the cluster)" : "");
     }
     return all_have_left;

@@ -1,4 +1,6 @@
 /* The tasks that watch another pod's learner. */
+#include <inttypes.h>
+
 #include "member_poll.h"
 #include "usher/sidecar/task.h"
 
@@ -18,17 +20,15 @@ static void promote(const struct orphan_memory *memory, const struct iteration *
 {
     struct usher *usher = iteration->usher;
     struct etcd_answer answer;
-    char hex[ID_TEXT_BYTES];
 
-    id_to_hex(orphan.value, hex);
     progress_promote(iteration, &memory->leader, orphan, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN),
-                 "promoted learner %s, which its own agent had not promoted", hex);
+                 "promoted learner %" PRIx64 ", which its own agent had not promoted", orphan.value);
     } else {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoting learner %s failed: %s", hex,
-                 answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoting learner %" PRIx64 " failed: %s",
+                 orphan.value, answer.message);
     }
 }
 
@@ -96,7 +96,7 @@ static void run_blocker(void *own, const struct iteration *iteration)
     struct blocker_memory *memory = own;
     struct usher *usher = iteration->usher;
     const struct learner_watch *watch = &usher->other_learner;
-    char text[LEARNER_TEXT_BYTES], hex[ID_TEXT_BYTES];
+    char text[LEARNER_TEXT_BYTES];
     struct message message;
 
     if (!member_id_is_known(watch->id) || watch->is_started) {
@@ -108,10 +108,9 @@ static void run_blocker(void *own, const struct iteration *iteration)
         return;
     memory->reported = watch->id;
     usher_describe_learner(usher, text, sizeof text);
-    id_to_hex(watch->id.value, hex);
     message_set(&message, "a learner that never started blocks new members from joining");
     message_seen(&message, "%s", text);
-    message_next(&message, "start its pod, or remove it with `etcd-usher remove-member %s`", hex);
+    message_next(&message, "start its pod, or remove it with `etcd-usher remove-member %" PRIx64 "`", watch->id.value);
     log_message(LOG_LEVEL_WARN, NULL, &message);
     if (iteration_is_leader(iteration))
         usher_event(usher, true, "LearnerBlocks", &message);

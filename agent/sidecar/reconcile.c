@@ -1,4 +1,5 @@
 /* Keeps the start plan, usher.json and the set record up to date, and handles the removal of our member. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -189,13 +190,11 @@ static bool hold_if_replaced(struct memory *memory, const struct iteration *iter
 
 static void report_other_cluster(const struct iteration *iteration)
 {
-    char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES];
     struct message message;
 
-    id_to_hex(iteration->usher->record.cluster.value, recorded);
-    id_to_hex(iteration->cluster.value, ours);
     message_set_reason(&message, REASON_OTHER_CLUSTER_RECORDED);
-    message_seen(&message, "the set record has cluster %s, this member has cluster %s", recorded, ours);
+    message_seen(&message, "the set record has cluster %" PRIx64 ", this member has cluster %" PRIx64,
+                 iteration->usher->record.cluster.value, iteration->cluster.value);
     iteration_report(iteration, "refuse", REASON_OTHER_CLUSTER_RECORDED, &message);
 }
 

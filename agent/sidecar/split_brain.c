@@ -8,6 +8,7 @@
  * restore.
  * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
  * (core/cluster/other_cluster.h). */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -216,14 +217,12 @@ static void set_found(struct memory *memory, const struct iteration *iteration, 
     const struct other_cluster *other = &memory->best;
     enum reason reason = other->has_quorum ? REASON_TWO_CLUSTERS : REASON_OTHER_CLUSTER_MEMBER;
     bool is_new = !cluster_id_equals(other->id, memory->found.id) || other->has_quorum != memory->found.has_quorum;
-    char theirs[ID_TEXT_BYTES], ours[ID_TEXT_BYTES];
 
     memory->found = *other;
     memory->seen_at_ms = now_ms;
-    id_to_hex(other->id.value, theirs);
-    id_to_hex(iteration->cluster.value, ours);
     message_set_reason(&memory->warning, reason);
-    message_seen(&memory->warning, "%s belongs to cluster %s, this member to cluster %s", other->address, theirs, ours);
+    message_seen(&memory->warning, "%s belongs to cluster %" PRIx64 ", this member to cluster %" PRIx64, other->address,
+                 other->id.value, iteration->cluster.value);
     if (!is_new && now_ms < memory->event_at_ms)
         return;
     memory->event_at_ms = now_ms + EVENT_EVERY_MS;
@@ -233,13 +232,10 @@ static void set_found(struct memory *memory, const struct iteration *iteration, 
 
 static void clear_found(struct memory *memory)
 {
-    char id[ID_TEXT_BYTES];
-
-    id_to_hex(memory->found.id.value, id);
     if (cluster_id_is_known(memory->found.id))
-        log_info("cleared the warning about a second etcd cluster: cluster %s is no longer seen at %s (it has stopped, "
-                 "was replaced, or is unreachable)",
-                 id, memory->found.address);
+        log_info("cleared the warning about a second etcd cluster: cluster %" PRIx64
+                 " is no longer seen at %s (it has stopped, was replaced, or is unreachable)",
+                 memory->found.id.value, memory->found.address);
     memory->found = (struct other_cluster){0};
     message_clear(&memory->warning);
 }

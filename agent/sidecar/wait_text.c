@@ -1,4 +1,5 @@
 /* Explains why a restart is held, or a leave waits. Nothing here affects a decision. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -79,10 +80,8 @@ static void add_node(struct message *message, const char *name, const struct pod
 static void add_awaited(struct message *message, const struct iteration *iteration, const struct awaited *awaited)
 {
     const char *name = usher_name_of(iteration->usher, awaited->member), *cause = pod_cause(awaited);
-    char hex[ID_TEXT_BYTES];
 
-    id_to_hex(awaited->member->id.value, hex);
-    message_seen(message, "waiting for %.100s (%s), which ", name, hex);
+    message_seen(message, "waiting for %.100s (%" PRIx64 "), which ", name, awaited->member->id.value);
     if (cause != NULL)
         message_seen(message, "%s", cause);
     else
