@@ -18,6 +18,11 @@
 #include "usher/join/observe.h"
 #include "usher/util/text_file.h"
 
+/* Longer than HEADLINE_BYTES, with a colon at which a terminal would split it. */
+#define LONG_HEADLINE                                                                                                  \
+    "refused: the data directory on etcd's command line differs from the one in the start plan, so etcd would start "  \
+    "without its data"
+
 static struct fake_world fake;
 static struct usher usher;
 static struct bench *bench;
@@ -84,6 +89,9 @@ static void each_word_of_the_launcher(void **state)
     launcher_says("fails\netcd-usher-exec: refused: other name. Seen: \"a\". Next: give it");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_string_equal(usher.observed.etcd_error, "refused: other name: \"a\"");
+    launcher_says("fails\netcd-usher-exec: " LONG_HEADLINE ". Seen: b. Next: c");
+    assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
+    assert_string_equal(usher.observed.etcd_error, LONG_HEADLINE ": b");
     launcher_says("fails\n");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     launcher_says("");
