@@ -96,22 +96,11 @@ static const char *choose_voter_for_add(const struct usher *usher)
     return leader;
 }
 
-static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out,
-                struct member_list *out_list)
-{
-    const struct url_list *urls = &usher->settings->join.peer_urls;
-    struct deadline deadline = deadline_in_ms(WRITE_CALL_MS);
-    const struct world *world = usher->world;
-
-    if (as_voter)
-        world->etcd.add_voter(world->self, address, urls, deadline, out, out_list);
-    else
-        world->etcd.add_learner(world->self, address, urls, deadline, out, out_list);
-}
-
 static enum apply_result add_local_member(struct usher *usher, bool as_voter, struct member_list *list,
                                           int64_t *out_again_in_ms, struct usher_error *err)
 {
+    const struct world *world = usher->world;
+    const struct url_list *urls = &usher->settings->join.peer_urls;
     const char *address = choose_voter_for_add(usher);
     struct etcd_answer answer = {0};
     enum apply_result result;
@@ -120,7 +109,10 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
         return no_voter(out_again_in_ms, err);
     if (!state_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
         return APPLY_FAILED;
-    add(usher, address, as_voter, &answer, list);
+    if (as_voter)
+        world->etcd.add_voter(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
+    else
+        world->etcd.add_learner(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
     usher->applied.learners_refused = 0;
     usher->applied.is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
@@ -264,13 +256,6 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
     return APPLY_DONE;
 }
 
-static enum apply_result apply_mark_left(struct usher *usher, struct usher_error *err)
-{
-    usher->state_file.left.cluster = usher->facts.wal.cluster;
-    usher->state_file.left.member = usher->facts.wal.member;
-    return apply_state(usher, err) ? APPLY_DONE : APPLY_FAILED;
-}
-
 /* At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
  * effort: a start never waits for it, and the sidecar retries. */
 static void save_state_at_start(struct usher *usher)
@@ -319,7 +304,9 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
             log_failure(LOG_LEVEL_WARN, err,
                         "cannot remove the used permit (harmless: the member that it names is gone)");
         return result;
-    case JOIN_MARK_LEFT: return apply_mark_left(usher, err);
+    case JOIN_MARK_LEFT:
+        return apply_state_left(usher, usher->facts.wal.cluster, usher->facts.wal.member, err) ? APPLY_DONE
+                                                                                               : APPLY_FAILED;
     case JOIN_ARCHIVE:
     case JOIN_DROP:
     case JOIN_DELETE_REMAINS: return apply_archive_or_delete(usher, decision, err);

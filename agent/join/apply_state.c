@@ -57,3 +57,10 @@ void apply_state_set_members(struct usher *usher, struct member_id ours)
                 memcpy(state->endpoints[state->endpoint_count++], member->client_urls.url[k], URL_BYTES);
     }
 }
+
+bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct member_id member, struct usher_error *err)
+{
+    usher->state_file.left.cluster = cluster;
+    usher->state_file.left.member = member;
+    return apply_state(usher, err);
+}

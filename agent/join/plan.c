@@ -77,14 +77,6 @@ static const char *state_of_cluster(const struct plan *plan)
     return plan->is_new && !plan->restores ? "new" : "existing";
 }
 
-static void render_restore(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
-{
-    bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=%llu", settings->data_dir,
-                        (unsigned long long)plan->revision_bump);
-    if (plan->snapshot_version[0] != '\0')
-        bounded_text_printf(text, "\nrestore-version=%s", plan->snapshot_version);
-}
-
 static void render_launch(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
 {
     /* a number, or plan_check_etcd_config() would have refused it */
@@ -95,11 +87,9 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
                         plan_state_name(plan->state), plan->reason);
     add_one_line(text, plan->message);
     bounded_text_add_c(text, "\n");
-    if (plan->state == PLAN_START) {
-        bounded_text_printf(text, "initial-cluster=%s\n", plan->initial_cluster);
-        bounded_text_printf(text, "initial-cluster-state=%s\n", state_of_cluster(plan));
-        bounded_text_printf(text, "initial-cluster-token=%s\n", plan->token);
-    }
+    if (plan->state == PLAN_START)
+        bounded_text_printf(text, "initial-cluster=%s\ninitial-cluster-state=%s\ninitial-cluster-token=%s\n",
+                            plan->initial_cluster, state_of_cluster(plan), plan->token);
     bounded_text_printf(text, "name=%s\ndata-dir=%s\nwal-dir=%s", settings->join.name, settings->data_dir,
                         settings->wal_dir);
     bounded_text_printf(text, "\ninitial-advertise-peer-urls=%s", join_urls(&settings->join.peer_urls, urls));
@@ -111,7 +101,10 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
     if (plan->state == PLAN_START && settings->render_config)
         bounded_text_printf(text, "\nquota-backend-bytes=%s", quota != NULL && quota[0] != '\0' ? quota : "0");
     if (plan->restores)
-        render_restore(text, settings, plan);
+        bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=%llu", settings->data_dir,
+                            (unsigned long long)plan->revision_bump);
+    if (plan->restores && plan->snapshot_version[0] != '\0')
+        bounded_text_printf(text, "\nrestore-version=%s", plan->snapshot_version);
     bounded_text_add_c(text, "\nend=1\n");
 }
 
@@ -280,13 +273,14 @@ bool plan_discard(const struct settings *settings, struct usher_error *err)
 
 static const char restores[] = "\nrestore-from=";
 
-bool plan_restores(const struct settings *settings)
+bool plan_contains(const struct settings *settings, const char *wanted)
 {
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = PLAN_FILE_BYTES};
 
-    return plan_dir_read(settings, "launch", &text) == TEXT_FILE_READ &&
-           strstr(bounded_text_c(&text), restores) != NULL;
+    return plan_dir_read(settings, "launch", &text) == TEXT_FILE_READ && strstr(bounded_text_c(&text), wanted) != NULL;
 }
+
+bool plan_restores(const struct settings *settings) { return plan_contains(settings, restores); }
 
 enum plan_file_state plan_read(const struct settings *settings, enum plan_state *out_state, bool *out_is_new)
 {
@@ -337,17 +331,16 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
                             struct bounded_text *out_used_or_null, struct usher_error *err)
 {
     struct etcd_version etcd = version_parse(settings->etcd_version);
-    struct usher_error problem;
     char problems[MESSAGE_BYTES] = "";
 
     for (; *environment != NULL; environment++) {
         const char *equals = strchr(*environment, '=');
         char variable[VARIABLE_BYTES];
+        struct usher_error problem = {0};
         enum config_field field;
         if (equals == NULL || strncmp(*environment, "ETCD_", 5) != 0 || equals - *environment >= VARIABLE_BYTES)
             continue;
         snprintf(variable, sizeof variable, "%.*s", (int)(equals - *environment), *environment);
-        problem = (struct usher_error){0};
         field = config_put(root, variable, equals + 1, etcd, &problem);
         if (field == CONFIG_WRITTEN && out_used_or_null != NULL) /* the caller checks for an overflow */
             (void)bounded_text_add(out_used_or_null, *environment, strlen(*environment) + 1);
@@ -374,7 +367,7 @@ bool plan_check_etcd_config(const struct settings *settings, char *const environ
 bool plan_write_config_variables(const struct settings *settings, char *const environment[], struct usher_error *err)
 {
     json_t *root = json_object();
-    struct bounded_text used = {.max_bytes = VARIABLES_BYTES};
+    struct bounded_text used USHER_CLEANUP(bounded_text_done) = {.max_bytes = VARIABLES_BYTES};
     bool is_done;
 
     if (root == NULL)
@@ -384,7 +377,6 @@ bool plan_write_config_variables(const struct settings *settings, char *const en
               (used.overflowed ? plan_dir_remove(settings, ETCD_CONFIG_VARIABLES_FILE, err)
                                : plan_dir_write(settings, ETCD_CONFIG_VARIABLES_FILE, bounded_text_c(&used),
                                                 used.length_bytes, err));
-    bounded_text_done(&used);
     json_decref(root);
     return is_done;
 }

@@ -6,7 +6,7 @@
 #include "usher/join/observe.h"
 #include "usher/util/log.h"
 
-enum { GONE_AFTER_MS = 120 * 1000, GONE_AGAIN_MS = 10 * 1000, LEARNER_GONE_KEPT_MS = 30 * 1000 };
+enum { GONE_AFTER_MS = 120 * 1000, GONE_AGAIN_MS = 10 * 1000, LEARNER_GONE_KEPT_MS = 30 * 1000, QUOTA_READ_MS = 1000 };
 
 void usher_init(struct usher *usher, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null)
@@ -102,6 +102,15 @@ int64_t usher_learner_gone_ms(const struct usher *usher)
     if (watch->gone_since_ms == 0 || world_now_ms(usher->world) - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
         return 0;
     return watch->asked_at_ms - watch->gone_since_ms;
+}
+
+int64_t usher_read_quota(const struct usher *usher)
+{
+    const char *address = usher->settings->local_endpoint;
+    struct member_settings flags = {0};
+
+    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(QUOTA_READ_MS), &flags);
+    return flags.quota_bytes;
 }
 
 const char *usher_name_of(const struct usher *usher, const struct member *member)

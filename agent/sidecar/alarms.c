@@ -150,7 +150,7 @@ const struct sidecar_task task_alarms = {run_alarms, report_alarms, sizeof(struc
 /* Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
  * applies to the file size, including free pages. */
 
-enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
+enum { ASK_EVERY_MS = 10 * 60 * 1000, OVER_PERCENT = 80 };
 
 #define MB(bytes) ((double)(bytes) / 1e6)
 
@@ -159,17 +159,6 @@ struct quota_memory {
     int64_t ask_at_ms;
     struct message warning;
 };
-
-static void read_quota(struct quota_memory *memory, const struct iteration *iteration, int64_t now_ms)
-{
-    const struct world *world = iteration->usher->world;
-    const char *address = iteration->usher->settings->local_endpoint;
-    struct member_settings flags = {0};
-
-    world->etcd.read_flags(world->self, &address, 1, deadline_in_ms(ASK_MS), &flags);
-    memory->quota_bytes = flags.quota_bytes;
-    memory->ask_at_ms = now_ms + ASK_EVERY_MS;
-}
 
 static void run_quota(void *own, const struct iteration *iteration)
 {
@@ -185,8 +174,10 @@ static void run_quota(void *own, const struct iteration *iteration)
     }
     /* Also read the quota right before warning: etcd may have restarted with a larger one. */
     if (now_ms >= memory->ask_at_ms ||
-        (!was_near && quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
-        read_quota(memory, iteration, now_ms);
+        (!was_near && quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT))) {
+        memory->quota_bytes = usher_read_quota(usher);
+        memory->ask_at_ms = now_ms + ASK_EVERY_MS;
+    }
     if (!quota_usage_reaches(endpoint->db_size_bytes, memory->quota_bytes,
                              was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
         message_clear(&memory->warning);

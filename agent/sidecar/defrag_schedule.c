@@ -214,15 +214,6 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
         log_failure(LOG_LEVEL_WARN, &err, "defragmentation failed to start");
 }
 
-static int64_t read_quota(const struct usher *usher)
-{
-    const char *address = usher->settings->local_endpoint;
-    struct member_settings flags = {0};
-
-    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &flags);
-    return flags.quota_bytes;
-}
-
 static bool is_due_by_schedule(struct memory *memory, const struct iteration *iteration,
                                const struct defrag_schedule_facts *known)
 {
@@ -234,7 +225,7 @@ static bool is_due_by_schedule(struct memory *memory, const struct iteration *it
     cluster = iteration_poll_all(iteration);
     facts.cluster = &cluster;
     facts.snapshot_in_progress = snapshot_is_in_progress(iteration->usher);
-    facts.quota_bytes = read_quota(iteration->usher);
+    facts.quota_bytes = usher_read_quota(iteration->usher);
     return defrag_schedule_should_start(&facts);
 }
 

@@ -187,17 +187,6 @@ static struct deadline call_deadline(const struct iteration *iteration)
     return grace_call_deadline(iteration, LAST_CALL_MS, WRITE_CALL_MS);
 }
 
-/* Marks the data before our etcd learns of the acknowledged removal, because the pod may terminate when etcd exits. */
-static void mark_as_left(const struct iteration *iteration)
-{
-    struct usher_error err = {0};
-
-    iteration->usher->state_file.left.cluster = iteration->cluster;
-    iteration->usher->state_file.left.member = iteration->id;
-    if (!apply_state(iteration->usher, &err))
-        log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
-}
-
 /* Sends the removal through another member while our etcd runs: with two voters, there is no quorum once it stops. */
 static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
 {
@@ -205,6 +194,7 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
     const struct world *world = usher->world;
     const char *address = usher_some_voter(usher, iteration->id);
     struct etcd_answer answer = {0};
+    struct usher_error err = {0};
 
     leaving->removals_tried++;
     if (address == NULL) {
@@ -217,7 +207,9 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
     if (answer.outcome == CALL_OK) {
         usher->counters.removals++;
         leaving->acknowledged_removal = iteration->id;
-        mark_as_left(iteration);
+        /* Mark the data before our etcd learns of the removal, because the pod may terminate when etcd exits. */
+        if (!apply_state_left(usher, iteration->cluster, iteration->id, &err))
+            log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
         report_step(leaving, iteration,
                     "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "

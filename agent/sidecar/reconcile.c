@@ -18,7 +18,6 @@
 #include "usher/util/text_file.h"
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
-enum { LAUNCH_BYTES = 64 * 1024 };
 /* A removal with an unknown outcome can still take effect until etcd's own request times out (5 s, plus an election or
  * two). */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
@@ -36,13 +35,10 @@ struct memory {
  * after the first poll that lists our member. It is a file, so it survives a restart of the sidecar. */
 static bool started_unseen(const struct usher *usher)
 {
-    char path[PATH_BYTES + 32], line[64];
-    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = LAUNCH_BYTES};
+    char line[64];
 
-    snprintf(path, sizeof path, "%s/launch", usher->settings->plan_dir);
     snprintf(line, sizeof line, "\nreason=%s\n", reason_name(REASON_START_UNSEEN));
-    return text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ &&
-           strstr(bounded_text_c(&text), line) != NULL;
+    return plan_contains(usher->settings, line);
 }
 
 /* A linearizable member list lacks our member, so its data must never be used again. A member that was removed while
@@ -57,9 +53,7 @@ static void handle_removal(const struct iteration *iteration)
     struct usher_error err = {0};
     struct message message;
 
-    usher->state_file.left.cluster = iteration->cluster;
-    usher->state_file.left.member = iteration->id;
-    if (!apply_state(usher, &err)) {
+    if (!apply_state_left(usher, iteration->cluster, iteration->id, &err)) {
         log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
         return;
     }

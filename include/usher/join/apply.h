@@ -27,6 +27,9 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
 
 /* Writes usher->state_file to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
+/* Marks this member's data as stale in usher.json. */
+USHER_MUST_CHECK bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct member_id member,
+                                       struct usher_error *err);
 
 /* Puts the last poll's voters, and the client URLs of all members but `ours`, in usher->state_file; writes nothing. */
 void apply_state_set_members(struct usher *usher, struct member_id ours);

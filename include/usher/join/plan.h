@@ -29,6 +29,8 @@ USHER_MUST_CHECK bool plan_discard(const struct settings *settings, struct usher
 
 /* True if the current plan bootstraps a cluster from a snapshot. */
 bool plan_restores(const struct settings *settings);
+/* Returns true if the `launch` file can be read and contains this text. */
+bool plan_contains(const struct settings *settings, const char *wanted);
 
 /* UNREADABLE includes an incomplete `launch`. For READ, the outputs are the plan's state and whether it bootstraps. */
 enum plan_file_state { PLAN_FILE_UNKNOWN = 0, PLAN_FILE_ABSENT, PLAN_FILE_READ, PLAN_FILE_UNREADABLE };

@@ -148,6 +148,9 @@ int64_t usher_learner_gone_ms(const struct usher *usher);
 /* Describes that learner: its ID, slot or name, URL and state, and how long it has been seen; "" if there is none. */
 void usher_describe_learner(const struct usher *usher, char *out, size_t out_bytes);
 
+/* Asks the local etcd for its quota, in bytes; 0 = unknown. */
+int64_t usher_read_quota(const struct usher *usher);
+
 /* Returns the member's slot in our set record, else its name. */
 const char *usher_name_of(const struct usher *usher, const struct member *member);
 
