@@ -62,6 +62,9 @@ static const char no_key[] =
     "discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name discovery-token "
     "discovery-user ";
 
+#define CLIENT_TLS "client-transport-security"
+#define PEER_TLS "peer-transport-security"
+
 /* Settings that the file has in a section, or under another name. Versions before `since` silently ignore the key ({3,
  * 5, 15} is 3.5.14, see version.h). */
 static const struct {
@@ -69,33 +72,25 @@ static const struct {
     enum kind kind;
     struct etcd_version since;
 } moved[] = {
-    {"cert-file", "client-transport-security", "cert-file", KIND_TEXT, {0}},
-    {"key-file", "client-transport-security", "key-file", KIND_TEXT, {0}},
-    {"client-cert-file", "client-transport-security", "client-cert-file", KIND_TEXT, {0}},
-    {"client-key-file", "client-transport-security", "client-key-file", KIND_TEXT, {0}},
-    {"trusted-ca-file", "client-transport-security", "trusted-ca-file", KIND_TEXT, {0}},
-    {"client-cert-auth", "client-transport-security", "client-cert-auth", KIND_BOOL, {0}},
-    {"auto-tls", "client-transport-security", "auto-tls", KIND_BOOL, {0}},
-    {"client-cert-allowed-hostname", "client-transport-security", "allowed-hostname", KIND_LIST, {3, 5, 15}},
-    {"peer-cert-file", "peer-transport-security", "cert-file", KIND_TEXT, {0}},
-    {"peer-key-file", "peer-transport-security", "key-file", KIND_TEXT, {0}},
-    {"peer-client-cert-file", "peer-transport-security", "client-cert-file", KIND_TEXT, {0}},
-    {"peer-client-key-file", "peer-transport-security", "client-key-file", KIND_TEXT, {0}},
-    {"peer-trusted-ca-file", "peer-transport-security", "trusted-ca-file", KIND_TEXT, {0}},
-    {"peer-client-cert-auth", "peer-transport-security", "client-cert-auth", KIND_BOOL, {0}},
-    {"peer-auto-tls", "peer-transport-security", "auto-tls", KIND_BOOL, {0}},
-    {"peer-cert-allowed-cn", "peer-transport-security", "allowed-cn", KIND_LIST, {3, 5, 15}},
-    {"peer-cert-allowed-hostname", "peer-transport-security", "allowed-hostname", KIND_LIST, {3, 5, 15}},
-    {"peer-skip-client-san-verification",
-     "peer-transport-security",
-     "skip-client-san-verification",
-     KIND_BOOL,
-     {3, 6, 0}},
-    {"experimental-peer-skip-client-san-verification",
-     "peer-transport-security",
-     "skip-client-san-verification",
-     KIND_BOOL,
-     {3, 6, 0}},
+    {"cert-file", CLIENT_TLS, "cert-file", KIND_TEXT, {0}},
+    {"key-file", CLIENT_TLS, "key-file", KIND_TEXT, {0}},
+    {"client-cert-file", CLIENT_TLS, "client-cert-file", KIND_TEXT, {0}},
+    {"client-key-file", CLIENT_TLS, "client-key-file", KIND_TEXT, {0}},
+    {"trusted-ca-file", CLIENT_TLS, "trusted-ca-file", KIND_TEXT, {0}},
+    {"client-cert-auth", CLIENT_TLS, "client-cert-auth", KIND_BOOL, {0}},
+    {"auto-tls", CLIENT_TLS, "auto-tls", KIND_BOOL, {0}},
+    {"client-cert-allowed-hostname", CLIENT_TLS, "allowed-hostname", KIND_LIST, {3, 5, 15}},
+    {"peer-cert-file", PEER_TLS, "cert-file", KIND_TEXT, {0}},
+    {"peer-key-file", PEER_TLS, "key-file", KIND_TEXT, {0}},
+    {"peer-client-cert-file", PEER_TLS, "client-cert-file", KIND_TEXT, {0}},
+    {"peer-client-key-file", PEER_TLS, "client-key-file", KIND_TEXT, {0}},
+    {"peer-trusted-ca-file", PEER_TLS, "trusted-ca-file", KIND_TEXT, {0}},
+    {"peer-client-cert-auth", PEER_TLS, "client-cert-auth", KIND_BOOL, {0}},
+    {"peer-auto-tls", PEER_TLS, "auto-tls", KIND_BOOL, {0}},
+    {"peer-cert-allowed-cn", PEER_TLS, "allowed-cn", KIND_LIST, {3, 5, 15}},
+    {"peer-cert-allowed-hostname", PEER_TLS, "allowed-hostname", KIND_LIST, {3, 5, 15}},
+    {"peer-skip-client-san-verification", PEER_TLS, "skip-client-san-verification", KIND_BOOL, {3, 6, 0}},
+    {"experimental-peer-skip-client-san-verification", PEER_TLS, "skip-client-san-verification", KIND_BOOL, {3, 6, 0}},
     {"socket-reuse-port", "socket-options", "reuse-port", KIND_BOOL, {0}},
     {"socket-reuse-address", "socket-options", "reuse-address", KIND_BOOL, {0}},
     {"experimental-snapshot-catchup-entries", NULL, "experimental-snapshot-catch-up-entries", KIND_NUMBER, {0}},
@@ -114,27 +109,24 @@ static bool contains(const char *names, const char *flag)
 
 static enum kind kind_of(const char *flag)
 {
-    static const struct {
-        const char *names;
-        enum kind kind;
-    } all[] = {{texts, KIND_TEXT}, {numbers, KIND_NUMBER}, {booleans, KIND_BOOL}, {durations, KIND_DURATION},
-               {lists, KIND_LIST}, {ours, KIND_OURS},      {no_key, KIND_NO_KEY}};
+    static const char *const names[] = {
+        [KIND_TEXT] = texts, [KIND_NUMBER] = numbers, [KIND_BOOL] = booleans, [KIND_DURATION] = durations,
+        [KIND_LIST] = lists, [KIND_OURS] = ours,      [KIND_NO_KEY] = no_key};
 
-    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-        if (contains(all[i].names, flag))
-            return all[i].kind;
+    for (enum kind kind = KIND_TEXT; kind <= KIND_NO_KEY; kind++)
+        if (contains(names[kind], flag))
+            return kind;
     return KIND_UNKNOWN;
 }
 
 /* Parses a boolean as Go's flag package does. */
 static json_t *read_bool(const char *text)
 {
-    static const char yes[] = " 1 t T TRUE true True ", no[] = " 0 f F FALSE false False ";
-
-    return text[0] == '\0' || strchr(text, ' ') != NULL ? NULL
-           : contains(yes, text)                        ? json_true()
-           : contains(no, text)                         ? json_false()
-                                                        : NULL;
+    if (text[0] == '\0' || strchr(text, ' ') != NULL)
+        return NULL;
+    if (contains(" 1 t T TRUE true True ", text))
+        return json_true();
+    return contains(" 0 f F FALSE false False ", text) ? json_false() : NULL;
 }
 
 static json_t *read_number(const char *text)

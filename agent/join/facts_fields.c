@@ -8,14 +8,7 @@
 
 /* The tables bound the recursion, not the input. NOLINTBEGIN(misc-no-recursion) */
 
-json_t *field_write_id(uint64_t id)
-{
-    char text[ID_TEXT_BYTES] = "";
-
-    if (id != 0)
-        id_to_hex(id, text);
-    return json_string(text);
-}
+json_t *field_write_id(uint64_t id) { return id == 0 ? json_string("") : json_hex_id(id); }
 
 json_t *field_write_enum(const char *const *names, unsigned value)
 {

@@ -1,6 +1,7 @@
 #include "usher/join/message.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -282,11 +283,8 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     }
     if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
-        message_add_hex(text,
-                        "start the learner's pod again or, if it is permanently gone, remove the learner: `etcd-usher "
-                        "remove-member ",
-                        details->gone_learner.value);
-        bounded_text_add_c(text, "`");
+        bounded_text_add_c(text, "start the learner's pod again or, if it is permanently gone, remove the learner: ");
+        bounded_text_printf(text, "`etcd-usher remove-member %" PRIx64 "`", details->gone_learner.value);
         return;
     }
     if (reason == REASON_NO_QUORUM_WAIT && facts->view != NULL && add_scale_for_missing_voters(text, facts))
@@ -337,7 +335,8 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details, struct message *out)
 {
-    struct bounded_text seen = {.max_bytes = 8192}, next = {.max_bytes = 4096};
+    struct bounded_text seen USHER_CLEANUP(bounded_text_done) = {.max_bytes = 8192};
+    struct bounded_text next USHER_CLEANUP(bounded_text_done) = {.max_bytes = 4096};
     char permit[PERMIT_TEXT_BYTES];
     bool offers_permit = message_offered_permit(decision, permit);
 
@@ -354,6 +353,4 @@ void message_for_join(const struct join_facts *facts, const struct join_decision
     message_next(out, "%s", bounded_text_c(&next));
     if (offers_permit) /* last, so that it is easy to copy */
         add_permit_command(out, permit, details);
-    bounded_text_done(&seen);
-    bounded_text_done(&next);
 }

@@ -1,6 +1,6 @@
-#include <inttypes.h>
-
 #include "usher/join/message.h"
+
+#include <inttypes.h>
 
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/util/bounded_text.h"
@@ -10,6 +10,8 @@ void message_add_hex(struct bounded_text *text, const char *before, uint64_t id)
     if (id != 0)
         bounded_text_printf(text, "%s%" PRIx64, before, id);
 }
+
+static bool has_text(const char *text) { return text != NULL && text[0] != '\0'; }
 
 static const char *live_text(const struct cluster_view *view)
 {
@@ -63,9 +65,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         message_add_hex(text, " of cluster ", facts->wal.cluster.value);
         break;
     case WAL_NONE:
-        bounded_text_add_c(text, details->data_dir_detail != NULL && details->data_dir_detail[0] != '\0'
-                                     ? "no data"
-                                     : "an empty data directory");
+        bounded_text_add_c(text, has_text(details->data_dir_detail) ? "no data" : "an empty data directory");
         break;
     case WAL_REMAINS: bounded_text_add_c(text, "member/snap without a WAL"); break;
     case WAL_TORN:
@@ -76,7 +76,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
     }
     if (facts->volume.is_of_other_slot == TRI_YES)
         bounded_text_printf(text, " on the volume of \"%s\"", facts->volume.owner_slot);
-    if (details->data_dir_detail != NULL && details->data_dir_detail[0] != '\0')
+    if (has_text(details->data_dir_detail))
         bounded_text_printf(text, " (%s)", details->data_dir_detail);
 }
 
@@ -165,9 +165,7 @@ static void add_bootstrap_member(struct bounded_text *text, const struct join_fa
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details)
 {
-    bool has_wait_details = details->wait_details != NULL && details->wait_details[0] != '\0';
-
-    if (has_wait_details)
+    if (has_text(details->wait_details))
         bounded_text_add_c(text, details->wait_details);
     add_seen_disk(text, facts, details);
     add_seen_record(text, facts, details);
@@ -191,7 +189,7 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
         message_add_endpoints(text, facts->view);
         bounded_text_add_c(text, facts->view->endpoint_count > 0 ? "]" : "");
     }
-    if (!has_wait_details)
+    if (!has_text(details->wait_details))
         message_add_hex(text, "; affected member: ", decision->target.value);
     add_connectivity(text, decision->reason, facts->our_connectivity);
     if (decision->reason == REASON_VERSION_TOO_NEW || decision->reason == REASON_VERSION_NEEDS_PATCH ||
@@ -206,6 +204,6 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     if (decision->reason == REASON_ADD_VOTER) /* an even number tolerates no more failures than one voter fewer */
         bounded_text_printf(text, "; %zu of the voters may fail after this change",
                             member_list_voter_count(&facts->view->list) / 2);
-    if (details->state_file_problem != NULL && details->state_file_problem[0] != '\0')
+    if (has_text(details->state_file_problem))
         bounded_text_printf(text, ". usher.json: %s", details->state_file_problem);
 }

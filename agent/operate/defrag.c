@@ -48,13 +48,11 @@ static struct admin_decision decide(const struct admin_command *admin)
 /* "947 MB, 473 MB in use"; "" where neither is known. */
 static const char *sizes_text(int64_t size, int64_t in_use, char out[SIZES_BYTES])
 {
-    int used = 0;
-
     out[0] = '\0';
     if (size > 0)
-        used = snprintf(out, SIZES_BYTES, "%.1f MB", (double)size / 1e6);
+        snprintf(out, SIZES_BYTES, "%.1f MB", (double)size / 1e6);
     if (size > 0 && in_use > 0)
-        snprintf(out + used, SIZES_BYTES - (size_t)used, ", %.1f MB in use", (double)in_use / 1e6);
+        text_append(out, SIZES_BYTES, ", ", "%.1f MB in use", (double)in_use / 1e6);
     return out;
 }
 
@@ -88,13 +86,6 @@ static bool skip(struct admin_command *admin, const struct admin_decision *decis
     return true;
 }
 
-/* The size in use after a compaction cannot be predicted. */
-static void simulate_compaction(struct admin_command *admin)
-{
-    for (size_t i = 0; i < admin->usher.view.endpoint_count; i++)
-        admin->usher.view.endpoints[i].db_in_use_bytes = 0;
-}
-
 /* Calls every voter, to free the space inside each database file (world.h). The first call replicates to the others. */
 static bool compact(struct admin_command *admin)
 {
@@ -106,8 +97,8 @@ static bool compact(struct admin_command *admin)
     if (!admin->is_retry)
         admin_print(admin, "%s the key history up to revision %" PRIu64,
                     admin->settings->is_dry_run ? "would compact" : "compacting", revision);
-    if (admin->settings->is_dry_run)
-        simulate_compaction(admin);
+    for (size_t i = 0; i < view->endpoint_count && admin->settings->is_dry_run; i++)
+        admin->usher.view.endpoints[i].db_in_use_bytes = 0; /* the size in use afterwards cannot be predicted */
     for (size_t i = 0; i < view->endpoint_count && !admin->settings->is_dry_run; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
         struct etcd_answer answer = {0};

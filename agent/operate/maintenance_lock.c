@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/util/json_fields.h"
+
 #define LEASE_ID "8463222909679461991" /* "usherdfg" in ASCII */
 #define ROLE_PREFIX "etcd-usher-defrag-lock-"
 
@@ -25,15 +27,13 @@ static json_t *call(const struct maintenance_lock *lock, const struct admin_comm
 {
     struct plain_response answer = {0};
     json_t *response;
-    const char *error;
 
     admin->world->maintenance.raw_request(admin->world->self, lock->address, path, body, deadline_in_ms(CALL_MS),
                                           &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
     /* Old versions of etcd answer auth requests without a header. */
     if (answer.status != 200 || !json_is_object(response)) {
-        error = json_string_value(
-            json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
+        const char *error = json_get_text(response, json_object_get(response, "message") != NULL ? "message" : "error");
         snprintf(out->message, sizeof out->message, "%s: %.120s", path,
                  error != NULL ? error : bounded_text_c(&answer.text));
         json_decref(response);
@@ -111,7 +111,7 @@ static bool has_no_lease(const struct maintenance_lock *lock, const struct admin
                          struct etcd_answer *out)
 {
     json_t *response = call(lock, admin, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
-    const char *ttl = json_string_value(json_object_get(response, "TTL"));
+    const char *ttl = json_get_text(response, "TTL");
     bool is_free = response == NULL ? strstr(out->message, "lease not found") != NULL
                                     : ttl == NULL || ttl[0] == '-' || ttl[0] == '0' || is_taken(out);
 

@@ -40,11 +40,6 @@ void preflight_init(struct preflight *preflight, const struct settings *settings
     preflight->facts.in_kubernetes = settings->in_kubernetes;
 }
 
-static void host_of(const struct url_list *urls, char out[URL_BYTES])
-{
-    url_span_copy(url_split(urls->count > 0 ? urls->url[0] : "").host, out, URL_BYTES);
-}
-
 /* The handshake with the members also needs the key and the CA. */
 static void check_peer_file(struct preflight *preflight, enum etcd_flag flag)
 {
@@ -66,7 +61,7 @@ static void read_certificates(struct preflight *preflight)
     for (size_t i = 0; i < CERTIFICATES; i++) {
         const char *path = preflight->facts.flags.value[flags[i]];
         char host[URL_BYTES];
-        host_of(urls[i], host);
+        url_span_copy(url_split(urls[i]->count > 0 ? urls[i]->url[0] : "").host, host, sizeof host);
         if (path[0] != '\0')
             certificate_read(path, host, &preflight->facts.certificates[i]);
     }
@@ -349,10 +344,9 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_lineariza
 static bool is_on_another_volume(const struct world *world)
 {
     struct pod_facts pod = {0};
-    struct usher_error err = {0};
 
     if (world->has_kubernetes)
-        world->kube.read_pod(world->self, NULL, deadline_in_ms(REQUEST_MS), &pod, &err);
+        world->kube.read_pod(world->self, NULL, deadline_in_ms(REQUEST_MS), &pod, NULL);
     return pod.answer == API_NOT_FOUND;
 }
 

@@ -8,16 +8,6 @@
 enum { AGENTS_MS = 2000 };
 
 /* --- Selecting and checking the members --- */
-static void refuse(const struct admin_command *admin, enum reason reason, const char *members, struct usher_error *err)
-{
-    usher_error_reason(err, reason);
-    if (reason != REASON_RETIRE_NO_RECORD)
-        usher_error_wrap(err, "%s", members);
-    else if (admin->usher.observed.record_problem.text[0] != '\0')
-        message_append(&err->message, ": %s", admin->usher.observed.record_problem.text);
-    err->exit = USHER_EXIT_REFUSED;
-}
-
 /* A refusal names all members that have the same objection. */
 static bool check_objections(const struct admin_command *admin, const struct remove_member_facts *facts,
                              const bool is_selected[MEMBERS_MAX], struct usher_error *err)
@@ -33,9 +23,15 @@ static bool check_objections(const struct admin_command *admin, const struct rem
         if (objection != REASON_UNKNOWN && objection == reason)
             text_append(members, sizeof members, ", ", "%s", admin_describe_member(admin, list->members[i].id, one));
     }
-    if (reason != REASON_UNKNOWN)
-        refuse(admin, reason, members, err);
-    return reason == REASON_UNKNOWN;
+    if (reason == REASON_UNKNOWN)
+        return true;
+    usher_error_reason(err, reason);
+    if (reason != REASON_RETIRE_NO_RECORD)
+        usher_error_wrap(err, "%s", members);
+    else if (admin->usher.observed.record_problem.text[0] != '\0')
+        message_append(&err->message, ": %s", admin->usher.observed.record_problem.text);
+    err->exit = USHER_EXIT_REFUSED;
+    return false;
 }
 
 /* An unlisted ID is accepted, so that the command can be repeated, but reported, because it may be a typo. */

@@ -146,15 +146,16 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
         *out = restore_decide(&run->facts);
         if (out->step == STEP_STAGE && !restore_stage(run, err))
             return fail_to_settle(out, admin_is_interrupted(run->admin) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
-        if (out->step != STEP_STAGE && out->step != STEP_WAIT)
+        if (out->step == STEP_STAGE)
+            continue;
+        if (out->step != STEP_WAIT)
             return true;
-        if (out->step == STEP_WAIT && !has_printed)
+        if (!has_printed)
             admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
                         out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
                                                                   : "all members to report their volumes");
-        has_printed |= out->step == STEP_WAIT;
-        if (out->step == STEP_WAIT)
-            (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
+        has_printed = true;
+        (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
     }
 }
 

@@ -160,7 +160,7 @@ static void explain_unreachable(struct message *message, const struct restore_fa
 static void add_newest_source(struct message *message, const struct restore_run *run)
 {
     const struct restore_source *newest = restore_sources_newest(&run->facts.sources, run->facts.local->record);
-    struct bounded_text command = {.max_bytes = MESSAGE_BYTES};
+    struct bounded_text command USHER_CLEANUP(bounded_text_done) = {.max_bytes = MESSAGE_BYTES};
     char source[SOURCE_TEXT_BYTES];
 
     if (newest == NULL)
@@ -169,7 +169,6 @@ static void add_newest_source(struct message *message, const struct restore_run 
     restore_add_command(&command, run->admin->settings, newest);
     message_seen(message, "the newest is %s, which %s restores%s", source, bounded_text_c(&command),
                  newest->is_volume && strstr(newest->name, "://") != NULL ? " when run at that site" : "");
-    bounded_text_done(&command);
 }
 
 static void add_result(struct message *message, const struct restore_run *run)

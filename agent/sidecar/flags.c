@@ -1,5 +1,4 @@
 /* After a join, warns once if our etcd's flags differ from the other members', which etcd itself does not report. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "usher/sidecar/task.h"
@@ -13,28 +12,19 @@ struct memory {
     int64_t again_at_ms;
 };
 
-static void add_difference(char *text, const char *member_name, const char *flag, const char *theirs, const char *ours)
-{
-    text_append(text, DIFFERENCES_BYTES, "; ", "%s has --%s=%s, but this member has %s", member_name, flag, theirs,
-                ours);
-}
-
 static void compare(const struct member_settings *ours, const struct member_settings *theirs, const char *member_name,
                     char text[DIFFERENCES_BYTES])
 {
-    char quota[2][24];
-
     for (int i = 0; i < FLAGS_SHARED; i++) {
         enum etcd_flag flag = (enum etcd_flag)i;
         if (etcd_flags_differ(&ours->flags, &theirs->flags, flag))
-            add_difference(text, member_name, etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag),
-                           etcd_flags_value(&ours->flags, flag));
+            text_append(text, DIFFERENCES_BYTES, "; ", "%s has --%s=%s, but this member has %s", member_name,
+                        etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag),
+                        etcd_flags_value(&ours->flags, flag));
     }
-    if (ours->quota_bytes <= 0 || theirs->quota_bytes <= 0 || ours->quota_bytes == theirs->quota_bytes)
-        return;
-    snprintf(quota[0], sizeof quota[0], "%lld", (long long)theirs->quota_bytes);
-    snprintf(quota[1], sizeof quota[1], "%lld", (long long)ours->quota_bytes);
-    add_difference(text, member_name, etcd_flag_name(FLAG_QUOTA), quota[0], quota[1]);
+    if (ours->quota_bytes > 0 && theirs->quota_bytes > 0 && ours->quota_bytes != theirs->quota_bytes)
+        text_append(text, DIFFERENCES_BYTES, "; ", "%s has --%s=%lld, but this member has %lld", member_name,
+                    etcd_flag_name(FLAG_QUOTA), (long long)theirs->quota_bytes, (long long)ours->quota_bytes);
 }
 
 /* Reports only one member that differs: the others of its site have the same flags. */

@@ -21,9 +21,10 @@ struct memory {
     bool has_marker, is_pending, is_done, has_warned;
 };
 
-static void marker_path(const struct iteration *iteration, char out[MARKER_PATH_BYTES])
+static const char *marker_path(const struct iteration *iteration, char out[MARKER_PATH_BYTES])
 {
     snprintf(out, MARKER_PATH_BYTES, "%s/" MARKER_FILE, iteration->usher->settings->data_dir);
+    return out;
 }
 
 static bool marker_names_our_cluster(const struct iteration *iteration)
@@ -31,9 +32,8 @@ static bool marker_names_our_cluster(const struct iteration *iteration)
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = ID_TEXT_BYTES};
 
-    marker_path(iteration, path);
     id_to_hex(iteration->cluster.value, hex);
-    return text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ &&
+    return text_file_read(marker_path(iteration, path), ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ &&
            strcmp(bounded_text_c(&text), hex) == 0;
 }
 
@@ -56,9 +56,8 @@ static void write_marker(struct memory *memory, const struct iteration *iteratio
 
     if (memory->has_marker)
         return;
-    marker_path(iteration, path);
     id_to_hex(iteration->cluster.value, hex);
-    memory->has_marker = text_file_write(path, hex, strlen(hex), 0600, true, &err);
+    memory->has_marker = text_file_write(marker_path(iteration, path), hex, strlen(hex), 0600, true, &err);
     if (!memory->has_marker)
         warn_once(memory, err.text);
 }
@@ -68,8 +67,7 @@ static void finish(struct memory *memory, const struct iteration *iteration)
     char path[MARKER_PATH_BYTES];
     struct usher_error err = {0};
 
-    marker_path(iteration, path);
-    if (!text_file_remove(path, &err))
+    if (!text_file_remove(marker_path(iteration, path), &err))
         log_message(LOG_LEVEL_WARN, NULL, &err.message);
     memory->is_done = true;
     memory->is_pending = memory->has_marker = false;
