@@ -149,8 +149,10 @@ static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *o
     line = json_loads(command->output, 0, NULL);
     is_taken = command->has_exited && command->exit == USHER_EXIT_DONE && taken_snapshot_read(line, out);
     json_decref(line);
-    if (!is_taken)
-        usher_error_set(err, "%.1000s", command->has_exited ? command->err.text : "it was killed");
+    if (!is_taken && command->has_exited)
+        usher_error_message(err, &command->err.message);
+    else if (!is_taken)
+        usher_error_set(err, "it was killed");
     command_release(&scheduled[caller->slot]);
     return is_taken ? SNAPSHOT_DONE : SNAPSHOT_FAILED;
 }
