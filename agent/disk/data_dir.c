@@ -339,8 +339,9 @@ static int remove_entry(const char *path, const struct stat *entry, int type, st
 
 bool data_dir_remove_tree(const char *path, struct usher_error *err)
 {
-    return is_absent(path) || nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0 ||
-           usher_error_errno(err, errno, "cannot delete %s", path);
+    if (!is_absent(path) && nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0)
+        return usher_error_errno(err, errno, "cannot delete %s", path);
+    return true;
 }
 
 /* Removes the WAL first, and atomically: otherwise etcd could start on a partial log with a valid member ID. */

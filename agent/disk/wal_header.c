@@ -164,20 +164,27 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
 {
     uint8_t bytes[HEADER_BYTES];
     size_t length = 0;
-    ssize_t count;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0) {
         report_unreadable("open", path, out, err);
         return;
     }
-    do {
-        count = read(fd, bytes + length, sizeof bytes - length);
-        length += count > 0 ? (size_t)count : 0;
-    } while (length < sizeof bytes && (count > 0 || (count < 0 && errno == EINTR)));
-    if (count < 0) {
-        report_unreadable("read", path, out, err);
-    } else if (!wal_header_parse(bytes, length, &out->cluster, &out->member, err)) {
+    while (length < sizeof bytes) {
+        ssize_t count = read(fd, bytes + length, sizeof bytes - length);
+        if (count < 0 && errno == EINTR)
+            continue;
+        if (count < 0) {
+            report_unreadable("read", path, out, err);
+            close(fd);
+            return;
+        }
+        if (count == 0)
+            break;
+        length += (size_t)count;
+    }
+    close(fd);
+    if (!wal_header_parse(bytes, length, &out->cluster, &out->member, err)) {
         usher_error_wrap(err, "%s", path);
         out->state = WAL_TORN;
     } else if (has_only_initial_records(bytes, length)) {
@@ -186,7 +193,6 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
     } else {
         out->state = WAL_IDS;
     }
-    close(fd);
 }
 
 void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts *out, struct usher_error *err)
