@@ -11,8 +11,7 @@
 
 #define REJOIN_AFTER_REMOVAL                                                                                           \
     "to rejoin as a new member, delete the pod (without Kubernetes: empty --plan-dir and run `etcd-usher init` "       \
-    "again). If the removal "                                                                                          \
-    "was intended, scale the StatefulSet down"
+    "again). If the removal was intended, scale the StatefulSet down"
 
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/reasons/reason_access.h"

@@ -13,23 +13,18 @@
     X(803, ACCESS_THEIR_CERTIFICATE, "etcd-is-not-trusted", "J15",                                                     \
       "the agent cannot verify etcd's server certificate",                                                             \
       "set --cacert to the CA that signed etcd's server certificate, and check that the certificate includes the "     \
-      "host name or IP address "                                                                                       \
-      "in the URL")                                                                                                    \
+      "host name or IP address in the URL")                                                                            \
     X(804, ACCESS_OUR_CERTIFICATE, "we-are-not-trusted", "J15", "etcd rejects the agent's client certificate",         \
       "set --cert and --key to a certificate signed by a CA in etcd's --trusted-ca-file, which etcd reads only at "    \
-      "startup. If you "                                                                                               \
-      "replaced the CA: restore the previous certificates, put both CAs in that file, restart the members one at a "   \
-      "time, and only then "                                                                                           \
-      "replace the certificates")                                                                                      \
+      "startup. If you replaced the CA: restore the previous certificates, put both CAs in that file, restart the "    \
+      "members one at a time, and only then replace the certificates")                                                 \
     X(805, ACCESS_NO_GATEWAY, "no-gateway", "J15", "this port serves neither etcd's gRPC API nor its JSON gateway",    \
       "check that the URL points to etcd's client port. If a proxy is in between, it must forward HTTP/2, or etcd "    \
-      "must run with "                                                                                                 \
-      "--enable-grpc-gateway")                                                                                         \
+      "must run with --enable-grpc-gateway")                                                                           \
     X(806, ACCESS_COMMON_NAME, "common-name", "J15",                                                                   \
       "with authentication enabled, etcd's JSON gateway rejects client certificates with a CN",                        \
       "let the proxy in front of etcd forward HTTP/2, so that the agent can use gRPC. Or set --cert to a certificate " \
-      "without a common "                                                                                              \
-      "name (CN), and set --user")                                                                                     \
+      "without a common name (CN), and set --user")                                                                    \
     X(807, ACCESS_WANTS_TLS, "wants-tls", "J15", "etcd requires TLS, but the configured URL uses http",                \
       "change the URL to https and set --cacert. If etcd requires client certificates, also set --cert and --key")     \
     X(808, ACCESS_WITHOUT_TLS, "speaks-no-tls", "J15", "etcd does not serve TLS, but the configured URL uses https",   \

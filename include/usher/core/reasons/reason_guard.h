@@ -10,8 +10,7 @@
     X(102, ETCD_LIVES_UNPLANNED, "etcd-lives-unplanned", "G1",                                                         \
       "an etcd that the agent did not start is using this data directory or client port",                              \
       "stop the etcd that is still running on this volume. If another member listens at --local-endpoint, set that "   \
-      "flag to this member's "                                                                                         \
-      "own client URL")                                                                                                \
+      "flag to this member's own client URL")                                                                          \
     X(103, POD_WAS_REMOVED, "pod-was-removed", "G2",                                                                   \
       "this member was removed from the cluster while its pod was running; etcd stays stopped", REJOIN_AFTER_REMOVAL)  \
     X(104, REJOIN_NEVER, "rejoin-never", "G2",                                                                         \
@@ -35,18 +34,15 @@
     X(109, FOREIGN_SLOT, "foreign-slot", "G4",                                                                         \
       "etcd is not started: this volume belonged to a different pod or machine",                                       \
       "attach the correct volume, or give this pod or machine its previous name. To use a copy of the data, restore "  \
-      "it as a separate "                                                                                              \
-      "cluster (docs/backup-restore.md)")                                                                              \
+      "it as a separate cluster (docs/backup-restore.md)")                                                             \
     X(110, FORGOTTEN_CLUSTER, "forgotten-cluster", "G4",                                                               \
       "etcd is not started: its data belongs to a cluster that an administrator declared lost",                        \
       "give this pod an empty volume, and keep the current one until you are sure that its data is not needed. If "    \
-      "that cluster still "                                                                                            \
-      "exists, see split brain in docs/disaster-recovery.md")                                                          \
+      "that cluster still exists, see split brain in docs/disaster-recovery.md")                                       \
     X(111, CLUSTERS_DISAGREE, "clusters-disagree", "G5",                                                               \
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
       "compare the reported cluster IDs, then correct --endpoints or the set record (--set-record). After a manual "   \
-      "restore, the set "                                                                                              \
-      "record must contain the new cluster ID (docs/disaster-recovery.md)")                                            \
+      "restore, the set record must contain the new cluster ID (docs/disaster-recovery.md)")                           \
     X(116, FORGOTTEN_ANSWERS, "forgotten-answers", "G5",                                                               \
       "an endpoint belongs to a cluster that the set record lists as abandoned",                                       \
       "correct --endpoints. To join that cluster anyway, remove its ID from the key `forgotten` in the set record "    \
@@ -54,33 +50,28 @@
     X(112, ENTRY_ELSEWHERE, "entry-elsewhere", "J3",                                                                   \
       "this volume's member is registered at a different peer URL, and may be running there",                          \
       "give this pod the peer URL shown in the member list. If this volume is a copy, restore it as a separate "       \
-      "cluster "                                                                                                       \
-      "(docs/backup-restore.md)")                                                                                      \
+      "cluster (docs/backup-restore.md)")                                                                              \
     X(113, MOVED_AWAY, "moved-away", "D4",                                                                             \
       "this volume is empty, and the cluster that ran here was migrated to another site",                              \
       "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the "      \
-      "permit forget=CLUSTER_ID (a "                                                                                   \
-      "one-time approval); the migrated cluster is not affected")                                                      \
+      "permit forget=CLUSTER_ID (a one-time approval); the migrated cluster is not affected")                          \
     X(114, REMOVED_BEFORE, "removed-before", "G2",                                                                     \
       "this member was removed before this pod found it in the member list: rejoining", "nothing")                     \
     X(115, RECORD_UNREAD, "record-unread", "D4",                                                                       \
       "cannot read the set record: retrying for up to 10 s before joining with an empty volume",                       \
       "nothing: the agent reads its state ConfigMap or file to learn whether the cluster was migrated away. After 10 " \
-      "s the pod joins "                                                                                               \
-      "without that check")                                                                                            \
+      "s the pod joins without that check")                                                                            \
     X(117, OLDER_THAN_RECORD, "older-than-record", "J1",                                                               \
       "this volume is an outdated copy: it predates members that the set record lists",                                \
       "start those members first. Only if their volumes are permanently lost, grant the permit start=ID to run this "  \
-      "copy as a "                                                                                                     \
-      "single-member cluster: all newer writes are then lost (a permit is a one-time approval: "                       \
+      "copy as a single-member cluster: all newer writes are then lost (a permit is a one-time approval: "             \
       "docs/troubleshooting.md)")                                                                                      \
     X(118, OLDER_THAN_CLUSTER, "older-than-cluster", "J3",                                                             \
       "this volume is an outdated single-member copy: removing its member to rejoin as a new one", "nothing")          \
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4",                                                                 \
       "the running members have older data than this volume, which is left unchanged",                                 \
       "if they were rolled back on purpose, grant the permit archive=ID to archive this data and rejoin (a one-time "  \
-      "approval: "                                                                                                     \
-      "docs/troubleshooting.md). Otherwise stop them, and start the members whose volumes are up to date")             \
+      "approval: docs/troubleshooting.md). Otherwise stop them, and start the members whose volumes are up to date")   \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                         \
       "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", "nothing")         \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2",                                                                   \
@@ -109,20 +100,17 @@
     X(131, STALE_REFUSED, "stale-refused", "J4",                                                                       \
       "this member was removed from the cluster, and --stale-data=refuse keeps it from rejoining",                     \
       "set --stale-data=archive, or grant the permit archive=ID (a one-time approval): the old data is then moved "    \
-      "aside on the volume, "                                                                                          \
-      "and the pod joins as a new member")                                                                             \
+      "aside on the volume, and the pod joins as a new member")                                                        \
     X(132, NO_SPACE_TO_ARCHIVE, "no-space-to-archive", "J4",                                                           \
       "cannot archive the old data: the volume has no space for a new database beside it",                             \
       "expand the volume, or free space on it: `etcd-usher archives` lists the archives (old data directories), and "  \
-      "`etcd-usher archives "                                                                                          \
-      "--delete=NAME` deletes an archive")                                                                             \
+      "`etcd-usher archives --delete=NAME` deletes an archive")                                                        \
     X(133, DROP_BY_PERMIT, "drop-by-permit", "J4",                                                                     \
       "deleting the old data, as approved by a permit: there is no space to archive it", "nothing")                    \
     X(134, DATA_UNREADABLE, "data-unreadable", "J5",                                                                   \
       "cannot read the data directory: etcd is not started, and the data is left unchanged",                           \
       "run etcd-usher as the user that owns the data, or check the disk. During an outage, keep this data and start "  \
-      "the other members "                                                                                             \
-      "first: the quorum may depend on it")                                                                            \
+      "the other members first: the quorum may depend on it")                                                          \
     X(135, DATA_TORN, "data-torn", "J5", "etcd is not started: the first records of the WAL are truncated or invalid", \
       "check the disk. During an outage, keep this data and start the other members first: the quorum may depend on "  \
       "it")                                                                                                            \

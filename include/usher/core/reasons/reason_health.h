@@ -27,8 +27,7 @@
     X(610, UNREADY_CORRUPT, "unready-corrupt", "HTTP",                                                                 \
       "a CORRUPT alarm is active: a member's data is inconsistent, and etcd rejects writes",                           \
       "run `etcd-usher verify` to find the member that differs. Replace it with an empty volume, then run `etcdctl "   \
-      "alarm disarm` "                                                                                                 \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "alarm disarm` (docs/disaster-recovery.md)")                                                                     \
     X(611, UNREADY_UNREACHED, "unready-unreached", "HTTP",                                                             \
       "too few voters have connected to this member's peer URL since its etcd started",                                \
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error")  \

@@ -12,13 +12,11 @@
     X(997, IMPORT_NO_TEXT, "import-no-text", "Orders",                                                                 \
       "this key or value is not valid UTF-8, so the v2 API cannot return its exact bytes",                             \
       "write it again through the v2 API as text (for example, base64), or delete it there. No v2 client could read "  \
-      "the original bytes "                                                                                            \
-      "either")                                                                                                        \
+      "the original bytes either")                                                                                     \
     X(998, IMPORT_TOO_LARGE, "import-too-large", "Orders",                                                             \
       "this value exceeds etcd's v3 request size limit; nothing was written",                                          \
       "reduce its size, or restart the members with a larger --max-request-bytes")                                     \
     X(999, IMPORT_MOST_GONE, "import-most-gone", "Orders",                                                             \
       "most v2 keys disappeared at once; their copies in v3 were not deleted",                                         \
       "if the v2 keys were cleaned up on purpose, finish the import with --writers-moved. If the v3 copies should go " \
-      "too, delete them "                                                                                              \
-      "with `etcdctl del`")
+      "too, delete them with `etcdctl del`")

@@ -24,8 +24,7 @@
     X(146, LOST_UNPROVEN, "lost-unproven", "J14",                                                                      \
       "this volume is empty, and the agent cannot confirm that this pod's previous member is down",                    \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
-      "rejoin (a one-time "                                                                                            \
-      "approval: docs/troubleshooting.md)")                                                                            \
+      "rejoin (a one-time approval: docs/troubleshooting.md)")                                                         \
     X(147, LOST_REFUSED, "lost-refused", "J13",                                                                        \
       "this volume is empty, and replacing this pod's previous member requires approval",                              \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
@@ -40,8 +39,7 @@
     X(152, NOTES_UNREADABLE, "notes-unreadable", "-",                                                                  \
       "the state file usher.json in the data directory is unreadable or from a newer release",                         \
       "correct its permissions or contents. If a newer etcd-usher ran here before, run that release again. Remove "    \
-      "the file only if this "                                                                                         \
-      "volume is new")                                                                                                 \
+      "the file only if this volume is new")                                                                           \
     X(154, LEARNER_BEFORE_US, "learner-before-us", "J10",                                                              \
       "waiting to join: another member is a learner, and etcd's learner limit is reached",                             \
       "nothing while that learner is catching up. If it never starts, it blocks all joins: start its pod, or remove "  \

@@ -10,8 +10,7 @@
     X(984, MOVE_NOT_HEALTHY, "move-not-healthy", "Move",                                                               \
       "the migration is waiting for an unreachable member; the old side is left unchanged",                            \
       "check that pod's log. If its address has changed, `kubectl usher hosts` lists the DNS names that the other "    \
-      "site needs. If it is "                                                                                          \
-      "permanently gone, remove it with `etcd-usher remove-member ID`")                                                \
+      "site needs. If it is permanently gone, remove it with `etcd-usher remove-member ID`")                           \
     X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", "nothing")               \
     X(986, MOVE_CLIENTS, "move-clients", "Move",                                                                       \
       "source and target serve the same data: switch the clients to the new side now",                                 \
@@ -25,9 +24,7 @@
       "set --members N, and check that both StatefulSets can be read")                                                 \
     X(991, MOVE_STRANGERS, "move-strangers", "Move", "the cluster has more members than source and target have pods",  \
       "compare `etcdctl member list` with the pods of both StatefulSets, and remove any member that belongs to "       \
-      "neither with "                                                                                                  \
-      "`etcd-usher "                                                                                                   \
-      "remove-member ID`. Until then, the migration removes no member")                                                \
+      "neither with `etcd-usher remove-member ID`. Until then, the migration removes no member")                       \
     X(992, MOVE_NO_RECORD, "move-no-record", "Move",                                                                   \
       "cannot tell source from target members: the set record is unreadable or incomplete",                            \
       "check that the agent can read the ConfigMap named by --set-record, and that it lists the members of its "       \

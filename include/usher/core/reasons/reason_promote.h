@@ -23,5 +23,4 @@
     X(310, LEARNER_UNREACHED, "learner-unreached", "Promote",                                                          \
       "this learner is not promoted: too few voters can connect to its peer URL",                                      \
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error. " \
-      "Across Kubernetes "                                                                                             \
-      "clusters, `kubectl usher hosts` lists the DNS names that each site needs")
+      "Across Kubernetes clusters, `kubectl usher hosts` lists the DNS names that each site needs")

@@ -9,13 +9,11 @@
     X(922, RETIRE_HAS_AGENT, "retire-has-agent", "Orders",                                                             \
       "this member is managed by an agent and not known to be dead, so it would join again",                           \
       "scale its StatefulSet down instead (`kubectl scale statefulset NAME --replicas=N`). Without Kubernetes, run "   \
-      "`etcd-usher leave` on "                                                                                         \
-      "its machine")                                                                                                   \
+      "`etcd-usher leave` on its machine")                                                                             \
     X(923, RETIRE_SIDE_UNKNOWN, "retire-side-unknown", "Orders",                                                       \
       "cannot determine whether this member belongs to this pod's StatefulSet",                                        \
       "the member is still joining, or is named like a pod of this StatefulSet. Check where it runs, then name the "   \
-      "members to remove by "                                                                                          \
-      "their IDs")                                                                                                     \
+      "members to remove by their IDs")                                                                                \
     X(924, RETIRE_NO_RECORD, "retire-no-record", "Orders",                                                             \
       "cannot read this cluster's set record, which identifies the members that must stay",                            \
       "run the command in a pod of the StatefulSet whose members you keep (in a migration, the target), with that "    \
@@ -34,5 +32,4 @@
     X(929, RETIRE_NEWER_SIDE, "retire-newer-side", "Orders",                                                           \
       "the members to remove may be the migration's target: they joined later, or have an agent",                      \
       "run the command in a pod of the site that stays. To remove these members anyway, run `etcd-usher leave` on "    \
-      "each, or name those "                                                                                           \
-      "without an agent by their IDs")
+      "each, or name those without an agent by their IDs")

@@ -9,8 +9,7 @@
     X(1502, REPLACEMENT_UNIDENTIFIED, "replacement-unidentified", "Replacing a member",                                \
       "the set record does not identify this pod's member",                                                            \
       "if a pod is joining, try again when it is ready: the agent then lists its member in the state ConfigMap. If "   \
-      "this pod has never "                                                                                            \
-      "joined, read its log: there is no member to replace")                                                           \
+      "this pod has never joined, read its log: there is no member to replace")                                        \
     X(1503, REPLACEMENT_NOT_WANTED, "replacement-not-wanted", "Replacing a member",                                    \
       "the StatefulSet would not recreate this pod, or cannot be read",                                                \
       "check the pod's name and the StatefulSet's replicas. To remove a dead member permanently, use `etcd-usher "     \

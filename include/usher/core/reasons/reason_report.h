@@ -17,8 +17,7 @@
       "check --data-dir, --wal-dir and their permissions, and run the command again")                                  \
     X(655, ALARMS_INHERITED, "alarms-inherited", "HTTP", "alarms restored from the snapshot may still be active",      \
       "the agent clears them automatically. If this persists, check that --user has the root role in the restored "    \
-      "data, or run `etcdctl "                                                                                         \
-      "alarm disarm`")                                                                                                 \
+      "data, or run `etcdctl alarm disarm`")                                                                           \
     X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that was restored from the snapshot", "nothing")  \
     X(657, ALARM_NO_SPACE, "alarm-active", "Room",                                                                     \
       "a NOSPACE alarm is active (database space exceeded): etcd rejects writes",                                      \
@@ -30,8 +29,7 @@
     X(659, OTHER_CLUSTER_MEMBER, "other-cluster-member", "J16",                                                        \
       "a member of another cluster is running; it has no quorum and accepts no writes",                                \
       "do not start more of its members: with a quorum this becomes a split brain. Stop it, or let its site join "     \
-      "this cluster "                                                                                                  \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "this cluster (docs/disaster-recovery.md)")                                                                      \
     X(660, AUTH_DISABLED, "auth-disabled", "J15",                                                                      \
       "etcd's authentication is disabled: every client can read and write all keys",                                   \
       "give your clients credentials, then run the agent with --enable-auth, --user and --password-file (chart: "      \

@@ -15,62 +15,50 @@
     X(243, RESTORE_UNREACHABLE, "restore-member-unreachable", "Restore",                                               \
       "a member's state is unknown: it may still be running, or hold newer data",                                      \
       "start its pod or machine. Only if it is down and its volume is permanently lost, restore without it: run the "  \
-      "same command with "                                                                                             \
-      "--gone")                                                                                                        \
+      "same command with --gone")                                                                                      \
     X(244, RESTORE_OLD_AGENT, "restore-old-agent", "Restore",                                                          \
       "a member runs an etcd-usher release that does not support restore requests",                                    \
       "use `kubectl usher restore`, which can restore such pods, or upgrade etcd-usher on every member")               \
     X(245, RESTORE_SITE_RUNS, "restore-other-site-runs", "Restore",                                                    \
       "members at another site are still running the old cluster",                                                     \
       "run `kubectl usher restore --join --again` at each other site first: its members stop, and later join the "     \
-      "restored cluster. Then "                                                                                        \
-      "run this command again. Stop members that have no etcd-usher yourself, and name them with --gone, so that the " \
-      "restore does not "                                                                                              \
-      "wait for them")                                                                                                 \
+      "restored cluster. Then run this command again. Stop members that have no etcd-usher yourself, and name them "   \
+      "with --gone, so that the restore does not wait for them")                                                       \
     X(246, RESTORE_IN_PROGRESS, "restore-in-progress", "Restore", "another restore is in progress",                    \
       "follow it with `kubectl usher restore --wait`. While the members are still stopping, `kubectl usher restore "   \
-      "--cancel` withdraws "                                                                                           \
-      "it")                                                                                                            \
+      "--cancel` withdraws it")                                                                                        \
     X(247, RESTORE_WITHDRAWN, "restore-withdrawn", "Restore",                                                          \
       "the restore was withdrawn: the old cluster continues with its data",                                            \
       "if you still want the restore, correct the problem that this message and the RestoreWithdrawn event report, "   \
-      "and run the command "                                                                                           \
-      "again")                                                                                                         \
+      "and run the command again")                                                                                     \
     X(248, RESTORE_JOINING, "restore-joining", "Restore",                                                              \
       "the new cluster exists: waiting for all members to join and accept a write",                                    \
       "if this takes long, read the log of the member that is named. If its node is lost, run the same command with "  \
-      "--gone=POD to stop "                                                                                            \
-      "waiting for it")                                                                                                \
+      "--gone=POD to stop waiting for it")                                                                             \
     X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", "nothing")                      \
     X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that source",      \
       "`kubectl usher restore --wait` verifies that restore. To restore once more, from what the source holds now, "   \
-      "run the same command "                                                                                          \
-      "with --again")                                                                                                  \
+      "run the same command with --again")                                                                             \
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                      \
       "all members of this site have stopped, and are waiting for the restored cluster",                               \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the " \
-      "members have "                                                                                                  \
-      "joined. If they keep waiting, add the restored site to --endpoints (chart: join.endpoints). To continue with "  \
-      "the old data "                                                                                                  \
-      "instead: `kubectl usher restore --cancel`")                                                                     \
+      "members have joined. If they keep waiting, add the restored site to --endpoints (chart: join.endpoints). To "   \
+      "continue with the old data instead: `kubectl usher restore --cancel`")                                          \
     X(252, RESTORE_UNUSABLE, "restore-cannot-bootstrap", "Restore",                                                    \
       "this member cannot bootstrap a cluster from the snapshot",                                                      \
       "correct the problem that the message reports, or choose another snapshot, and run the restore command again")   \
     X(253, RESTORE_NOT_REQUESTED, "restore-not-requested", "Restore",                                                  \
       "the set record holds no restore request for its cluster",                                                       \
       "name a snapshot to restore. If you have requested a restore, it was not carried out: check whether a tool, "    \
-      "such as a GitOps "                                                                                              \
-      "controller, resets the set record (the agent's state ConfigMap or file)")                                       \
+      "such as a GitOps controller, resets the set record (the agent's state ConfigMap or file)")                      \
     X(254, RESTORE_NO_CLUSTER, "restore-no-cluster", "Restore",                                                        \
       "there is no cluster to replace: the set record is missing or has no cluster ID",                                \
       "to create a new cluster from a snapshot, set --restore-from (chart: restore.from). If the agents run without "  \
-      "a set record (a "                                                                                               \
-      "state ConfigMap or file, --set-record), follow docs/without-kubernetes.md, Restore")                            \
+      "a set record (a state ConfigMap or file, --set-record), follow docs/without-kubernetes.md, Restore")            \
     X(256, RESTORE_REVISION_LOW, "restore-revision-low", "Restore",                                                    \
       "the restored cluster serves, but at a lower revision than expected",                                            \
       "restart all clients that watch keys. Check that the etcdutl in etcd's image is 3.5.10 or later, and that the "  \
-      "data is the one you "                                                                                           \
-      "chose")                                                                                                         \
+      "data is the one you chose")                                                                                     \
     X(257, RESTORE_NO_SPACE, "restore-no-space", "Restore",                                                            \
       "a member has too little free space to join the restored cluster",                                               \
       "expand its volume, or delete the old data directories that `etcd-usher archives` lists there. To restore "      \
@@ -84,7 +72,6 @@
     X(260, RESTORE_TOO_LATE, "restore-too-late-to-cancel", "Restore",                                                  \
       "the restore cannot be cancelled: the cluster is being replaced, or has been",                                   \
       "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it "  \
-      "there first. The old "                                                                                          \
-      "data stays on each volume")                                                                                     \
+      "there first. The old data stays on each volume")                                                                \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")

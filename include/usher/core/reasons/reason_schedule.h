@@ -10,8 +10,7 @@
       "nothing: another member takes it. While a CORRUPT alarm is active, no member does")                             \
     X(978, SCHEDULE_FAILED, "schedule-failed", "Snapshots", "the scheduled snapshot failed on this member",            \
       "correct the reported error, such as the backup location, its credentials or its free space. The agent "         \
-      "retries, and then another "                                                                                     \
-      "member takes over")                                                                                             \
+      "retries, and then another member takes over")                                                                   \
     X(979, SCHEDULE_LATE, "schedule-late", "Snapshots",                                                                \
       "the last successful snapshot is older than twice the backup interval",                                          \
       "run `etcd-usher status` on each member to see why its snapshots fail (docs/backup-restore.md)")

@@ -6,8 +6,7 @@
     X(951, SNAPSHOT_NO_QUORUM, "snapshot-no-quorum", "Orders",                                                         \
       "no quorum is reachable, so it is unknown which member has the newest data",                                     \
       "start the voters that are down. Or name a member by its ID or URL (`etcd-usher snapshot FILE MEMBER`); its "    \
-      "snapshot may lack the "                                                                                         \
-      "latest writes")                                                                                                 \
+      "snapshot may lack the latest writes")                                                                           \
     X(952, SNAPSHOT_LEARNER, "snapshot-learner", "Orders",                                                             \
       "cannot take a snapshot from a learner: its data may be incomplete",                                             \
       "name a voter, or omit the member to let the agent choose")                                                      \
@@ -19,8 +18,7 @@
     X(955, SNAPSHOT_CORRUPT, "snapshot-corrupt", "Orders",                                                             \
       "refusing to take a backup while a CORRUPT alarm is active",                                                     \
       "run `etcd-usher verify`, replace the member that differs, then `etcdctl alarm disarm`. For an emergency copy, " \
-      "name a file and a "                                                                                             \
-      "member: `etcd-usher snapshot FILE MEMBER`")                                                                     \
+      "name a file and a member: `etcd-usher snapshot FILE MEMBER`")                                                   \
     X(956, SNAPSHOT_SAVED, "snapshot-saved", "Snapshots", "the snapshot was verified and saved", "nothing")            \
     X(957, SNAPSHOT_UNVERIFIED, "snapshot-saved-unverified", "Snapshots",                                              \
       "the snapshot was saved, but could not be verified",                                                             \
@@ -40,19 +38,16 @@
     X(962, VERIFY_KEYS_DIFFER, "verify-keys-differ", "Orders",                                                         \
       "the members have different keys, and no majority agrees on one version",                                        \
       "stop all writers, take a snapshot from each member (`etcd-usher snapshot FILE MEMBER`), and compare them "      \
-      "before you remove any "                                                                                         \
-      "member (docs/disaster-recovery.md)")                                                                            \
+      "before you remove any member (docs/disaster-recovery.md)")                                                      \
     X(963, VERIFY_TWO_CLUSTERS, "verify-two-clusters", "Orders", "the endpoints belong to more than one cluster",      \
       "find out which cluster your clients write to, and correct the endpoints or DNS names that point to another "    \
-      "one "                                                                                                           \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "one (docs/disaster-recovery.md)")                                                                               \
     X(964, VERIFY_LISTS_DIFFER, "verify-lists-differ", "Orders",                                                       \
       "one member's copy of the member list differs from the quorum's",                                                \
       "restart that member's etcd. If the difference remains, replace the member (docs/storage.md)")                   \
     X(965, VERIFY_ALARM, "verify-alarm", "Orders", "an alarm is active, and etcd rejects writes",                      \
       "for NOSPACE: compact and defragment (`etcd-usher defrag --keep=0`), then run `etcdctl alarm disarm`. For "      \
-      "CORRUPT: run `etcdctl "                                                                                         \
-      "alarm disarm` only if all members have the same keys")                                                          \
+      "CORRUPT: run `etcdctl alarm disarm` only if all members have the same keys")                                    \
     X(966, VERIFY_SILENT, "verify-silent", "Orders", "a voter does not respond, so its data could not be compared",    \
       "start that voter, then run the command again")                                                                  \
     X(967, VERIFY_BEHIND, "verify-behind", "Orders",                                                                   \
@@ -61,8 +56,7 @@
     X(968, VERIFY_NOT_OFFERED, "verify-not-offered", "Orders",                                                         \
       "the keys were not compared: a member does not offer etcd's HashKV call",                                        \
       "if that member runs etcd 3.2, upgrade it to 3.3. Otherwise set --endpoints to the members' own client URLs: a " \
-      "proxy that supports "                                                                                           \
-      "only HTTP/1.1 blocks gRPC")                                                                                     \
+      "proxy that supports only HTTP/1.1 blocks gRPC")                                                                 \
     X(969, VERIFY_NOT_READ, "verify-not-read", "Orders",                                                               \
       "the keys were not compared: a hash is missing, or the members' compact revisions differ",                       \
       "run the command again after the next write; this happens when a compaction runs during the check")              \
@@ -78,14 +72,11 @@
     X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders",                                                           \
       "this member's agent is unreachable, and its volume may have newer data",                                        \
       "start its pod or machine, including the agent. If its volume is permanently lost, add --gone=MEMBER to "        \
-      "continue without it "                                                                                           \
-      "(separate several with commas)")                                                                                \
+      "continue without it (separate several with commas)")                                                            \
     X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders", "no reachable agent reports a volume with data",      \
       "start the pods or machines that still have data, wait 10 s, and run the command again. Only if no volume is "   \
-      "left, restore the "                                                                                             \
-      "last snapshot (docs/backup-restore.md)")                                                                        \
+      "left, restore the last snapshot (docs/backup-restore.md)")                                                      \
     X(974, RESCUE_UNREAD, "rescue-unread", "Orders",                                                                   \
       "this member's agent responds, but does not report how recent its data is",                                      \
       "run `etcd-usher status` there to see the cause. If that agent is an older release, upgrade it. To give up its " \
-      "data, add "                                                                                                     \
-      "--gone=MEMBER")
+      "data, add --gone=MEMBER")
