@@ -62,8 +62,7 @@ void observe_peer_traffic(const struct usher *usher, struct quorum_health *healt
             health->is_healthy[i] = has_peer_traffic(usher, address, list->members[i].id);
 }
 
-/* A member is healthy if it responded to the poll, or responds with its own ID to a status request at its client
- * URLs. */
+/* A member is healthy if it responded to the poll, or reports its own ID to a status request at its client URLs. */
 void observe_health(const struct usher *usher, struct quorum_health *out)
 {
     const struct member_list *list = &usher->view.list;

@@ -38,8 +38,7 @@ void observe_reach(struct usher *usher, struct deadline deadline)
     reachability->is_asked = true;
 }
 
-/* Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
- * NULL if it is unavailable. */
+/* Resolves our peer URLs, then the list's, in url_holder.h's order. The caller frees the result; NULL on failure. */
 static struct resolved_url *resolve_peer_urls(const struct usher *usher, const struct member_list *list,
                                               struct deadline deadline)
 {
@@ -104,8 +103,7 @@ static bool peer_port_has_listener(const struct usher *usher)
     return is_accepted;
 }
 
-/* In Kubernetes, addresses move between pods and each pod has its own name, so only the entry of our own data is
- * checked there. */
+/* In Kubernetes, addresses move between pods and names are unique, so only our own data's entry is checked. */
 void observe_here(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
@@ -129,8 +127,7 @@ void observe_here(struct usher *usher)
     free(resolved);
 }
 
-/* The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
- * leads there. */
+/* Our etcd is down, so an etcd at our URL that knows the cluster's members is one of them, however it is routed. */
 static void identify_listener(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;

@@ -1,5 +1,4 @@
-/* The facts of a restore. A snapshot is fetched and read only where everything else says that this member bootstraps
- * from it. */
+/* Collects the facts of a restore. A snapshot is fetched and read only if all else says that we bootstrap from it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -119,7 +118,7 @@ static bool another_cluster_answers(const struct usher *usher, struct cluster_id
     return false;
 }
 
-/* An address may belong to an unrelated etcd by now: only an agent can say that its cluster has replaced ours. */
+/* An address may belong to an unrelated etcd by now: only an agent can confirm that its cluster replaced ours. */
 static void find_successor(struct usher *usher, struct cluster_id ours)
 {
     struct join_facts *facts = &usher->facts;

@@ -139,8 +139,7 @@ static bool is_connected_to_voter(const struct usher *usher, const char *address
     return reading.was_read && reading.shows_connected;
 }
 
-/* `etcd-usher remove-member` works in this pod, which has no etcd yet, but only if it reaches the running members at
- * their client URLs. */
+/* `etcd-usher remove-member` works in this pod without an etcd, but only if it reaches running members' client URLs. */
 static void add_removal(const char *hex, const char *endpoint_or_null, struct message *out)
 {
     if (endpoint_or_null == NULL)

@@ -47,8 +47,7 @@ void etcd_flags_parse_argument(struct etcd_flags *flags, const char *word, const
     }
 }
 
-/* Converts "ETCD_HEARTBEAT_INTERVAL=150" to "--heartbeat-interval=150", truncated to fit. Returns false if the variable
- * is not etcd's. */
+/* Converts "ETCD_NAME=a" to "--name=a", truncated to fit. Returns false if the variable is not etcd's. */
 static bool variable_to_flag(const char *variable, char out[WORD_BYTES])
 {
     size_t at = 2, rest;

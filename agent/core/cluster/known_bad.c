@@ -3,8 +3,7 @@
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
 
-/* These releases fix every bug below, and also satisfy etcd's guides for the next minor upgrade, so one upgrade is
- * enough. */
+/* These releases fix every bug below and satisfy etcd's guides for the next minor upgrade: one upgrade is enough. */
 #define USE_3_4 "use " ETCD_3_4 " or later"
 #define USE_3_5 "use " ETCD_3_5 " or later"
 #define USE_3_6 "use " ETCD_3_6 " or later"

@@ -15,8 +15,7 @@ static void copy_truncated(char *out, size_t out_bytes, const char *text)
     out[length] = '\0';
 }
 
-/* The claim ties the recorded cluster to the request: agents that do not know requests record the new cluster too, and
- * keep the claim. */
+/* The claim ties the recorded cluster to the request: agents unaware of requests also record it and keep the claim. */
 enum restore_phase set_record_restore_phase(const struct set_record *record)
 {
     const struct restore_request *request;
@@ -61,7 +60,7 @@ bool set_record_is_restoring(const struct set_record *record)
     return phase == RESTORE_PHASE_STOPPING || phase == RESTORE_PHASE_BOOTSTRAPPING;
 }
 
-/* By the record's slots, not the request's: a member that joined after the request was made has to stop too. */
+/* Uses the record's slots, not the request's: a member that joined after the request must stop too. */
 const char *set_record_restore_awaited(const struct set_record *record)
 {
     for (size_t i = 0; i < record->slot_count; i++) {
@@ -90,7 +89,7 @@ struct cluster_id set_record_successor(const struct set_record *record, struct c
     return record->state >= RECORD_EMPTY && set_record_replaced(record, expected) ? record->cluster : expected;
 }
 
-/* What outlives a request is carried over from the previous one. */
+/* Carry over the fields of the previous request that outlive it. */
 static void store(struct set_record *record, const struct restore_request *request, enum restore_request_state state)
 {
     struct restore_request previous = record->restore;
@@ -201,8 +200,7 @@ bool set_record_note_replaced(struct set_record *record, struct cluster_id clust
     return true;
 }
 
-/* The other sites join at their old addresses. Until a member of ours reads the new member list, a later restore must
- * ask them there. */
+/* Other sites join at their old addresses, where a later restore must ask until we read the new member list. */
 static void remember_after_join(struct set_record *record, const char *address)
 {
     const struct restore_request *request = &record->restore;

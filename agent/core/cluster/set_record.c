@@ -225,8 +225,7 @@ static bool adopt_endpoints(struct set_record *record, const struct member_list 
     return is_changed;
 }
 
-/* Members outside the set may hold the data even if no volume of the set ever did, because it was only about to
- * join. */
+/* Members outside the set may hold the data even if the set, being only about to join, never did. */
 static bool note_others(struct set_record *record, const struct member_list *list)
 {
     bool had_others = record->has_others;

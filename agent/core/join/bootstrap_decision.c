@@ -17,8 +17,7 @@ static bool any_endpoint_may_run(const struct cluster_view *view)
     return false;
 }
 
-/* A timeout does not prove absence: the network may be partitioned, or the machine off. Only a refused connection or a
- * nonexistent name does. */
+/* Only a refused connection or a nonexistent name proves absence. A timeout may be a partition or a stopped machine. */
 static bool any_endpoint_is_unresponsive(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -87,8 +86,7 @@ static struct join_decision wait_for_recorded(const struct join_facts *facts)
 
     if (!join_may_forget(facts))
         return join_about(wait_here(REASON_RECORD_HAS_CLUSTER), (struct member_id){0}, record->cluster);
-    /* With a recorded backup, the advice is to restore that one: forget= would bootstrap an empty cluster, or from an
-     * outdated --restore-from. */
+    /* Advise restoring the recorded backup: forget= would bootstrap empty, or from an outdated --restore-from. */
     return forget_or_wait(REASON_RECORD_HAS_CLUSTER, record->cluster.value, NULL,
                           record->snapshot.at_s == 0 &&
                               set_record_is_orphaned(record, facts->settings.slot_name, &facts->file_permits));
@@ -182,8 +180,7 @@ static struct join_decision try_bootstrap(const struct join_facts *facts)
     return objection != REASON_UNKNOWN ? wait_here(objection) : bootstrap_now(facts);
 }
 
-/* The sidecar may have fewer settings than init (no --bootstrap). It keeps a bootstrap that init planned, unless there
- * is evidence against it. */
+/* The sidecar may lack init's --bootstrap, so it keeps a planned bootstrap unless there is evidence against it. */
 static bool bootstrap_is_planned(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;

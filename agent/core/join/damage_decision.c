@@ -9,8 +9,7 @@ static bool others_have_quorum(const struct join_facts *facts)
            member_list_find(&facts->view->list, facts->wal.member) != NULL;
 }
 
-/* If a copy of this volume runs elsewhere, that copy is the member, and the join table decides which data to
- * discard. */
+/* A copy of this volume that runs elsewhere is the member; the join table decides which data to discard. */
 static bool is_ours_to_judge(const struct join_facts *facts)
 {
     return facts->etcd_runs_here == TRI_NO && facts->wal.state == WAL_IDS &&

@@ -1,5 +1,4 @@
-/* The checks before a member add, evaluated in order. A pod that waits here is not in the member list yet, so it does
- * not block others. */
+/* Ordered checks before a member add. A pod that waits here is not in the member list yet, so it blocks no others. */
 #include "join_rows.h"
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/sidecar/member_owner.h"
@@ -139,8 +138,7 @@ static bool single_voter_has_no_learners(const struct join_facts *facts, struct 
     return join_single_voter_is_too_old(facts) && refuse(facts, REASON_SINGLE_MEMBER_TOO_OLD, out);
 }
 
-/* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be
- * a quorum without it. */
+/* A new voter counts at once and is down until it has the data, so the voters in sync must be a quorum without it. */
 static bool too_few_are_in_sync(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->sync_is_asked &&
@@ -166,8 +164,7 @@ bool join_member_url_has_reach(const struct join_facts *facts, size_t member, en
     return any_reach_is(facts->reachability.members[member], facts->view->list.members[member].peer_urls.count, reach);
 }
 
-/* No peer could dial our URL. Only a missing name counts: nothing should listen there yet, and the peers may have a
- * route that we lack. */
+/* No peer could dial our URL. Only a missing name counts: nothing listens yet, and peers may have routes we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->reachability.is_asked && join_own_url_has_reach(facts, REACH_NO_NAME) &&

@@ -84,8 +84,7 @@ static bool another_responds_there(const struct join_facts *facts, const struct 
     return false;
 }
 
-/* The member has one of our peer URLs, and was not seen on another host. Our etcd is not running, so a response from
- * this host is not ours. */
+/* The member has one of our peer URLs and was seen on no other host. Our etcd is down: no local response is ours. */
 static bool holds_our_url(const struct join_facts *facts, const struct member *member)
 {
     const struct endpoint_view *answer = cluster_view_find_endpoint(facts->view, facts->wal.cluster, member->id);
@@ -108,7 +107,7 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
         return join_about_data(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_has_traffic)
         return join_about_data(facts, join_refuse(REASON_COPY_CONNECTED));
-    /* The gauge can leak. After this wait, the leader's traffic counter decides. */
+    /* The peer connection gauge can leak. After this wait, the leader's traffic counter decides. */
     if (facts->our_connectivity == CONNECTIVITY_CONNECTED && facts->polled_for_ms < JOIN_POLL_WINDOW_MS)
         return join_about_data(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
     for (size_t i = 0; i < list->count; i++)

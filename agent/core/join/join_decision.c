@@ -47,8 +47,7 @@ static bool guard_etcd_running(const struct join_facts *facts, struct join_decis
     return true;
 }
 
-/* G2, the part that needs no poll: our member was removed while this pod ran. The other part is at J4, after the left
- * mark. */
+/* G2 without a poll: our member was removed while this pod ran. The rest is at J4, after the left mark. */
 static bool guard_pod_was_removed(const struct join_facts *facts, struct join_decision *out)
 {
     if (!facts->pod_turned_removed || facts->settings.rejoin == REJOIN_ALWAYS)
@@ -92,9 +91,8 @@ static bool endpoints_disagree(const struct cluster_view *view)
     return false;
 }
 
-/* G5. The poll has already dropped the endpoints that may be skipped, so any remaining one with another cluster's ID
- * stops the join. Forgetting the recorded cluster to join another is suggested only if no member could bring it
- * back. */
+/* G5. The poll has dropped the skippable endpoints, so any other with a different cluster ID stops the join. Forgetting
+ * the recorded cluster to join another is suggested only if no member could bring it back. */
 static bool guard_clusters(const struct join_facts *facts, struct join_decision *out)
 {
     const struct cluster_view *view = facts->view;
@@ -123,9 +121,8 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
     return true;
 }
 
-/* J5. Such data is neither started nor treated as lost. It has no ID, so a permit names the slot. If the power failed
- * while a removed member's data was being archived, its ID may remain: that data is stale, with or without a
- * database. */
+/* J5. Such data is neither started nor treated as lost. It has no ID, so a permit names the slot. A power failure while
+ * archiving a removed member's data may leave its ID: that data is stale, with or without a database. */
 static struct join_decision join_with_unreadable(const struct join_facts *facts)
 {
     bool is_torn = facts->wal.state == WAL_TORN;
@@ -136,8 +133,7 @@ static struct join_decision join_with_unreadable(const struct join_facts *facts)
         return join_with_ids(facts);
     if (is_torn && facts->settings.unreadable_data == DATA_POLICY_ACT)
         return join_act(JOIN_ARCHIVE, REASON_ARCHIVE_UNREADABLE);
-    /* Suggest no permit without a quorum, which may need this data once the disk is repaired, nor if another user can
-     * read the data. */
+    /* Suggest no permit if another user can read the data, or without a quorum, which may need it after a repair. */
     return join_cluster_state(facts) != LIVE_REACHABLE || facts->wal.is_denied
                ? decision
                : join_suggest_permit(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);

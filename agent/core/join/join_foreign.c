@@ -1,6 +1,5 @@
-/* G4, and the stray endpoints of G5: which cluster does this data belong to, and which do the responses? A linearizable
- * list from the data's own cluster overrides the set record. No permit is suggested that would archive data that a
- * quorum may need. */
+/* G4, and the stray endpoints of G5: which cluster do the data and the responses belong to? A linearizable list from
+ * the data's own cluster overrides the set record. No suggested permit archives data that a quorum may need. */
 #include <string.h>
 
 #include "join_rows.h"
@@ -117,17 +116,15 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
 /* D4: this set's members have left a cluster that continues elsewhere. A pod that later starts with an empty volume may
  * be meant for a new cluster or for that one. Joining could add an unwanted member to a production cluster. */
 
-/* --bootstrap=never and --expect-cluster-id mean that the set should join. A volume that was part of that cluster has
- * returned with its set. */
+/* --bootstrap=never and --expect-cluster-id mean "join". A volume from that cluster has returned with its set. */
 static bool is_meant_to_join(const struct join_facts *facts)
 {
     return facts->settings.bootstrap == BOOTSTRAP_NEVER || cluster_id_is_known(facts->settings.expected_cluster) ||
            facts->volume.has_trace;
 }
 
-/* The cluster runs, lists none of the recorded members, and was found only through remembered URLs, not through a
- * configured endpoint. An agent that removes its own lost member is not affected: it first stores the cluster ID on its
- * volume (apply.c). */
+/* The cluster runs, lists no recorded member, and was found only through remembered URLs, not configured endpoints. An
+ * agent that removes its own lost member is unaffected: it first stores the cluster ID on its volume (apply.c). */
 static bool all_have_left(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;

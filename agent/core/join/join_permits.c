@@ -1,6 +1,5 @@
-/* Applies permits. The table rows never look for a permit: only after a REFUSE or WAIT is the permit that overrides it
- * looked up. So a leftover permit blocks nothing, and is not consumed by a step that needs none (docs/design.md,
- * Permits). */
+/* Applies permits. Table rows do not look for them: an override is looked up only after a REFUSE or WAIT. So a leftover
+ * permit blocks nothing, and a step that needs none does not consume it (docs/design.md, Permits). */
 #include <string.h>
 
 #include "join_rows.h"
@@ -118,8 +117,7 @@ struct join_decision join_decide(const struct join_facts *facts)
     return join_apply_permits(facts, join_decide_by_rows(facts));
 }
 
-/* Every pod reads the set record's permits. We report only those that name our data, our slot or the subject of this
- * decision. */
+/* All pods read the set record's permits. Report only those that name our data, our slot or this decision's subject. */
 static bool is_about_us(const struct join_facts *facts, const struct join_decision *decision,
                         const struct permit *permit)
 {

@@ -212,8 +212,7 @@ static bool new_cluster_responds(const struct join_facts *facts)
     return false;
 }
 
-/* This data's cluster has been replaced. The bootstrap member archives its data first, and the others once the new
- * cluster exists. */
+/* This data's cluster was replaced. The bootstrap member archives first, the others once the new cluster exists. */
 static struct join_decision archive_replaced(const struct join_facts *facts)
 {
     struct join_decision bootstrap = {.reason = REASON_BOOTSTRAP_FROM_SNAPSHOT};

@@ -47,8 +47,7 @@ enum restore_objection restore_object(const struct join_facts *facts)
     return OBJECTION_NONE;
 }
 
-/* etcdutl adds the bump to the newest key's revision, which a compaction can leave below the revision that etcd serves.
- */
+/* etcdutl bumps the newest key's revision, which after a compaction can be below the one that etcd serves. */
 uint64_t restore_revision_bump(const struct snapshot_file *snapshot, uint64_t min_revision, uint64_t configured)
 {
     uint64_t target = snapshot->revision + configured > min_revision ? snapshot->revision + configured : min_revision;

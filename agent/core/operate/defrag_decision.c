@@ -14,8 +14,7 @@ static bool is_done(const struct defrag_progress *progress, struct member_id id)
     return member_id_is_among(id, progress->done, progress->done_count);
 }
 
-/* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
- * for as long. */
+/* Learners count too: a member that is sending one a snapshot would block in defragmentation until that ends. */
 static bool is_in_sync(const struct cluster_facts *observed, size_t i)
 {
     const struct endpoint_view *endpoint =

@@ -37,8 +37,7 @@ struct migrate_counts migrate_count(const struct migrate_facts *facts)
 }
 
 /* --- scaling up the target ---------------------------------------------------------------------------------------- */
-/* Every pod of the target must be known by its ID, including any beyond `full_size`. An unknown one would be taken for
- * a member of the source. */
+/* Every target pod, even beyond `full_size`, must have a known ID, or it would be taken for a source member. */
 static size_t target_size(const struct migrate_facts *facts)
 {
     return (size_t)(facts->target.replicas > facts->target.full_size ? facts->target.replicas
@@ -155,8 +154,7 @@ static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
     return healthy - stopping >= quorum_size(member_list_voter_count(list));
 }
 
-/* Returns the source's voter if there are only two, since neither can stop. Both respond, or there would be no
- * quorum. */
+/* Returns the source's voter if there are only two, since neither can stop. The quorum implies that both respond. */
 static const struct member *one_of_two(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->observed->view->list;

@@ -1,5 +1,4 @@
-/* Preflight checks of the existing cluster: whether it accepts a new member now, and whether the versions are
- * compatible. */
+/* Preflight checks of the existing cluster: whether it accepts a new member now, and version compatibility. */
 #include <string.h>
 
 #include "preflight_rows.h"
@@ -244,8 +243,7 @@ static bool is_started_learner(const struct preflight_facts *facts, size_t membe
     return member_at(facts, member)->is_learner && member_is_started(member_at(facts, member));
 }
 
-/* True if some voter would accept the member add anyway. Each voter decides for itself, and the join tries all in
- * turn. */
+/* True if some voter would accept the member add anyway: each decides for itself, and the join tries all in turn. */
 static bool add_is_accepted_anyway(const struct preflight_facts *facts)
 {
     const struct member_list *list = preflight_list(facts);

@@ -179,8 +179,7 @@ static bool timing_is_long(const struct preflight_facts *facts)
            preflight_timing(facts).heartbeat_ms * 2 > preflight_timing_for(longest_round_trip(facts)).heartbeat_ms * 3;
 }
 
-/* Its timing is unknown, and etcd's defaults are too short for this distance. Timeouts that are known to be too short
- * have their own row. */
+/* Its timing is unknown, and etcd's defaults are too short for this distance. Known short timeouts have another row. */
 static bool may_have_short_timeouts(const struct preflight_facts *facts, size_t member)
 {
     const struct etcd_flags *flags = &facts->members[member].settings.flags;

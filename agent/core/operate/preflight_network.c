@@ -25,7 +25,7 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
     return join_member_url_has_reach(facts->join, member, REACH_UNKNOWN);
 }
 
-/* Without our peer certificate, silence may be the member's answer to our handshake. */
+/* Without our peer certificate, a missing response may mean that the member rejected our handshake. */
 static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
     return preflight_member_responds(facts, member) && join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&

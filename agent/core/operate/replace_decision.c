@@ -62,8 +62,7 @@ static bool is_scaled_down(const struct cluster_facts *cluster, struct member_id
     return false;
 }
 
-/* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is
- * being replaced. */
+/* Other sites' pods are invisible. With three single-member sites, two voters may mean the third is being replaced. */
 static const struct member *only_other_voter_if_remote(const struct cluster_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;

@@ -14,7 +14,7 @@ static struct restore_decision refuse(enum reason reason) { return step(STEP_REF
 
 static bool has_quorum(const struct restore_facts *facts) { return facts->live_revision > 0; }
 
-/* Restoring a cluster that serves is a rollback by its nature. During an outage the user expects the newest data. */
+/* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
 static bool accepts_newer_data(const struct restore_facts *facts) { return has_quorum(facts) || facts->allows_older; }
 
 static bool is_abandoned(const struct restore_facts *facts) { return facts->local->record->state != RECORD_CLUSTER; }
@@ -47,8 +47,7 @@ static bool came_from_folder(const struct restore_facts *facts)
     return length > 0 && strncmp(location, facts->folder, length) == 0 && location[length] == '/';
 }
 
-/* A folder counts as the same source: the restored cluster adds a newer snapshot to it within seconds. Unknown until a
- * file is staged. */
+/* A folder counts as the same source: the restored cluster adds a snapshot within seconds. Unknown until staged. */
 static enum tri is_same_restore(const struct restore_facts *facts)
 {
     const struct restore_request *request = &facts->local->record->restore;
@@ -67,8 +66,7 @@ static enum tri is_same_restore(const struct restore_facts *facts)
     return is_same ? TRI_YES : TRI_NO;
 }
 
-/* The old cluster is given up. Only the pod that holds the claim may replace it: it alone knows whether it has
- * bootstrapped already. */
+/* The old cluster is abandoned. Only the claimant may replace it: no other pod knows whether it has bootstrapped. */
 static struct restore_decision with_claim(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
@@ -93,8 +91,7 @@ static bool all_have_joined(const struct set_record *record)
     return true;
 }
 
-/* A folder with a newer snapshot, or --join, may mean a second restore as well as the first. Exit 0 would claim that it
- * had been done. */
+/* A folder with a newer snapshot, or --join, may also mean a second restore, which exit 0 would report as done. */
 static bool is_ambiguous(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
@@ -160,7 +157,7 @@ static bool has_old_agent(const struct restore_facts *facts, size_t index)
     return member->is_ours && member->presence == PRESENCE_NO_REQUESTS && !member->is_empty && !is_abandoned(facts);
 }
 
-/* Its agent answers and does not say how new its data is: not yet, or because the database is damaged. */
+/* Its agent responds but reports no revision: either not yet, or because the database is damaged. */
 static bool has_not_reported(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
@@ -194,7 +191,7 @@ static bool is_at_another_site(const struct restore_facts *facts, size_t index)
     return !facts->members.of[index].is_ours;
 }
 
-/* A member with an empty volume refuses to join while a configured endpoint answers as a foreign cluster (G5). */
+/* A member with an empty volume refuses to join while a configured endpoint reports a foreign cluster (G5). */
 static const char *find_foreign_endpoint(const struct restore_facts *facts)
 {
     const struct cluster_view *view = facts->local->view;
@@ -229,7 +226,7 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
         return refuse(REASON_RESCUE_NOT_NEEDED);
     if (rescue.reason == REASON_RESCUE_NOT_NEEDED &&
         set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
-        return refuse(REASON_RESTORE_IN_PROGRESS); /* the volumes of a quorum are there: --cancel starts them again */
+        return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
     if (!is_abandoned(facts) &&
         (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
         return refuse(rescue.reason);
@@ -254,8 +251,7 @@ const struct restore_source *restore_newer_source(const struct restore_facts *fa
     return newest != NULL && restore_source_is_newer(facts->local->record, newest, &facts->chosen) ? newest : NULL;
 }
 
-/* The snapshot is judged before the members, so that a temporary pod, which has none around it, still gets an answer
- * about it. */
+/* Check the snapshot before the members, so that a temporary pod, which sees no members, still gets a result for it. */
 static struct restore_decision check(const struct restore_facts *facts)
 {
     bool bootstraps = facts->mode != RESTORE_BY_JOINING;
@@ -290,7 +286,7 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
 
     if (record == NULL || record->state == RECORD_UNKNOWN || facts->mode == RESTORE_MODE_UNKNOWN)
         return refuse(REASON_RECORD_NOT_READABLE);
-    if (record->state == RECORD_UNREADABLE) /* one slow answer of the API server is enough for that */
+    if (record->state == RECORD_UNREADABLE) /* one slow response from the API server can cause this */
         return step(facts->is_wait_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
     if (!cluster_id_is_known(restore_target_cluster(record)))
         return refuse(REASON_RESTORE_NO_CLUSTER);
@@ -372,7 +368,7 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
 }
 
 /* --- following a request ------------------------------------------------------------------------------------------ */
-/* Only the member that ran the restore tool tells whether revisions could be raised. */
+/* Only the member that ran the restore tool knows whether revisions could be raised. */
 static uint64_t expected_revision(const struct restore_progress *progress)
 {
     const struct set_record *record = progress->record;

@@ -65,7 +65,7 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
             take_answer(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
         }
-    /* Another site may have an empty pod of the same name, so an etcd that answers counts for more. */
+    /* Another site may have an empty pod of the same name, so a responding etcd takes precedence. */
     if (!has_answer_by_id && cluster_view_find_endpoint(view, cluster, member->id) != NULL)
         *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_NO_REQUESTS};
 }
@@ -91,8 +91,7 @@ static bool is_accounted_for(const struct restore_members *members, struct clust
     return volume->has_agent && !member_id_is_known(volume->member);
 }
 
-/* No volume is left that has a member list: every recorded URL that is not accounted for may be a member at another
- * site. */
+/* No remaining volume has a member list, so any recorded URL not accounted for may be another site's member. */
 static void add_by_url(const struct set_record *record, const struct cluster_view *view,
                        const struct agent_answers *answers, struct restore_members *out)
 {
@@ -116,8 +115,7 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
     }
 }
 
-/* The record's slots were emptied when the cluster was given up. The earlier request still lists them, and their agents
- * tell their IDs. */
+/* Abandoning the cluster emptied the record's slots. The earlier request lists them; their agents report the IDs. */
 static void add_abandoned(const struct set_record *record, const struct cluster_view *view,
                           const struct agent_answers *answers, struct restore_members *out)
 {
@@ -137,8 +135,7 @@ static void add_abandoned(const struct set_record *record, const struct cluster_
     }
 }
 
-/* A member that joined just before the quorum was lost is not in the record: its slot is missing, or still names its
- * predecessor. */
+/* A member that joined just before the quorum was lost is unrecorded: its slot is missing or names its predecessor. */
 static bool is_unrecorded(const struct set_record *record, const struct agent_answers *answers, size_t index)
 {
     const struct volume_report *volume = &answers->volumes[index];
@@ -178,8 +175,7 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
     }
 }
 
-/* A pod that the record does not know may have joined all the same, while the record could not be written, or before it
- * was emptied. */
+/* An unrecorded pod may still have joined, while the record was unwritable or before it was emptied. */
 static void add_wanted(const struct set_record *record, const struct cluster_view *view,
                        const struct agent_answers *answers, const struct wanted_pods *wanted,
                        struct restore_members *out)

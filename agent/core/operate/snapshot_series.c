@@ -49,13 +49,12 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
 }
 
 /* --- retention ---------------------------------------------------------------------------------------------------- */
-/* The snapshots that are held, by index: one for each replaced cluster at most. */
+/* The indexes of the held snapshots: at most one for each replaced cluster. */
 struct held {
     size_t count, at[FORGOTTEN_MAX];
 };
 
-/* Converts the digits of a name to seconds since 1970. The year starts in March here, so that the leap day comes last.
- */
+/* Converts a name's digits to seconds since 1970. The year starts in March here, so that the leap day comes last. */
 static int64_t seconds_of(uint64_t time)
 {
     int64_t month = (int64_t)(time / 100000000 % 100), year = (int64_t)(time / 10000000000) - (month <= 2 ? 1 : 0);
@@ -79,8 +78,7 @@ static bool was_replaced(const struct snapshot_retention *retention, struct clus
            set_record_replaced(record, cluster);
 }
 
-/* Revisions compare only within one cluster, so the restore's source must be one of its volumes, or a snapshot with its
- * ID in the name. */
+/* Revisions compare only within a cluster, so the source must be one of its volumes or a snapshot named with its ID. */
 static bool was_restored(const struct restore_request *restore, const struct snapshot_name *name)
 {
     static const char digits[] = "0123456789abcdef";
@@ -101,7 +99,7 @@ static bool must_hold(const struct snapshot_retention *retention, const struct s
     return !was_restored(restore, last) && seconds_of(retention->verified.time) - since_s < RETENTION_HOLD_S;
 }
 
-/* The one with the highest revision; `count` if the cluster has none. */
+/* Returns the index of the cluster's snapshot with the highest revision; `count` if it has none. */
 static size_t last_of(const struct snapshot_name *names, size_t count, struct cluster_id cluster)
 {
     size_t last = count;
@@ -143,7 +141,7 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
 {
     size_t ahead = 0;
 
-    /* Nothing goes that is later than the verified snapshot, or that holds more of its cluster's writes. */
+    /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
     if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
         !supersedes(retention, &retention->verified, &names[at]))
         return false;
