@@ -54,7 +54,7 @@ static bool read_verdict(struct usher *usher)
 }
 
 /* Outside containers etcd shares our environment, and the launcher refuses some variables. */
-static void judge_own_variables(struct usher *usher)
+static void check_own_variables(struct usher *usher)
 {
     const char *config = NULL;
 
@@ -111,7 +111,7 @@ void observe_trial(struct usher *usher)
     }
     was_tried = read_verdict(usher);
     if (facts->etcd_starts == TRI_UNKNOWN)
-        judge_own_variables(usher);
+        check_own_variables(usher);
     if (was_tried || facts->etcd_starts == TRI_NO)
         return;
     if (!was_asked)

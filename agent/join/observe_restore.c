@@ -110,7 +110,7 @@ void observe_prompt_agents(const struct usher *usher)
     free(asked);
 }
 
-static bool another_cluster_answers(const struct usher *usher, struct cluster_id ours)
+static bool another_cluster_responds(const struct usher *usher, struct cluster_id ours)
 {
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         if (cluster_id_differs(usher->view.endpoints[i].cluster, ours))
@@ -146,7 +146,7 @@ void observe_restored_cluster(struct usher *usher)
     if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING &&
         restore_request_joins(&usher->record.restore))
         find_successor(usher, usher->record.cluster);
-    else if (usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster))
+    else if (usher->record.state == RECORD_UNREADABLE && another_cluster_responds(usher, facts->wal.cluster))
         find_successor(usher, facts->wal.cluster);
 }
 

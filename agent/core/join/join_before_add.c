@@ -96,7 +96,7 @@ static bool is_surely_learner(const struct join_facts *facts, const struct membe
  * would fix it is waiting for us. Removing it is safe: it has no vote, and its pod rejoins by itself. A refused
  * connection from here is no proof, so the voters must also see it as disconnected. Learners of other sets are left to
  * the operator. */
-static bool is_left_behind(const struct join_facts *facts, const struct member *learner)
+static bool is_abandoned_learner(const struct join_facts *facts, const struct member *learner)
 {
     const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
     const struct member_owners owners = {.record = facts->record, .set = &set, .peer_urls = &facts->settings.peer_urls};
@@ -106,13 +106,13 @@ static bool is_left_behind(const struct join_facts *facts, const struct member *
 }
 
 /* Each rejected add costs a Raft entry and an error in etcd's log, so watch the member list instead of retrying. */
-static bool a_learner_is_before_us(const struct join_facts *facts, struct join_decision *out)
+static bool learner_limit_is_reached(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member *learner = member_list_find_learner(&facts->view->list, (struct member_id){0});
 
     if (facts->learners_refused == 0 || member_list_learner_count(&facts->view->list) < facts->learners_refused)
         return false;
-    if (!is_left_behind(facts, learner))
+    if (!is_abandoned_learner(facts, learner))
         return wait_for(facts, NULL, REASON_LEARNER_BEFORE_US, JOIN_AGAIN_SOON_MS, out);
     *out = join_about_member(facts, learner, join_act(JOIN_REMOVE, REASON_LEARNER_LEFT_BEHIND));
     return true;
@@ -203,7 +203,7 @@ bool join_member_is_elsewhere(const struct join_facts *facts, size_t member)
            cluster_view_find_endpoint(view, view->cluster, view->list.members[member].id) != NULL;
 }
 
-static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_decision *out)
+static bool a_member_has_moved(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
 
@@ -247,9 +247,9 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
 {
     static objection *const objections[] = {
-        single_voter_has_no_learners, state_is_unreadable, we_may_not_add,         volume_is_too_small,
-        quota_is_too_small,           we_removed_just_now, a_learner_is_before_us, own_url_is_unknown,
-        join_own_url_is_held,         a_name_is_unknown,   a_member_is_elsewhere,  names_are_unclear,
+        single_voter_has_no_learners, state_is_unreadable, we_may_not_add,           volume_is_too_small,
+        quota_is_too_small,           we_removed_just_now, learner_limit_is_reached, own_url_is_unknown,
+        join_own_url_is_held,         a_name_is_unknown,   a_member_has_moved,       names_are_unclear,
         members_have_v2_keys,         join_object_to_etcd, too_few_are_in_sync,
     };
 

@@ -34,7 +34,7 @@ static bool record_knows_more(const struct join_facts *facts)
 
 /* J1, J2: no linearizable list is available. A start never waits for the cluster, or a full outage would never end. The
  * exception is data whose member a linearizable list has shown as removed. */
-static struct join_decision start_unseen(const struct join_facts *facts)
+static struct join_decision start_without_list(const struct join_facts *facts)
 {
     if (join_data_is_stale(facts))
         return join_about_data(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
@@ -134,7 +134,7 @@ struct join_decision join_with_ids(const struct join_facts *facts)
 
     /* Another cluster's member list says nothing about our IDs (the guards only let it pass as a stray endpoint). */
     if (!join_has_list_of(facts, facts->wal.cluster))
-        return start_unseen(facts);
+        return start_without_list(facts);
     ours = member_list_find(&facts->view->list, facts->wal.member);
     return ours == NULL ? handle_removed(facts) : start_listed(facts, ours);
 }

@@ -9,14 +9,14 @@
 
 enum { RESTORE_AGAIN_MS = 500 };
 
-static struct join_decision about_old(const struct join_facts *facts, struct join_decision decision)
+static struct join_decision about_old_cluster(const struct join_facts *facts, struct join_decision decision)
 {
     return join_about(decision, facts->wal.member, facts->record->restore.replaces);
 }
 
 static struct join_decision wait_for(const struct join_facts *facts, enum reason reason)
 {
-    return about_old(facts, join_wait(reason, RESTORE_AGAIN_MS));
+    return about_old_cluster(facts, join_wait(reason, RESTORE_AGAIN_MS));
 }
 
 static bool old_member_responds(const struct join_facts *facts)
@@ -33,16 +33,16 @@ static struct join_decision begin(const struct join_facts *facts)
     const struct restore_request *request = &facts->record->restore;
 
     if (restore_object(facts) != OBJECTION_NONE)
-        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE));
+        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE));
     if (!request->accepts_newer_data && restore_request_highest_stopped(request) > request->revision)
-        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
+        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);
     if (join_has_list_of(facts, request->replaces))
-        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
+        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
     if (old_member_responds(facts))
         return wait_for(facts, REASON_RESTORE_STOPPING);
-    return about_old(facts, join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS));
+    return about_old_cluster(facts, join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS));
 }
 
 static struct join_decision join_other_site(const struct join_facts *facts)
@@ -60,7 +60,7 @@ static struct join_decision while_stopping(const struct join_facts *facts)
     const struct restore_member *ours = restore_request_find(request, facts->settings.slot_name);
 
     if (ours == NULL || !ours->has_stopped)
-        return about_old(facts, join_act(JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING));
+        return about_old_cluster(facts, join_act(JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING));
     if (restore_request_joins(request))
         return join_other_site(facts);
     return join_bootstraps_restore(facts) ? begin(facts) : wait_for(facts, REASON_RESTORE_AWAITED);

@@ -50,7 +50,7 @@ uint64_t defrag_compacts_to(const struct defrag_facts *facts)
                                                                                     : 0;
 }
 
-static struct admin_decision settle_history(const struct defrag_facts *facts)
+static struct admin_decision decide_compaction(const struct defrag_facts *facts)
 {
     if (!facts->drops_history)
         return admin_decided(ADMIN_SKIP, REASON_SHRINK_HISTORY_STAYS);
@@ -173,7 +173,7 @@ struct admin_decision defrag_decide(const struct defrag_facts *facts)
     if (decision.action != ADMIN_UNKNOWN)
         return decision;
     if (!facts->progress->history_is_settled)
-        return settle_history(facts);
+        return decide_compaction(facts);
     next = choose_next(facts);
     if (next == NULL)
         return admin_decided(ADMIN_DONE,

@@ -49,8 +49,8 @@ static void add_member(struct member_list *list, struct member_id id, bool is_le
 }
 
 /* The newest reported volume may predate the addition or removal of a member. */
-static void take_list(const struct volume_report *volumes, size_t count, const struct volume_report *newest,
-                      const struct set_record *record, struct rescue_facts *out)
+static void build_list(const struct volume_report *volumes, size_t count, const struct volume_report *newest,
+                       const struct set_record *record, struct rescue_facts *out)
 {
     for (size_t i = 0; newest != NULL && i < newest->data.member_count; i++)
         add_member(&out->list, newest->data.members[i].id, newest->data.members[i].is_learner,
@@ -64,7 +64,7 @@ static void take_list(const struct volume_report *volumes, size_t count, const s
             add_member(&out->list, volumes[i].member, true, "");
 }
 
-static void take_volume(const struct volume_report *volume, struct rescue_facts *out, size_t index)
+static void apply_volume(const struct volume_report *volume, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
     enum volume_status status = volume->data.applied_index > 0 ? VOLUME_PRESENT
@@ -87,15 +87,15 @@ static void take_volume(const struct volume_report *volume, struct rescue_facts 
 }
 
 /* Determines the state of one member's volume, and names the member after its slot. */
-static void judge_member(const struct volume_report *volumes, size_t count, struct cluster_id cluster,
-                         const struct set_record *record, struct rescue_facts *out, size_t index)
+static void classify_member(const struct volume_report *volumes, size_t count, struct cluster_id cluster,
+                            const struct set_record *record, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
     const struct record_slot *slot = record->state == RECORD_CLUSTER ? set_record_find(record, member->id) : NULL;
 
     for (size_t i = 0; i < count; i++)
         if (is_of(&volumes[i], cluster) && member_id_equals(volumes[i].member, member->id))
-            take_volume(&volumes[i], out, index);
+            apply_volume(&volumes[i], out, index);
     if (slot == NULL)
         return;
     memcpy(member->name, slot->name, sizeof member->name);
@@ -124,9 +124,9 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
         out->has_two_clusters |=
             newest != NULL && is_of(&volumes[i], wanted) && !cluster_id_equals(volumes[i].cluster, newest->cluster);
     }
-    take_list(volumes, count, newest, record, out);
+    build_list(volumes, count, newest, record, out);
     for (size_t i = 0; i < out->list.count; i++)
-        judge_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
+        classify_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
 }
 
 static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status status)

@@ -31,11 +31,11 @@ static bool is_gone(const struct restore_facts *facts, const char *slot)
     return at < facts->members.list.count && facts->members.of[at].is_gone;
 }
 
-static bool answers(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
+static bool responds(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
 
 static bool is_unresponsive_and_gone(const struct restore_facts *facts, const char *slot)
 {
-    return is_gone(facts, slot) && !answers(&facts->members.of[restore_members_find(&facts->members, slot)]);
+    return is_gone(facts, slot) && !responds(&facts->members.of[restore_members_find(&facts->members, slot)]);
 }
 
 /* --- an earlier request ------------------------------------------------------------------------------------------- */
@@ -127,7 +127,7 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
 /* A pod that does not exist runs no etcd, so only its data is in question. */
 static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
 {
-    if (answers(member) || member->presence == PRESENCE_READY)
+    if (responds(member) || member->presence == PRESENCE_READY)
         return false;
     return member->is_gone || (member->presence == PRESENCE_DOWN &&
                                (member->is_empty || accepts_newer_data(facts) || is_abandoned(facts)));
@@ -139,14 +139,14 @@ bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
 
     if (is_abandoned(facts) || (!member->is_ours && facts->mode == RESTORE_BY_JOINING))
         return false;
-    return !answers(member) && !member->is_empty && !is_lost(facts, member);
+    return !responds(member) && !member->is_empty && !is_lost(facts, member);
 }
 
 bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return !member->is_ours && facts->mode != RESTORE_BY_JOINING && answers(member) &&
+    return !member->is_ours && facts->mode != RESTORE_BY_JOINING && responds(member) &&
            member->presence != PRESENCE_STOPPED;
 }
 

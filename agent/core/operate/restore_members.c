@@ -28,7 +28,7 @@ static struct member *add(struct restore_members *members, const struct member *
     return member;
 }
 
-static void take_answer(const struct volume_report *volume, struct member_facts *out)
+static void apply_report(const struct volume_report *volume, struct member_facts *out)
 {
     out->presence = !volume->takes_requests ? PRESENCE_NO_REQUESTS
                     : volume->is_stopped    ? PRESENCE_STOPPED
@@ -53,8 +53,8 @@ static void set_client_url(struct member *member, const char *url)
     memcpy(member->client_urls.url[0], url, strnlen(url, URL_BYTES - 1));
 }
 
-static void judge_last(struct restore_members *members, struct cluster_id cluster, const struct cluster_view *view,
-                       const struct agent_answers *answers)
+static void fill_last(struct restore_members *members, struct cluster_id cluster, const struct cluster_view *view,
+                      const struct agent_answers *answers)
 {
     struct member *member = &members->list.members[members->list.count - 1];
     struct member_facts *facts = &members->of[members->list.count - 1];
@@ -62,7 +62,7 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
 
     for (size_t i = 0; i < answers->count; i++)
         if (!has_answer_by_id && describes(&answers->volumes[i], cluster, member, facts->is_ours)) {
-            take_answer(&answers->volumes[i], facts);
+            apply_report(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
         }
     /* Another site may have an empty pod of the same name, so a responding etcd takes precedence. */
@@ -111,7 +111,7 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
             member_list_find(&out->list, id) != NULL || (member = add(out, NULL, id)) == NULL)
             continue;
         set_client_url(member, answers->urls[i]);
-        judge_last(out, record->cluster, view, answers);
+        fill_last(out, record->cluster, view, answers);
     }
 }
 
@@ -131,7 +131,7 @@ static void add_abandoned(const struct set_record *record, const struct cluster_
         if (!add_slot(out, earlier->slot, NULL, id))
             return;
         out->of[out->list.count - 1].is_gone = earlier->is_lost;
-        judge_last(out, cluster, view, answers);
+        fill_last(out, cluster, view, answers);
     }
 }
 
@@ -163,7 +163,7 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
         if (slot->has_left || !add_slot(out, slot->name, member_list_find(list, id), id))
             continue;
         out->of[out->list.count - 1].is_empty = slot->is_empty;
-        judge_last(out, record->cluster, view, answers);
+        fill_last(out, record->cluster, view, answers);
     }
     for (size_t i = 0; i < answers->count; i++) {
         const struct volume_report *volume = &answers->volumes[i];
@@ -171,7 +171,7 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
         if (is_unrecorded(record, answers, i) && listed != NULL &&
             restore_members_find(out, volume->slot) == out->list.count &&
             add_slot(out, volume->slot, listed, volume->member))
-            judge_last(out, record->cluster, view, answers);
+            fill_last(out, record->cluster, view, answers);
     }
 }
 
@@ -186,7 +186,7 @@ static void add_wanted(const struct set_record *record, const struct cluster_vie
         for (size_t k = 0; k < record->slot_count; k++)
             is_recorded |= strcmp(record->slots[k].name, wanted->names[i]) == 0;
         if (!is_recorded && add_slot(out, wanted->names[i], NULL, (struct member_id){0}))
-            judge_last(out, record->cluster, view, answers);
+            fill_last(out, record->cluster, view, answers);
     }
 }
 
@@ -221,7 +221,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
             continue;
         if (restore_members_find(out, member->name) < out->list.count) /* --gone=etcd-0 means our own pod */
             member->name[0] = '\0';
-        judge_last(out, record->cluster, view, answers);
+        fill_last(out, record->cluster, view, answers);
     }
     if (listed == 0)
         add_wanted(record, view, answers, wanted, out);

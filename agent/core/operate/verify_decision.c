@@ -60,7 +60,7 @@ bool verify_is_odd(const struct verify_facts *facts, size_t index)
     return 2 * different > others;
 }
 
-static struct admin_decision judge_keys(const struct verify_facts *facts)
+static struct admin_decision compare_hashes(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     struct member_id odd = {0};
@@ -83,7 +83,7 @@ static struct admin_decision judge_keys(const struct verify_facts *facts)
 }
 
 /* Reports a voter that returned no comparable hash, which must not pass as equal. */
-static struct admin_decision judge_gaps(const struct verify_facts *facts)
+static struct admin_decision check_gaps(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     const struct key_hash *first = NULL;
@@ -114,7 +114,7 @@ struct admin_decision verify_decide(const struct verify_facts *facts)
         return admin_decided(ADMIN_UNKNOWN, view->access);
     if (facts->has_other_cluster)
         return admin_decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS);
-    keys = judge_keys(facts);
+    keys = compare_hashes(facts);
     if (keys.reason != REASON_UNKNOWN)
         return keys;
     for (size_t i = 0; i < view->list.count; i++)
@@ -124,6 +124,6 @@ struct admin_decision verify_decide(const struct verify_facts *facts)
         return admin_decided(ADMIN_REFUSE, REASON_VERIFY_ALARM);
     if (awaited.reason != REASON_UNKNOWN)
         return awaited;
-    keys = judge_gaps(facts);
+    keys = check_gaps(facts);
     return keys.reason != REASON_UNKNOWN ? keys : admin_decided(ADMIN_DONE, REASON_VERIFY_SAME);
 }
