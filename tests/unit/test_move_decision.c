@@ -174,6 +174,8 @@ static void who_has_a_ready_pod_stays(void **state)
         {"one", "https://10.0.0.2:2380", "a-0/10.0.0.1,a-1/10.0.0.2", true},
         {"one", "https://10.0.0.22:2380", "a-1/10.0.0.2", false},
         {"one", "https://[fd00::2]:2380", "a-1/fd00::2", true},
+        {"one", "https://[fd00::1:5]:2380", "a-1/fd00::1", false},
+        {"one", "https://[fd00::1]:2380", "a-1/fd00::1:5", false},
         {"one", "http://etcd-1:2380", "etcd-1/,", true},
         {"one", "http://etcd-1:2380", "/,x/", false},
     };

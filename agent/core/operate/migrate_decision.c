@@ -88,10 +88,12 @@ static struct migrate_decision transfer_leader(const struct migrate_facts *facts
     return decision;
 }
 
-static bool url_leads_to(const char *url, const char *host, size_t length)
+/* True if the URL's host is the first `length` bytes of `name`, alone or followed by a domain. */
+static bool url_leads_to(const char *url, const char *name, size_t length)
 {
-    const char *at = url_split(url).host.start;
-    return length > 0 && strncmp(at, host, length) == 0 && strchr(".:/]", at[length]) != NULL;
+    struct url_span host = url_split(url).host;
+
+    return length > 0 && strncmp(host.start, name, length) == 0 && (host.length == length || host.start[length] == '.');
 }
 
 /* `pod` is NAME/ADDRESS, terminated by a comma or NUL. A member usually has the name of its pod; otherwise its peer
