@@ -1,4 +1,4 @@
-/* Making the database small: who comes next, who is waited for, and what is never done at the same time. */
+/* `etcd-usher defrag` against a fake cluster: the order of its calls, its retries, and its lock. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,6 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/operate/defrag_decision.h"
 #include "usher/operate/admin.h"
 
 enum { MB = 1000 * 1000, FAT = 900, NEWEST = 5000, REVISION = 700 };
@@ -61,173 +60,6 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-/* --- the decision
- * ------------------------------------------------------------------------------------------------------------------------
- */
-enum member_kind { HEALTHY = 0, LEAN, SMALL, SILENT, BEHIND, LEARNER };
-
-static void put(size_t i, enum member_kind state)
-{
-    struct endpoint_view *endpoint = &fake->view.endpoints[i];
-
-    if (state == LEAN)
-        endpoint->db_in_use_bytes = endpoint->db_size_bytes / 100 * 91;
-    if (state == SMALL)
-        endpoint->db_size_bytes = endpoint->db_in_use_bytes + MB / 2;
-    if (state == SILENT)
-        endpoint->state = ENDPOINT_NO_QUORUM;
-    if (state == BEHIND)
-        endpoint->raft_applied_index = NEWEST - 2 * CAUGHT_UP_ENTRIES;
-    if (state == LEARNER) {
-        endpoint->state = ENDPOINT_LEARNER;
-        endpoint->is_learner = fake->view.list.members[i].is_learner = true;
-    }
-}
-
-static struct admin_decision decide(const struct defrag_facts *some, const struct defrag_progress *progress)
-{
-    struct cluster_facts seen = {.view = &fake->view, .cluster = {FAKE_CLUSTER}, .record = &fake->record};
-    struct defrag_facts facts = *some;
-    const struct endpoint_view *leader = cluster_view_leader(&fake->view);
-
-    quorum_health_from_view(&fake->view, &seen.health);
-    seen.leader = leader != NULL ? leader->member : (struct member_id){0};
-    facts.observed = &seen;
-    facts.progress = progress;
-    facts.holds_lock = true;
-    return defrag_decide(&facts);
-}
-
-#define SETTLED .history_is_settled = true, .is_counted = true
-static void one_after_another(void **state)
-{
-    static const struct {
-        const char *name;
-        enum member_kind members[3];
-        struct defrag_progress progress;
-        enum admin_action action;
-        enum reason reason;
-        uint64_t target;
-    } rows[] = {
-        {"followers first", {0}, {SETTLED}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2},
-        {"then the next one", {0}, {SETTLED, .done_count = 1, .done = {{2}}}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
-        {"the leader hands over",
-         {0},
-         {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ADMIN_MOVE_LEADER,
-         REASON_SHRINK_LEADER_LAST,
-         2},
-        {"all are done", {0}, {SETTLED, .done_count = 3, .done = {{3}, {2}, {1}}}, ADMIN_DONE, REASON_SHRINK_DONE, 0},
-        {"most is in use", {HEALTHY, LEAN}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
-        {"little is free", {HEALTHY, SMALL}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
-        {"a leader that needs nothing stays",
-         {LEAN},
-         {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ADMIN_SKIP,
-         REASON_SHRINK_LEAN,
-         1},
-        {"most was in use, when it was counted",
-         {HEALTHY, LEAN},
-         {.history_is_settled = true},
-         ADMIN_RECOUNT,
-         REASON_SHRINK_RECOUNT,
-         0},
-        {"a learner", {HEALTHY, LEARNER}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEARNER, 2},
-        {"the only voter",
-         {HEALTHY, LEARNER, LEARNER},
-         {SETTLED, .done_count = 2, .done = {{3}, {2}}},
-         ADMIN_DEFRAGMENT,
-         REASON_SHRINK_ALONE,
-         1},
-        {"a voter is silent", {HEALTHY, HEALTHY, SILENT}, {SETTLED}, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, 3},
-        {"who is done is not back yet",
-         {HEALTHY, BEHIND},
-         {SETTLED, .done_count = 1, .done = {{2}}},
-         ADMIN_WAIT,
-         REASON_SHRINK_NOT_FIT,
-         2},
-        {"before the history is dropped, too", {HEALTHY, HEALTHY, SILENT}, {0}, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, 3},
-        {"who did not say that it is done",
-         {HEALTHY, HEALTHY, SILENT},
-         {SETTLED, .unconfirmed = {3}, .tries = 1},
-         ADMIN_WAIT,
-         REASON_SHRINK_OPEN,
-         3},
-        {"and answers, not done",
-         {0},
-         {SETTLED, .unconfirmed = {3}, .tries = 1},
-         ADMIN_DEFRAGMENT,
-         REASON_SHRINK_NEXT,
-         3},
-        {"and answers, done after all",
-         {HEALTHY, HEALTHY, SMALL},
-         {SETTLED, .unconfirmed = {3}, .tries = 1},
-         ADMIN_SKIP,
-         REASON_SHRINK_AFTER_ALL,
-         3},
-        {"in vain, twice", {0}, {SETTLED, .unconfirmed = {3}, .tries = 2}, ADMIN_REFUSE, REASON_SHRINK_FAILED, 3},
-        {"twice, and it does not answer",
-         {HEALTHY, HEALTHY, SILENT},
-         {SETTLED, .unconfirmed = {3}, .tries = 2},
-         ADMIN_WAIT,
-         REASON_SHRINK_OPEN,
-         3},
-    };
-    const struct cluster_view before = fake->view;
-
-    (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct admin_decision decision;
-        fake->view = before;
-        for (size_t k = 0; k < 3; k++)
-            put(k, rows[i].members[k]);
-        decision = decide(&(struct defrag_facts){0}, &rows[i].progress);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
-            decision.target.value != rows[i].target)
-            fail_msg("%s: %d, %s, %llu", rows[i].name, (int)decision.action, reason_name(decision.reason),
-                     (unsigned long long)decision.target.value);
-    }
-}
-
-static void who_is_alone_and_silent_is_waited_for(void **state)
-{
-    (void)state;
-    fake->view.live = LIVE_NO_QUORUM;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).reason,
-                     REASON_ORDER_NO_QUORUM);
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED, .unconfirmed = {1}}).reason,
-                     REASON_SHRINK_OPEN);
-}
-
-static void the_history(void **state)
-{
-    const struct defrag_progress fresh = {0};
-    struct defrag_facts facts = {0};
-
-    (void)state;
-    assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_STAYS);
-    facts.drops_history = true;
-    facts.keep = 100;
-    assert_int_equal(decide(&facts, &fresh).action, ADMIN_COMPACT);
-    facts.keep = REVISION;
-    assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_SHORT);
-}
-
-static void alarms(void **state)
-{
-    const struct defrag_progress done = {SETTLED, .done_count = 3, .done = {{1}, {2}, {3}}};
-
-    (void)state;
-    fake->view.endpoints[1].no_space.count = 1;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &done).reason, REASON_SHRINK_DONE_ALARM);
-    put(1, LEAN); /* nothing was written, or counted, since the alarm */
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).action, ADMIN_DEFRAGMENT);
-    fake->view.endpoints[1].is_corrupt = true;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){0}).reason, REASON_SHRINK_CORRUPT);
-}
-
-/* --- the order: what it does to a cluster
- * ------------------------------------------------------------------------------------------------ */
 static void note(const char *what, uint64_t id)
 {
     size_t used = strlen(was.log);
@@ -518,7 +350,7 @@ static void free_space_is_checked_before_the_first_step(void **state)
     expect(USHER_EXIT_REFUSED, "R0 R0", "567.0 MB are free, and 567.1 MB are needed");
     was.free_bytes[0] = (int64_t)568 * MB;
     was.free_bytes[1] = 1;
-    put(1, LEAN);
+    fake->view.endpoints[1].db_in_use_bytes = (int64_t)819 * MB; /* 91%, so it is skipped */
     expect(USHER_EXIT_DONE, "R0 R0 D3 M2 D1", "450.0 MB in use\n  warning: its free space was not checked (no agent");
 }
 
@@ -545,10 +377,6 @@ static void an_abandoned_role_is_deleted_after_the_ttl(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(one_after_another, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_is_alone_and_silent_is_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_history, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(alarms, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_leader_comes_last_as_a_follower, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nobody_is_left_alone_for_what_was_counted_long_ago, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_history_goes_first_everywhere, set_up, tear_down),
