@@ -416,5 +416,5 @@ int main(void)
         TEST(who_would_restore_is_told_in_time),
         TEST(a_port_that_takes_everything_is_no_etcd),
     };
-    return cmocka_run_group_tests_name("founding_facts", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("observe_bootstrap", tests, NULL, NULL);
 }
