@@ -139,6 +139,9 @@ static void a_url_has_another_spelling(void **state)
                                                {"https://0a.test:2380", "https://0A.test:2380"},
                                                {"http://10.0.0.1:2380", "http://[::ffff:10.0.0.1]:2380"},
                                                {"http://[fd00::1]:2380", NULL},
+                                               {"http://10-0-0-z:2380", "http://10-0-0-Z:2380"},
+                                               {"http://10-0-0-1:2380", NULL},
+                                               {"http://::1:2380", NULL},
                                                {"etcd", NULL}};
     char out[URL_BYTES];
 

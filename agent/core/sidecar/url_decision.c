@@ -98,11 +98,13 @@ bool url_respell(const char *url, char out_url[URL_BYTES])
         memcpy(out_url + scheme + sizeof mapped + length + 1, host + length, strlen(host + length) + 1);
         return true;
     }
-    memcpy(out_url, url, strlen(url) + 1);
-    while (scheme < strlen(url) && ((url[scheme] | 0x20) < 'a' || (url[scheme] | 0x20) > 'z'))
-        scheme++;
-    out_url[scheme] = (char)(url[scheme] ^ 0x20);
-    return true;
+    for (size_t i = scheme; i < scheme + length; i++)
+        if ((url[i] | 0x20) >= 'a' && (url[i] | 0x20) <= 'z') {
+            memcpy(out_url, url, strlen(url) + 1);
+            out_url[i] = (char)(url[i] ^ 0x20);
+            return true;
+        }
+    return false; /* a name without a letter, such as 10-0-0-1, has only one spelling */
 }
 
 /* True if the member is healthy, and on a different host than our URLs, for example after two volumes were swapped. */
