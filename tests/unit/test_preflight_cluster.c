@@ -1,0 +1,240 @@
+/* The preflight checks of the existing cluster: quorum, versions, alarms and members. */
+#include "preflight_scene.h"
+
+static void no_change(void) {}
+static void members_run(const char *version)
+{
+    for (size_t i = 0; i < view->list.count; i++)
+        bench_set(view->list.members[i].version, VERSION_BYTES, version);
+}
+static void we_run(const char *version) { bench_set(join->etcd_version, VERSION_BYTES, version); }
+static void no_response(void) { bench_unreachable(bench); }
+static void quorum_lost(void) { bench_no_quorum(bench); }
+static void dns_times_out(void)
+{
+    bench_unreachable(bench);
+    view->live = LIVE_NO_QUORUM; /* a cluster may be running */
+    view->endpoints[0].state = ENDPOINT_UNKNOWN;
+}
+static void unreachable_without_version(void)
+{
+    no_response();
+    bench_set(join->etcd_version, VERSION_BYTES, "");
+}
+static void not_trusted(void)
+{
+    bench_no_quorum(bench);
+    view->access = REASON_ACCESS_THEIR_CERTIFICATE;
+}
+static void read_only(void) { view->access = REASON_ACCESS_NOT_ROOT; }
+static void two_clusters(void) { bench_endpoint(bench, 0xb1, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
+static void resolved_address(void) { bench_endpoint(bench, 0, 0, ENDPOINT_UNREACHABLE); }
+static void vacant(void)
+{
+    resolved_address();
+    facts.given = (const char(*)[URL_BYTES]) & view->endpoints[3].address;
+    facts.given_count = 1;
+}
+static void remembered_endpoint(void)
+{
+    vacant();
+    view->endpoints[3].is_remembered = true;
+}
+static void unreachable_member_url(void)
+{
+    vacant();
+    bench_set(view->endpoints[3].address, URL_BYTES, second->client_urls.url[0]);
+}
+static void remembered_cluster(void)
+{
+    two_clusters();
+    view->endpoints[3].is_remembered = true;
+}
+static void two_minors_ahead(void) { members_run("3.5.36"); }
+static void older_than_all(void) { we_run("3.6.17"); }
+static void next_to_early_35(void)
+{
+    we_run("3.6.17");
+    members_run("3.5.25");
+}
+static void next_to_late_35(void)
+{
+    we_run("3.6.17");
+    members_run("3.5.36");
+}
+static void next_to_early_36(void) { members_run("3.6.10"); }
+static void next_to_late_36(void)
+{
+    members_run("3.6.17");
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        view->endpoints[i].raft_index = 10001;
+}
+static void few_writes(void)
+{
+    next_to_late_36();
+    view->endpoints[0].raft_index = 10000;
+}
+static void few_writes_already_replayed(void)
+{
+    few_writes();
+    bench_set(second->version, VERSION_BYTES, "3.7.0");
+}
+static void single_old_voter(void)
+{
+    we_run("3.4.45");
+    members_run("3.3.27");
+    view->list.count = view->endpoint_count = 1;
+}
+static void added_while_oldest_responded(void)
+{
+    we_run("3.6.17");
+    second->version[0] = '\0';
+    second->was_asked_version = true;
+    facts.ours = join->volume.join_record.member = view->list.members[2].id;
+}
+
+static void in_a_downgrade(void) { bench_set(join->downgrade_to, VERSION_BYTES, "3.6.0"); }
+static void with_v2_keys(void) { join->has_v2_keys = TRI_YES; }
+static void known_bad_36(void)
+{
+    we_run("3.6.17");
+    members_run("3.6.17");
+    bench_set(second->version, VERSION_BYTES, "3.6.3");
+}
+static void version_not_given(void) { we_run(""); }
+static void no_space_alarm(void) { view->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
+static void corrupt(void) { view->endpoints[0].is_corrupt = true; }
+static void client_port_closed(void) { view->endpoints[SECOND].member.value = 0; }
+static void voter_down(void)
+{
+    client_port_closed();
+    second_facts->peer = PORT_SILENT;
+    join->reachability.members[SECOND][0] = REACH_REFUSED;
+}
+static void voter_down_among(unsigned voters, const char *version)
+{
+    for (unsigned n = 4; n <= voters; n++) {
+        bench_member(bench, BENCH_OURS + n, n);
+        bench_endpoint(bench, BENCH_OURS + n, BENCH_CLUSTER, ENDPOINT_SERVING)->leader.value = BENCH_OURS + 1;
+        join->reachability.members[n - 1][0] = REACH_ACCEPTS;
+        facts.members[n - 1] = facts.members[0];
+    }
+    we_run(version);
+    members_run(version);
+    voter_down();
+}
+static void one_of_four_down(void) { voter_down_among(4, "3.7.4"); }
+static void one_of_five_down(void) { voter_down_among(5, "3.6.11"); }
+static void one_of_five_down_on_early_35(void) { voter_down_among(5, "3.5.29"); }
+static void learner(void) { second->is_learner = true; }
+static void unstarted_learner(void)
+{
+    voter_down();
+    learner();
+    second->client_urls.count = 0;
+}
+static void our_own_learner(void)
+{
+    unstarted_learner();
+    facts.ours = second->id;
+}
+static void no_data_dir(void)
+{
+    join->data_dir_state = DATA_DIR_MISSING;
+    facts.decision = join_decide(join);
+}
+static void foreign_data(void)
+{
+    bench_with_data(bench);
+    join->wal.cluster.value = BENCH_OTHER_CLUSTER;
+    join->settings.expected_cluster.value = BENCH_CLUSTER;
+    facts.decision = join_decide(join);
+}
+static void record_unread(void)
+{
+    facts.decision = (struct join_decision){.action = JOIN_WAIT, .reason = REASON_RECORD_UNREAD};
+}
+static void replaces_a_member(void)
+{
+    facts.decision = (struct join_decision){.action = JOIN_REMOVE, .target = second->id};
+}
+static void bitnami(void) { second_facts->settings.is_bitnami = true; }
+static void without_agent(void) { second_facts->has_agent = false; }
+static void same_name(void) { bench_set(second->name, NAME_BYTES, "pod-0"); }
+
+/* clang-format off */
+static const struct check_case cases[] = {
+    {"a healthy cluster", no_change, {NULL}, SEVERITY_UNKNOWN},
+    {"no endpoint responds", no_response, {"no-cluster"}, SEVERITY_STOP},
+    {"no endpoint responds, and our version is not given", unreachable_without_version, {"no-cluster"}, SEVERITY_STOP},
+    {"DNS does not respond", dns_times_out, {"no-cluster"}, SEVERITY_STOP},
+    {"no quorum", quorum_lost, {"no-quorum"}, SEVERITY_STOP},
+    {"an untrusted CA", not_trusted, {"etcd-is-not-trusted"}, SEVERITY_STOP},
+    {"a user that may only read", read_only, {"not-root"}, SEVERITY_STOP},
+    {"endpoints of two clusters", two_clusters, {"clusters-disagree"}, SEVERITY_STOP},
+    {"a mistyped endpoint", vacant, {"endpoint-vacant"}, SEVERITY_NOTE},
+    {"an address that a dns: name has, such as our own", resolved_address, {NULL}, SEVERITY_UNKNOWN},
+    {"an unreachable remembered endpoint", remembered_endpoint, {NULL}, SEVERITY_UNKNOWN},
+    {"a member that responds only at another URL", unreachable_member_url, {NULL}, SEVERITY_UNKNOWN},
+    {"another cluster at a remembered endpoint", remembered_cluster, {NULL}, SEVERITY_UNKNOWN},
+    {"two minors ahead", two_minors_ahead, {"version-too-new"}, SEVERITY_STOP},
+    {"older than all", older_than_all, {"version-too-old"}, SEVERITY_STOP},
+    {"3.6 beside 3.5.25", next_to_early_35, {"version-needs-patch", "version-known-bad"}, SEVERITY_STOP},
+    {"3.6 beside 3.5.36", next_to_late_35, {"version-one-way"}, SEVERITY_WARN},
+    {"3.7 beside 3.6.10", next_to_early_36, {"version-early", "version-one-way", "version-known-bad"}, SEVERITY_WARN},
+    {"3.7 beside 3.6", next_to_late_36, {"version-one-way"}, SEVERITY_WARN},
+    {"3.7 beside 3.6 with few writes", few_writes, {"version-one-way", "log-may-be-too-old"}, SEVERITY_WARN},
+    {"a 3.7 member has already replayed the log", few_writes_already_replayed, {"version-one-way", "version-known-bad"}, SEVERITY_WARN},
+    {"the only voter runs 3.3", single_old_voter, {"single-member-too-old", "version-one-way"}, SEVERITY_STOP},
+    {"already added, and a member's version is missing", added_while_oldest_responded, {"already-member"}, SEVERITY_NOTE},
+    {"a downgrade is in progress", in_a_downgrade, {"downgrade-is-on"}, SEVERITY_STOP},
+    {"keys of the v2 API", with_v2_keys, {"v2-keys"}, SEVERITY_STOP},
+    {"a version with a known bug", known_bad_36, {"version-known-bad"}, SEVERITY_WARN},
+    {"our version is not given", version_not_given, {"version-not-told"}, SEVERITY_NOTE},
+    {"alarm NOSPACE", no_space_alarm, {"alarm-no-space"}, SEVERITY_STOP},
+    {"alarm CORRUPT", corrupt, {"alarm-corrupt"}, SEVERITY_STOP},
+    {"a voter is down", voter_down, {"voter-away"}, SEVERITY_STOP},
+    {"one of four is down", one_of_four_down, {"voter-spared"}, SEVERITY_WARN},
+    {"one of five is down", one_of_five_down, {"voter-spared", "version-known-bad"}, SEVERITY_WARN},
+    {"one of five is down, and all are older", one_of_five_down_on_early_35, {"voter-away", "version-known-bad"}, SEVERITY_STOP},
+    {"a member's client port is closed to us", client_port_closed, {"client-url-unreachable"}, SEVERITY_WARN},
+    {"a learner catches up", learner, {"learner-before-us"}, SEVERITY_WARN},
+    {"a learner never started", unstarted_learner, {"learner-never-started"}, SEVERITY_STOP},
+    {"our own learner never started", our_own_learner, {"already-member"}, SEVERITY_NOTE},
+    {"no data directory", no_data_dir, {"data-dir-missing"}, SEVERITY_STOP},
+    {"data of another cluster", foreign_data, {"foreign-cluster"}, SEVERITY_STOP},
+    {"a wait that ends by itself", record_unread, {"record-unread"}, SEVERITY_NOTE},
+    {"init would replace a dead member", replaces_a_member, {"would-replace"}, SEVERITY_WARN},
+    {"bitnami's scripts", bitnami, {"other-chart"}, SEVERITY_WARN},
+    {"a member without an agent", without_agent, {"other-changers"}, SEVERITY_NOTE},
+    {"a member has our name", same_name, {"name-shared"}, SEVERITY_NOTE},
+};
+/* clang-format on */
+enum { CASES = sizeof cases / sizeof cases[0] };
+
+static void each_check_has_a_case(void **state)
+{
+    (void)state;
+    assert_each_check_has_a_case(&preflight_cluster_rows, cases, CASES);
+}
+
+static void the_fix_mentions_dns_only_if_a_name_does_not_resolve(void **state)
+{
+    (void)state;
+    no_response();
+    assert_null(strstr(reported("no-cluster")->fix, "DNS"));
+    view->endpoints[0].reach = REACH_NO_NAME;
+    assert_non_null(strstr(reported("no-cluster")->fix, "DNS"));
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        TEST(each_check_has_a_case),
+        TEST(the_fix_mentions_dns_only_if_a_name_does_not_resolve),
+    };
+    struct CMUnitTest case_tests[CASES];
+
+    tests_of_cases(cases, CASES, case_tests);
+    return cmocka_run_group_tests(case_tests, NULL, NULL) + cmocka_run_group_tests(tests, NULL, NULL);
+}

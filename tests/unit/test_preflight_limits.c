@@ -1,0 +1,178 @@
+/* The preflight checks of disk space, quota, timing and flags. */
+#include "preflight_scene.h"
+
+static void set_flag(struct etcd_flags *flags, enum etcd_flag flag, const char *value)
+{
+    bench_set(flags->value[flag], FLAG_VALUE_BYTES, value);
+}
+static void small_volume(void) { join->free_bytes = 110 * MB; }
+static void no_volume(void) { join->free_bytes = -1; }
+static void small_quota(void) { set_flag(&facts.flags, FLAG_QUOTA, "100000000"); }
+static void small_quota_during_alarm(void)
+{
+    small_quota();
+    view->endpoints[0].no_space.count = 1;
+}
+
+static void smaller_quota(void) { set_flag(&facts.flags, FLAG_QUOTA, "200000000"); }
+static void no_quota(void) { set_flag(&facts.flags, FLAG_QUOTA, "-1"); }
+static void larger_quota_there(void) { second_facts->settings.quota_bytes = INT64_C(4294967296); }
+static void nearly_full(void) { second_facts->settings.quota_bytes = 120 * MB; }
+static void set_round_trip(int64_t round_trip_ms) { second_facts->round_trip_ms = round_trip_ms; }
+static void round_trip_at_limit(void) { set_round_trip(100); }
+static void another_region(void) { set_round_trip(101); }
+static void another_region_with_timing(void)
+{
+    set_round_trip(140);
+    set_flag(&facts.flags, FLAG_HEARTBEAT, "140");
+    set_flag(&facts.flags, FLAG_ELECTION, "1400");
+    for (size_t i = 0; i < 3; i++)
+        facts.members[i].settings.flags = facts.flags;
+}
+static void very_far(void) { set_round_trip(2600); }
+static void others_are_far_apart(void)
+{
+    facts.members[0].settings.ways.count = 1;
+    facts.members[0].settings.ways.of[0].to = view->list.members[2].id;
+    facts.members[0].settings.ways.of[0].round_trip_ms = 101;
+}
+static void removed_member_was_far(void)
+{
+    others_are_far_apart();
+    facts.members[0].settings.ways.of[0].to.value = 0x60e;
+}
+static void one_short_election_timeout(void)
+{
+    another_region_with_timing();
+    set_flag(&second_facts->settings.flags, FLAG_ELECTION, "1000");
+}
+static void long_timeouts(void)
+{
+    another_region_with_timing();
+    set_round_trip(90);
+    set_flag(&facts.flags, FLAG_HEARTBEAT, "160");
+    set_flag(&facts.flags, FLAG_ELECTION, "1600");
+    for (size_t i = 0; i < 3; i++)
+        facts.members[i].settings.flags = facts.flags;
+}
+static void not_measured(void) { set_round_trip(0); }
+static void not_measured_behind_a_proxy(void)
+{
+    not_measured();
+    second_facts->peer = PORT_SILENT;
+}
+static void clock_ahead(void) { second_facts->clock_skew_ms = 1001; }
+static void clock_behind(void) { second_facts->clock_skew_ms = -1001; }
+static void clock_ahead_at_limit(void) { second_facts->clock_skew_ms = 1000; }
+static void other_tokens(void) { set_flag(&second_facts->settings.flags, FLAG_AUTH_TOKEN, "jwt"); }
+static void flags_not_given(void)
+{
+    facts.flags.is_whole = false;
+    other_tokens();
+}
+static void flags_in_a_file(void) { second_facts->settings.flags.is_whole = false; }
+static void timing_in_variables(void)
+{
+    another_region_with_timing();
+    second_facts->settings.flags = (struct etcd_flags){0};
+}
+static void large_database_unknown_quota(void)
+{
+    facts.flags.is_whole = false;
+    view->endpoints[0].db_size_bytes = INT64_C(3000) * MB;
+    facts.members[0].settings.quota_bytes = INT64_C(8000) * MB;
+}
+static void very_far_with_unknown_timing(void)
+{
+    very_far();
+    facts.flags.is_whole = false;
+    for (size_t i = 0; i < 3; i++)
+        set_flag(&facts.members[i].settings.flags, FLAG_ELECTION, "26000");
+}
+static void very_far_with_their_defaults(void)
+{
+    very_far();
+    facts.flags.is_whole = false;
+}
+
+/* clang-format off */
+static const struct check_case cases[] = {
+    {"a volume with room for the log alone", small_volume, {"volume-too-small"}, SEVERITY_STOP},
+    {"no volume here", no_volume, {"free-space-unknown"}, SEVERITY_NOTE},
+    {"a quota as large as the database", small_quota, {"quota-below-database"}, SEVERITY_STOP},
+    {"a small quota during a NOSPACE alarm", small_quota_during_alarm, {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},
+    {"a quota smaller than theirs", smaller_quota, {"quota-below-theirs"}, SEVERITY_WARN},
+    {"no quota at all", no_quota, {NULL}, SEVERITY_UNKNOWN},
+    {"the default quota beside a larger one", larger_quota_there, {"quota-below-theirs"}, SEVERITY_WARN},
+    {"a database close to its quota", nearly_full, {"database-near-quota"}, SEVERITY_WARN},
+    {"the longest round trip that the defaults allow", round_trip_at_limit, {NULL}, SEVERITY_UNKNOWN},
+    {"a longer round trip", another_region, {"timing-too-short"}, SEVERITY_WARN},
+    {"two others are farther from each other", others_are_far_apart, {"timing-too-short"}, SEVERITY_WARN},
+    {"a removed member was far away", removed_member_was_far, {NULL}, SEVERITY_UNKNOWN},
+    {"one member keeps a short election timeout", one_short_election_timeout, {"timing-too-short"}, SEVERITY_WARN},
+    {"longer timeouts than the round trip needs", long_timeouts, {"timing-long"}, SEVERITY_NOTE},
+    {"a long round trip with matching timeouts", another_region_with_timing, {NULL}, SEVERITY_UNKNOWN},
+    {"a round trip longer than the election timeout", very_far, {"round-trip-over-election"}, SEVERITY_STOP},
+    {"an unknown round trip", not_measured, {"not-measured"}, SEVERITY_NOTE},
+    {"a proxy hides the round trip", not_measured_behind_a_proxy, {"peer-port-silent", "not-measured"}, SEVERITY_WARN},
+    {"a clock ahead", clock_ahead, {"clocks-differ"}, SEVERITY_WARN},
+    {"a clock behind", clock_behind, {"clocks-differ"}, SEVERITY_WARN},
+    {"a clock ahead by exactly the limit", clock_ahead_at_limit, {NULL}, SEVERITY_UNKNOWN},
+    {"other tokens", other_tokens, {"flags-differ"}, SEVERITY_WARN},
+    {"our flags are not given", flags_not_given, {"flags-not-told"}, SEVERITY_NOTE},
+    {"their flags are in a file", flags_in_a_file, {"flags-hidden"}, SEVERITY_NOTE},
+    {"their timing may be in variables", timing_in_variables, {"timing-unknown", "flags-hidden"}, SEVERITY_WARN},
+    {"a large database, and our quota is unknown", large_database_unknown_quota, {"quota-below-database", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and our timing is unknown", very_far_with_unknown_timing, {"round-trip-over-election", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and their timing is too short", very_far_with_their_defaults, {"round-trip-over-election", "flags-not-told"}, SEVERITY_STOP},
+};
+/* clang-format on */
+enum { CASES = sizeof cases / sizeof cases[0] };
+
+static void each_check_has_a_case(void **state)
+{
+    (void)state;
+    assert_each_check_has_a_case(&preflight_limit_rows, cases, CASES);
+}
+
+static void the_recommended_timeouts_follow_the_round_trip(void **state)
+{
+    static const int64_t expected[][3] = {
+        {1, 100, 1000}, {100, 100, 1000}, {101, 110, 1100}, {260, 260, 2600}, {9000, 9000, 50000}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof expected / sizeof expected[0]; i++) {
+        struct preflight_timing timing = preflight_timing_for(expected[i][0]);
+        assert_int_equal(timing.heartbeat_ms, expected[i][1]);
+        assert_int_equal(timing.election_ms, expected[i][2]);
+    }
+}
+
+static void no_response(void) { bench_unreachable(bench); }
+
+static void timing_is_confirmed_only_if_it_is_known_to_fit(void **state)
+{
+    static void (*const changes[])(void) = {another_region, very_far,    not_measured,       flags_not_given,
+                                            long_timeouts,  no_response, timing_in_variables};
+
+    assert_int_equal(severity_of("timing-fits"), SEVERITY_NOTE);
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        scene_tear_down(state);
+        scene_set_up(state);
+        changes[i]();
+        assert_null(reported("timing-fits"));
+    }
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        TEST(each_check_has_a_case),
+        TEST(the_recommended_timeouts_follow_the_round_trip),
+        TEST(timing_is_confirmed_only_if_it_is_known_to_fit),
+    };
+    struct CMUnitTest case_tests[CASES];
+
+    tests_of_cases(cases, CASES, case_tests);
+    return cmocka_run_group_tests(case_tests, NULL, NULL) + cmocka_run_group_tests(tests, NULL, NULL);
+}
