@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -114,6 +115,94 @@ static void who_leads(void **state)
     assert_int_equal(cluster_view_leader(&view)->member.value, 3);
 }
 
+static void the_last_endpoint_counts(void **state)
+{
+    (void)state;
+    add(CLUSTER, 1, ENDPOINT_SERVING)->raft_index = 4;
+    add(CLUSTER, 2, ENDPOINT_SERVING)->raft_index = 5;
+    assert_false(cluster_view_is_older(&view, 5));
+    assert_false(cluster_view_has_unresolved_name(&view));
+    add(0, 0, ENDPOINT_UNREACHABLE)->reach = REACH_NO_NAME;
+    assert_true(cluster_view_has_unresolved_name(&view));
+}
+
+static void a_revision_above_the_raft_index_proves_a_restore(void **state)
+{
+    static const struct {
+        const char *name;
+        uint64_t cluster, raft_index, revision;
+        bool was_restored;
+    } rows[] = {
+        {"one revision per entry, after the initial one", CLUSTER, 10, 11, false},
+        {"more revisions than entries", CLUSTER, 10, 12, true},
+        {"a log of one entry", CLUSTER, 1, 12, true},
+        {"an unknown Raft index", CLUSTER, 0, 12, false},
+        {"another cluster", OTHER_CLUSTER, 10, 12, false},
+    };
+    struct endpoint_view *endpoint = add(CLUSTER, 1, ENDPOINT_SERVING);
+
+    (void)state;
+    view.live = LIVE_REACHABLE;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        endpoint->cluster.value = rows[i].cluster;
+        endpoint->raft_index = rows[i].raft_index;
+        endpoint->revision = rows[i].revision;
+        if (cluster_view_was_restored(&view) != rows[i].was_restored)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+static void the_revision_is_the_highest_in_the_cluster_with_the_quorum(void **state)
+{
+    (void)state;
+    view.live = LIVE_REACHABLE;
+    add(OTHER_CLUSTER, 9, ENDPOINT_SERVING)->revision = 99;
+    assert_int_equal(cluster_view_revision(&view, view.cluster), 0);
+    add(CLUSTER, 1, ENDPOINT_SERVING)->revision = 7;
+    add(CLUSTER, 2, ENDPOINT_SERVING)->revision = 8;
+    assert_int_equal(cluster_view_revision(&view, view.cluster), 8);
+    assert_int_equal(cluster_view_revision(&view, (struct cluster_id){OTHER_CLUSTER}), 0);
+    view.live = LIVE_NO_QUORUM;
+    assert_int_equal(cluster_view_revision(&view, view.cluster), 0);
+}
+
+static void a_member_that_was_never_queried_leaves_the_versions_unknown(void **state)
+{
+    struct member *members = view.list.members;
+    char text[VERSIONS_BYTES];
+    struct version_range range;
+
+    (void)state;
+    view.list.count = 3;
+    members[0] = (struct member){.client_urls.count = 1, .version = "\0stale"};
+    members[1] = (struct member){.client_urls.count = 1, .was_asked_version = true};
+    members[2] = (struct member){.client_urls.count = 1, .version = "3.6.17"};
+    snprintf(view.version, VERSION_BYTES, "3.5");
+    assert_int_equal(member_versions(&view, &range), VERSIONS_UNKNOWN);
+    members[0].was_asked_version = true;
+    assert_int_equal(member_versions(&view, &range), VERSIONS_SOME_REPORTED);
+    member_versions_text(&view, text);
+    assert_string_equal(text, "3.5,3.6.17");
+    members[1].was_asked_version = false;
+    assert_int_equal(member_versions(&view, &range), VERSIONS_UNKNOWN);
+    view.list.count = 0;
+    member_versions_text(&view, text);
+    assert_string_equal(text, "");
+}
+
+static void a_member_is_found_by_its_exact_version(void **state)
+{
+    static const char *const versions[] = {"3.5.17", "", "3.6.16", "3.6.17"};
+
+    (void)state;
+    for (; view.list.count < 4; view.list.count++)
+        snprintf(view.list.members[view.list.count].version, VERSION_BYTES, "%s", versions[view.list.count]);
+    assert_ptr_equal(member_versions_find(&view, version_parse("3.5.17")), &view.list.members[0]);
+    assert_ptr_equal(member_versions_find(&view, version_parse("3.6.17")), &view.list.members[3]);
+    assert_null(member_versions_find(&view, version_parse("3.7.17")));
+    assert_null(member_versions_find(&view, version_parse("")));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -122,6 +211,11 @@ int main(void)
         cmocka_unit_test_setup(a_mistyped_name_is_told_from_a_cluster_that_is_down, begin),
         cmocka_unit_test_setup(who_knows_less_than_our_data, begin),
         cmocka_unit_test_setup(who_leads, begin),
+        cmocka_unit_test_setup(the_last_endpoint_counts, begin),
+        cmocka_unit_test_setup(a_revision_above_the_raft_index_proves_a_restore, begin),
+        cmocka_unit_test_setup(the_revision_is_the_highest_in_the_cluster_with_the_quorum, begin),
+        cmocka_unit_test_setup(a_member_that_was_never_queried_leaves_the_versions_unknown, begin),
+        cmocka_unit_test_setup(a_member_is_found_by_its_exact_version, begin),
     };
     return cmocka_run_group_tests_name("cluster_view", tests, NULL, NULL);
 }

@@ -31,6 +31,7 @@ static void words_of_a_command_line(void **state)
         {"--heartbeat=150", NULL, FLAG_HEARTBEAT, ""},
         {"--auth-token=jwt,pub-key=/a=b", NULL, FLAG_AUTH_TOKEN, "jwt,pub-key=/a=b"},
         {"--peer-cert-file=/c", NULL, FLAG_SERVER_CERTIFICATE, ""},
+        {"--cert-file=/c", NULL, FLAG_SERVER_CERTIFICATE, "/c"},
     };
 
     (void)state;
@@ -104,6 +105,7 @@ static void variables_and_files(void **state)
         {"ETCD_PEER_CERT_FILE=/a_B=c", FLAG_PEER_CERTIFICATE, "/a_B=c"},
         {"ETCD_HEARTBEAT_INTERVAL", FLAG_HEARTBEAT, ""},
         {"XETCD_HEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, ""},
+        {"ETCDXHEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, ""},
         {"etcd_heartbeat_interval=150", FLAG_HEARTBEAT, ""},
     };
     struct etcd_flags file = {.is_whole = true};
@@ -138,6 +140,9 @@ static void how_large_the_database_may_be(void **state)
         {"--quota-backend-bytes=8589934592", false, INT64_C(8589934592)},
         {"--quota-backend-bytes=$(QUOTA)", true, 0},
         {"--quota-backend-bytes=8GiB", true, 0},
+        {"--quota-backend-bytes=999999999999999999", true, INT64_C(999999999999999999)},
+        {"--quota-backend-bytes 5", true, 5},
+        {" --name a\t --quota-backend-bytes  \t 50 --debug", true, 50},
         {"--quota-backend-bytes=9999999999999999999", true, 0}, /* more than a number holds */
     };
 
@@ -169,6 +174,9 @@ static void settings_that_mislead(void **state)
         {"--discovery-endpoints=http://x", NULL, true},
         {"--discovery-token=x", NULL, true},
         {"--discovery-fallback=proxy", NULL, false}, /* nothing by itself */
+        {"--discovery-srv", "", false},
+        {"--discovery-token", "", false},
+        {"--proxy", "off", false},
         {"--proxy=off", NULL, false},
         {"--proxy=on", NULL, true},
         {"discovery=x", NULL, false},
@@ -258,6 +266,53 @@ static void a_certificate(void **state)
     assert_true(facts.state == CERTIFICATE_UNREADABLE && facts.problem[0] != '\0');
 }
 
+static void a_later_value_replaces_an_earlier_one(void **state)
+{
+    struct etcd_flags flags = {0};
+
+    (void)state;
+    etcd_flags_parse_variable(&flags, "ETCD_ELECTION_TIMEOUT=10000");
+    etcd_flags_parse_command_line(&flags, "--election-timeout=500");
+    assert_string_equal(etcd_flags_value(&flags, FLAG_ELECTION), "500");
+}
+
+static void values_of_one_character_are_compared(void **state)
+{
+    struct etcd_flags a = {0}, b = {0};
+
+    (void)state;
+    etcd_flags_parse_argument(&a, "--auto-compaction-retention=1", NULL);
+    etcd_flags_parse_argument(&b, "--auto-compaction-retention=2", NULL);
+    assert_true(etcd_flags_differ(&a, &b, FLAG_COMPACTION_RETENTION));
+}
+
+static void long_values_are_truncated_and_overlong_variables_ignored(void **state)
+{
+    char text[1024];
+
+    (void)state;
+    for (int length = 511; length <= 513; length++) {
+        struct etcd_flags variable = {0}, argument = {0};
+        snprintf(text, sizeof text, "ETCD_AUTH_TOKEN=%0*d", length - 16, 0);
+        etcd_flags_parse_variable(&variable, text);
+        assert_int_equal(strlen(etcd_flags_value(&variable, FLAG_AUTH_TOKEN)), length == 511 ? 255 : 0);
+        snprintf(text, sizeof text, "--auth-token=%0*d --max-txn-ops 7", length - 13, 0);
+        etcd_flags_parse_command_line(&argument, text);
+        assert_int_equal(strlen(etcd_flags_value(&argument, FLAG_AUTH_TOKEN)), 255);
+        assert_string_equal(etcd_flags_value(&argument, FLAG_MAX_OPERATIONS), "7");
+    }
+}
+
+static void the_plan_directory_can_be_the_root(void **state)
+{
+    static const char path[] = "/etcd.json";
+
+    (void)state;
+    assert_true(etcd_config_is_planned(path, "/"));
+    assert_true(etcd_config_is_planned(path, "//"));
+    assert_false(etcd_config_is_planned(path + 1, "/"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +323,10 @@ int main(void)
         cmocka_unit_test(settings_that_mislead),
         cmocka_unit_test(how_large_the_database_may_be),
         cmocka_unit_test_setup_teardown(a_certificate, scratch_make, scratch_remove),
+        cmocka_unit_test(a_later_value_replaces_an_earlier_one),
+        cmocka_unit_test(values_of_one_character_are_compared),
+        cmocka_unit_test(long_values_are_truncated_and_overlong_variables_ignored),
+        cmocka_unit_test(the_plan_directory_can_be_the_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

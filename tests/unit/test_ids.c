@@ -43,12 +43,25 @@ static void hex_goes_both_ways(void **state)
 
 static void what_is_no_id_is_refused(void **state)
 {
-    const char *const bad[] = {"", "0", "xyz", "-1", " a0", "a0 ", "10000000000000000", "0xa0"};
+    const char *const bad[] = {"",  "0", "xyz", "-1", " a0", "a0 ", "10000000000000000", "0xa0", "10000000000000001",
+                               "G", "@"};
     uint64_t value;
 
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         assert_false(id_from_hex(bad[i], &value) && value != 0);
+}
+
+static void hex_is_read_in_either_case_and_written_in_lower_case(void **state)
+{
+    char text[ID_TEXT_BYTES] = "xxxxxxxxxxxxxxxx";
+    uint64_t value = 0;
+
+    (void)state;
+    assert_true(id_from_hex("00ABCDEF09af", &value));
+    assert_int_equal(value, 0xabcdef09af);
+    id_to_hex(value, text);
+    assert_string_equal(text, "abcdef09af");
 }
 
 int main(void)
@@ -57,6 +70,7 @@ int main(void)
         cmocka_unit_test(an_unknown_id_is_nobodys),
         cmocka_unit_test(hex_goes_both_ways),
         cmocka_unit_test(what_is_no_id_is_refused),
+        cmocka_unit_test(hex_is_read_in_either_case_and_written_in_lower_case),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

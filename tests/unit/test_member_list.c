@@ -102,6 +102,15 @@ static void a_member_is_found_by_any_of_its_urls(void **state)
     assert_null(member_list_find_by_peer_url(&list, &ours));
 }
 
+static void the_first_member_can_be_a_learner(void **state)
+{
+    static const struct member_list list = {.count = 2, .members = {{.id = {1}, .is_learner = true}, {.id = {2}}}};
+
+    (void)state;
+    assert_ptr_equal(member_list_find_learner(&list, (struct member_id){0}), &list.members[0]);
+    assert_int_equal(member_list_learner_count(&list), 1);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -110,6 +119,7 @@ int main(void)
         cmocka_unit_test(which_port_a_url_names),
         cmocka_unit_test(which_learner_is_looked_at),
         cmocka_unit_test(a_member_is_found_by_any_of_its_urls),
+        cmocka_unit_test(the_first_member_can_be_a_learner),
     };
     return cmocka_run_group_tests_name("member_list", tests, NULL, NULL);
 }

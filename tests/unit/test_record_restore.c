@@ -209,6 +209,142 @@ static void a_minimum_revision_alone_can_be_read_again(void **state)
     json_decref(object);
 }
 
+static void the_phase_needs_a_readable_record_and_a_request_id(void **state)
+{
+    (void)state;
+    scene_request(bench, "pod-0");
+    bench_set(record->restore.id, NONCE_BYTES, "f");
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_STOPPING);
+    record->state = RECORD_UNREADABLE;
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    record->state = RECORD_CLUSTER;
+    record->restore.state = REQUEST_NONE;
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    record->restore.state = REQUEST_WITHDRAWN;
+    record->cluster.value = BENCH_OTHER_CLUSTER;
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+}
+
+static void a_request_needs_an_id_and_the_recorded_cluster(void **state)
+{
+    static struct restore_request next = {.id = "f", .slot = "pod-1", .replaces.value = BENCH_OTHER_CLUSTER};
+
+    (void)state;
+    assert_false(set_record_request_restore(record, &next));
+    next.replaces.value = BENCH_CLUSTER;
+    record->state = RECORD_UNREADABLE;
+    assert_false(set_record_request_restore(record, &next));
+    record->state = RECORD_CLUSTER;
+    next.id[0] = '\0';
+    assert_false(set_record_request_restore(record, &next));
+    next.id[0] = 'f';
+    assert_true(set_record_request_restore(record, &next));
+}
+
+static void a_pending_request_is_superseded_only_if_its_bootstrap_member_is_lost(void **state)
+{
+    static struct restore_request next = {.id = "f", .slot = "pod-1", .replaces.value = BENCH_CLUSTER};
+
+    (void)state;
+    scene_request(bench, "pod-0");
+    assert_false(set_record_request_restore(record, &next));
+    restore_request_add(&next, "pod-0")->is_lost = true;
+    assert_true(set_record_request_restore(record, &next));
+    assert_string_equal(record->restore.slot, "pod-1");
+}
+
+static void a_superseding_request_needs_an_id_and_a_bootstrap_slot(void **state)
+{
+    static const struct restore_request no_id = {.slot = "pod-1"}, joins = {.id = "f"},
+                                        valid = {.id = "f", .slot = "pod-1"};
+
+    (void)state;
+    scene_begin(bench, "pod-0");
+    bench_set(record->claim.time, sizeof record->claim.time, "2026-12-26T15:00:00Z");
+    assert_false(set_record_supersede_restore(record, &no_id));
+    assert_false(set_record_supersede_restore(record, &joins));
+    assert_true(set_record_supersede_restore(record, &valid));
+    assert_string_equal(record->claim.nonce, "f");
+    assert_string_equal(record->claim.time, "");
+    assert_string_equal(record->restore.old_endpoints[2], "http://pod-2:2379");
+}
+
+static void another_nonce_is_superseded_once_the_old_cluster_is_abandoned(void **state)
+{
+    const struct cluster_id unrecorded = {0xc3}, restored = {BENCH_OTHER_CLUSTER};
+
+    (void)state;
+    scene_request(bench, "pod-0");
+    assert_false(set_record_has_superseded(record, "pod-1", "f", unrecorded));
+    assert_true(set_record_withdraw_restore(record, ""));
+    assert_false(set_record_has_superseded(record, "pod-1", "f", unrecorded));
+    scene_restored(bench, 1);
+    assert_true(set_record_has_superseded(record, "pod-1", "f", unrecorded));
+    assert_true(set_record_note_verified(record));
+    assert_true(set_record_has_superseded(record, "pod-1", "f", unrecorded));
+    assert_false(set_record_has_superseded(record, "pod-1", "f", restored));
+}
+
+static void a_permitted_restore_leaves_no_successor_until_one_is_recorded(void **state)
+{
+    const struct cluster_id old = {BENCH_CLUSTER};
+
+    (void)state;
+    assert_true(set_record_begin_permitted_restore(record, 3, SCENE_BUMP));
+    assert_int_equal(record->restore.state, REQUEST_STARTED);
+    assert_int_equal(set_record_successor(record, old).value, 0);
+    assert_false(set_record_begin_permitted_restore(record, 9000, SCENE_BUMP));
+    assert_int_equal(record->restore.min_revision, 3 + SCENE_BUMP);
+    record->state = RECORD_UNREADABLE;
+    assert_int_equal(set_record_successor(record, old).value, BENCH_CLUSTER);
+}
+
+static void noting_a_replaced_cluster_leaves_room_for_our_own(void **state)
+{
+    (void)state;
+    record->forgotten_count = 15;
+    assert_false(set_record_note_replaced(record, (struct cluster_id){0xca}));
+    record->forgotten_count = 14;
+    record->replaced_count = 15;
+    assert_false(set_record_note_replaced(record, (struct cluster_id){0xca}));
+    record->replaced_count = 14;
+    assert_true(set_record_note_replaced(record, (struct cluster_id){0xca}));
+}
+
+static void only_a_pending_request_to_join_records_the_other_sites_cluster(void **state)
+{
+    const struct cluster_id restored = {BENCH_OTHER_CLUSTER}, forgotten = {0xca};
+
+    (void)state;
+    scene_request(bench, "pod-0");
+    assert_false(set_record_join_restored(record, restored, "http://pod-1:2379", 0));
+    assert_true(set_record_withdraw_restore(record, ""));
+    scene_request(bench, "");
+    assert_true(set_record_note_replaced(record, forgotten));
+    assert_false(set_record_join_restored(record, forgotten, "http://pod-1:2379", 0));
+    assert_true(set_record_join_restored(record, restored, "http://pod-1:2379", 0));
+    assert_string_equal(record->claim.slot, "another-site");
+    assert_int_equal(record->endpoint_count, 3); /* the address is listed once */
+}
+
+static void the_cause_of_a_withdrawal_is_truncated_to_valid_utf8(void **state)
+{
+    static const struct {
+        char first, rest;
+        size_t kept;
+    } rows[] = {{'a', 'a', 511}, {'\xc3', '\x80', 0}, {'\x80', '\x80', 0}};
+    char why[600] = "";
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        memset(why, rows[i].rest, sizeof why - 1);
+        why[0] = rows[i].first;
+        scene_request(bench, "pod-0");
+        assert_true(set_record_withdraw_restore(record, why));
+        assert_int_equal(strlen(record->restore.why), rows[i].kept);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -222,6 +358,15 @@ int main(void)
         TEST(it_survives_a_config_map),
         TEST(a_request_that_cannot_be_read_is_not_none),
         TEST(a_minimum_revision_alone_can_be_read_again),
+        TEST(the_phase_needs_a_readable_record_and_a_request_id),
+        TEST(a_request_needs_an_id_and_the_recorded_cluster),
+        TEST(a_pending_request_is_superseded_only_if_its_bootstrap_member_is_lost),
+        TEST(a_superseding_request_needs_an_id_and_a_bootstrap_slot),
+        TEST(another_nonce_is_superseded_once_the_old_cluster_is_abandoned),
+        TEST(a_permitted_restore_leaves_no_successor_until_one_is_recorded),
+        TEST(noting_a_replaced_cluster_leaves_room_for_our_own),
+        TEST(only_a_pending_request_to_join_records_the_other_sites_cluster),
+        TEST(the_cause_of_a_withdrawal_is_truncated_to_valid_utf8),
     };
 
     return cmocka_run_group_tests_name("record_restore", tests, NULL, NULL);
