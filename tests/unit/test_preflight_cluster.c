@@ -227,11 +227,150 @@ static void the_fix_mentions_dns_only_if_a_name_does_not_resolve(void **state)
     assert_non_null(strstr(reported("no-cluster")->fix, "DNS"));
 }
 
+static void an_objection_of_init_about_the_cluster_is_repeated_only_for_a_pod_with_data(void **state)
+{
+    (void)state;
+    facts.decision = (struct join_decision){.action = JOIN_WAIT, .reason = REASON_VOTER_AWAY};
+    assert_null(reported(reason_name(REASON_VOTER_AWAY)));
+    bench_with_data(bench);
+    assert_non_null(reported(reason_name(REASON_VOTER_AWAY)));
+}
+
+static void a_removed_member_stops_the_join_but_a_start_does_not(void **state)
+{
+    (void)state;
+    bench_with_data(bench);
+    facts.decision = (struct join_decision){.action = JOIN_HOLD_REMOVED, .reason = REASON_REJOIN_NEVER};
+    assert_int_equal(severity_of(reason_name(REASON_REJOIN_NEVER)), SEVERITY_STOP);
+    facts.decision.action = JOIN_START;
+    assert_null(reported(reason_name(REASON_REJOIN_NEVER)));
+}
+
+static void a_replacement_names_the_member_to_be_removed(void **state)
+{
+    (void)state;
+    replaces_a_member();
+    assert_int_equal(reported("would-replace")->about, 1U << SECOND);
+    facts.decision.action = JOIN_WAIT;
+    assert_null(reported("would-replace"));
+}
+
+static void the_first_and_the_last_endpoint_count(void **state)
+{
+    (void)state;
+    view->endpoints[0].cluster.value = BENCH_OTHER_CLUSTER;
+    view->endpoints[2].no_space.count = 1;
+    view->endpoints[2].is_corrupt = true;
+    assert_non_null(reported("clusters-disagree"));
+    assert_non_null(reported("alarm-no-space"));
+    assert_non_null(reported("alarm-corrupt"));
+}
+
+static void a_given_endpoint_is_vacant_if_it_fails_and_is_no_members_url(void **state)
+{
+    static const char given[][URL_BYTES] = {"http://pod-1:2379", "http://pod-3:2379", "http://typo:2379"};
+    static const struct {
+        const char *address;
+        enum endpoint_state state;
+        bool is_vacant;
+    } rows[] = {
+        {"http://typo:2379", ENDPOINT_UNREACHABLE, true},   {"http://typo:2379", ENDPOINT_REFUSES, true},
+        {"http://typo:2379", ENDPOINT_SERVING, false},      {"http://not-given:2379", ENDPOINT_UNREACHABLE, false},
+        {"http://pod-1:2379", ENDPOINT_UNREACHABLE, false}, {"http://pod-3:2379", ENDPOINT_UNREACHABLE, false},
+    };
+
+    (void)state;
+    facts.given = given;
+    facts.given_count = 3;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        bench_set(view->endpoints[0].address, URL_BYTES, rows[i].address);
+        view->endpoints[0].state = rows[i].state;
+        assert_int_equal(reported("endpoint-vacant") != NULL, rows[i].is_vacant);
+    }
+}
+
+static void members_without_learners_are_to_be_upgraded_not_matched(void **state)
+{
+    (void)state;
+    members_run("3.3.27");
+    assert_non_null(strstr(reported("version-too-new")->fix, "docs/from-old-etcd.md"));
+    members_run("3.4.0");
+    assert_non_null(strstr(reported("version-too-new")->fix, "{their-version}"));
+}
+
+static void a_single_old_voter_does_not_stop_an_existing_member(void **state)
+{
+    (void)state;
+    single_old_voter();
+    facts.ours.value = BENCH_OURS;
+    assert_null(reported("single-member-too-old"));
+}
+
+static void only_37_joining_36_may_replay_too_old_a_log(void **state)
+{
+    static const struct {
+        const char *ours, *theirs;
+        bool is_reported;
+    } rows[] = {
+        {"3.7.4", "3.6.17", true}, {"3.7.4", "3.5.36", false}, {"3.6.17", "3.6.17", false}, {"3.7.4", "", false}};
+
+    (void)state;
+    view->endpoints[0].raft_index = 1;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        we_run(rows[i].ours);
+        members_run(rows[i].theirs);
+        assert_int_equal(reported("log-may-be-too-old") != NULL, rows[i].is_reported);
+    }
+}
+
+static void a_finished_downgrade_is_not_reported(void **state)
+{
+    (void)state;
+    in_a_downgrade();
+    join->downgrade_to[0] = '\0';
+    assert_null(reported("downgrade-is-on"));
+}
+
+static void an_add_during_an_outage_needs_a_quorum_and_a_recent_responding_voter(void **state)
+{
+    (void)state;
+    voter_down_among(4, "3.5.30");
+    assert_non_null(reported("voter-spared"));
+    view->list.members[3].is_learner = true;
+    assert_non_null(reported("voter-away"));
+    view->list.members[3].is_learner = false;
+    members_run("3.5.29");
+    bench_set(second->version, VERSION_BYTES, "3.5.30"); /* the one that is down */
+    assert_non_null(reported("voter-away"));
+}
+
+static void a_missing_agent_is_not_noted_for_a_bitnami_or_unresponsive_member(void **state)
+{
+    (void)state;
+    without_agent();
+    bitnami();
+    assert_null(reported("other-changers"));
+    second_facts->settings.is_bitnami = false;
+    voter_down();
+    assert_null(reported("other-changers"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(each_check_has_a_case),
         TEST(the_fix_mentions_dns_only_if_a_name_does_not_resolve),
+        TEST(an_objection_of_init_about_the_cluster_is_repeated_only_for_a_pod_with_data),
+        TEST(a_removed_member_stops_the_join_but_a_start_does_not),
+        TEST(a_replacement_names_the_member_to_be_removed),
+        TEST(the_first_and_the_last_endpoint_count),
+        TEST(a_given_endpoint_is_vacant_if_it_fails_and_is_no_members_url),
+        TEST(members_without_learners_are_to_be_upgraded_not_matched),
+        TEST(a_single_old_voter_does_not_stop_an_existing_member),
+        TEST(only_37_joining_36_may_replay_too_old_a_log),
+        TEST(a_finished_downgrade_is_not_reported),
+        TEST(an_add_during_an_outage_needs_a_quorum_and_a_recent_responding_voter),
+        TEST(a_missing_agent_is_not_noted_for_a_bitnami_or_unresponsive_member),
     };
     struct CMUnitTest case_tests[CASES];
 

@@ -30,7 +30,7 @@ static void each_probed_url_has_one_finding(void **state)
         .count = 8,
         .reach = {REACH_ACCEPTS, REACH_NO_NAME, REACH_REFUSED, REACH_SILENT, REACH_ACCEPTS, REACH_ACCEPTS,
                   REACH_UNKNOWN, REACH_REFUSED},
-        .word = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_SILENT, PORT_SILENT, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN,
+        .word = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_UNKNOWN, PORT_UNKNOWN, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN,
                  PORT_SILENT},
     };
     static const struct {
@@ -51,6 +51,7 @@ static void each_probed_url_has_one_finding(void **state)
         assert_string_equal(findings[i].name, expected[i].name);
         assert_int_equal(findings[i].about, expected[i].about);
         assert_int_equal(findings[i].severity, expected[i].severity);
+        assert_false(findings[i].is_ignored);
     }
 }
 
@@ -89,6 +90,50 @@ static void quorum_versions_and_identity_are_mandatory(void **state)
                 fail_msg("%s", row->name);
 }
 
+static void a_later_stop_precedes_an_earlier_warning(void **state)
+{
+    (void)state;
+    second->is_learner = true;
+    join->free_bytes = 110 * MB;
+    assert_ptr_equal(reported("volume-too-small"), &findings[0]);
+    assert_ptr_equal(reported("learner-before-us"), &findings[1]);
+}
+
+static void a_finding_names_every_matching_member_except_ours(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 3; i++)
+        facts.members[i].clock_skew_ms = 1001;
+    facts.ours = second->id;
+    assert_int_equal(reported("clocks-differ")->about, 1U << 0 | 1U << 2);
+}
+
+static void any_response_at_a_peer_url_counts(void **state)
+{
+    (void)state;
+    second_facts->peer = PORT_OTHER;
+    assert_true(preflight_peer_url_responds(&facts, SECOND));
+    second_facts->peer = PORT_SILENT;
+    assert_false(preflight_peer_url_responds(&facts, SECOND));
+}
+
+static void a_machine_gets_the_fix_of_the_same_check(void **state)
+{
+    (void)state;
+    fail_two_checks();
+    assert_non_null(strstr(reported("volume-too-small")->fix, "file system of {volume}"));
+    assert_non_null(strstr(reported("alarm-no-space")->fix, "{defrag-commands}"));
+}
+
+static void the_last_finding_can_be_ignored(void **state)
+{
+    struct finding finding = {.severity = SEVERITY_STOP, .name = "volume-too-small"};
+
+    (void)state;
+    preflight_ignore("volume-too-small", &finding, 1);
+    assert_true(finding.is_ignored && finding.severity == SEVERITY_WARN);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -96,6 +141,11 @@ int main(void)
         TEST(each_probed_url_has_one_finding),
         TEST(only_named_checks_are_ignored),
         TEST(quorum_versions_and_identity_are_mandatory),
+        TEST(a_later_stop_precedes_an_earlier_warning),
+        TEST(a_finding_names_every_matching_member_except_ours),
+        TEST(any_response_at_a_peer_url_counts),
+        TEST(a_machine_gets_the_fix_of_the_same_check),
+        TEST(the_last_finding_can_be_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

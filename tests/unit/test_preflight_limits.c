@@ -64,6 +64,7 @@ static void not_measured_behind_a_proxy(void)
 static void clock_ahead(void) { second_facts->clock_skew_ms = 1001; }
 static void clock_behind(void) { second_facts->clock_skew_ms = -1001; }
 static void clock_ahead_at_limit(void) { second_facts->clock_skew_ms = 1000; }
+static void clock_behind_at_limit(void) { second_facts->clock_skew_ms = -1000; }
 static void other_tokens(void) { set_flag(&second_facts->settings.flags, FLAG_AUTH_TOKEN, "jwt"); }
 static void flags_not_given(void)
 {
@@ -118,6 +119,7 @@ static const struct check_case cases[] = {
     {"a clock ahead", clock_ahead, {"clocks-differ"}, SEVERITY_WARN},
     {"a clock behind", clock_behind, {"clocks-differ"}, SEVERITY_WARN},
     {"a clock ahead by exactly the limit", clock_ahead_at_limit, {NULL}, SEVERITY_UNKNOWN},
+    {"a clock behind by exactly the limit", clock_behind_at_limit, {NULL}, SEVERITY_UNKNOWN},
     {"other tokens", other_tokens, {"flags-differ"}, SEVERITY_WARN},
     {"our flags are not given", flags_not_given, {"flags-not-told"}, SEVERITY_NOTE},
     {"their flags are in a file", flags_in_a_file, {"flags-hidden"}, SEVERITY_NOTE},
@@ -164,12 +166,202 @@ static void timing_is_confirmed_only_if_it_is_known_to_fit(void **state)
     }
 }
 
+static void set_timing(struct etcd_flags *flags, const char *heartbeat_ms, const char *election_ms)
+{
+    set_flag(flags, FLAG_HEARTBEAT, heartbeat_ms);
+    set_flag(flags, FLAG_ELECTION, election_ms);
+}
+
+static void set_timing_everywhere(const char *heartbeat_ms, const char *election_ms)
+{
+    set_timing(&facts.flags, heartbeat_ms, election_ms);
+    for (size_t i = 0; i < 3; i++)
+        set_timing(&facts.members[i].settings.flags, heartbeat_ms, election_ms);
+}
+
+static void a_full_volume_stops_only_a_new_member(void **state)
+{
+    (void)state;
+    join->free_bytes = 0;
+    assert_non_null(reported("volume-too-small"));
+    assert_null(reported("free-space-unknown"));
+    facts.ours = second->id;
+    assert_null(reported("volume-too-small"));
+}
+
+static void a_database_is_near_a_known_quota_from_80_percent(void **state)
+{
+    static const struct {
+        int64_t quota_bytes, db_size_bytes;
+        bool is_near;
+    } rows[] = {{100 * MB, 80 * MB, true}, {100 * MB, 80 * MB - 1, false}, {1, 80 * MB, true}, {0, 80 * MB, false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        second_facts->settings.quota_bytes = rows[i].quota_bytes;
+        view->endpoints[SECOND].db_size_bytes = rows[i].db_size_bytes;
+        assert_int_equal(reported("database-near-quota") != NULL, rows[i].is_near);
+    }
+}
+
+static void an_assumed_default_only_warns(void **state)
+{
+    (void)state;
+    large_database_unknown_quota();
+    assert_non_null(strstr(reported("quota-below-database")->sentence, "not checked"));
+    set_flag(&facts.flags, FLAG_QUOTA, "0");
+    assert_int_equal(severity_of("quota-below-database"), SEVERITY_STOP);
+    very_far_with_unknown_timing();
+    set_flag(&facts.flags, FLAG_ELECTION, "2600");
+    assert_int_equal(severity_of("round-trip-over-election"), SEVERITY_STOP);
+    set_flag(&facts.flags, FLAG_ELECTION, "2601");
+    assert_null(reported("round-trip-over-election"));
+}
+
+static void the_longest_round_trip_names_its_members(void **state)
+{
+    struct member_round_trips *last = &facts.members[2].settings.ways;
+    size_t from = 9, to = 9;
+
+    (void)state;
+    facts.members[2].round_trip_ms = 30;
+    *last = (struct member_round_trips){1, {{second->id, 30}}};
+    assert_int_equal(preflight_round_trip(&facts, &from, &to), 30);
+    assert_true(from == 0 && to == 0); /* measured from here */
+    last->of[0].round_trip_ms = 31;
+    assert_int_equal(preflight_round_trip(&facts, &from, &to), 31);
+    assert_true(from == 2 && to == SECOND);
+}
+
+static void the_shortest_timeouts_count_whoever_has_them(void **state)
+{
+    struct etcd_flags *const holders[] = {&facts.flags, &facts.members[0].settings.flags,
+                                          &facts.members[2].settings.flags};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof holders / sizeof holders[0]; i++) {
+        set_timing_everywhere("300", "3000");
+        set_timing(holders[i], "200", "2000");
+        assert_int_equal(preflight_timing(&facts).heartbeat_ms, 200);
+        assert_int_equal(preflight_timing(&facts).election_ms, 2000);
+    }
+}
+
+static void timing_is_short_long_or_suitable(void **state)
+{
+    static const char *const verdicts[] = {"timing-too-short", "timing-long", "timing-fits"};
+    static const struct {
+        const char *name;
+        int64_t round_trip_ms;
+        const char *heartbeat_ms, *election_ms, *verdict;
+    } rows[] = {
+        {"a round trip of two heartbeats", 200, "100", "5000", "timing-fits"},
+        {"a round trip of over two heartbeats", 201, "100", "5000", "timing-too-short"},
+        {"1.5 times the recommended heartbeat", 100, "150", "1500", "timing-fits"},
+        {"over 1.5 times the recommended heartbeat", 100, "151", "1510", "timing-long"},
+        {"a long heartbeat with a short election timeout", 100, "151", "999", "timing-too-short"},
+        {"the smallest measurable round trip", 1, "5", "50", "timing-fits"},
+        {"nothing was measured", 0, "151", "1510", ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (size_t k = 0; k < 3; k++)
+            facts.members[k].round_trip_ms = rows[i].round_trip_ms;
+        set_timing_everywhere(rows[i].heartbeat_ms, rows[i].election_ms);
+        for (size_t k = 0; k < 3; k++)
+            if ((reported(verdicts[k]) != NULL) != (strcmp(verdicts[k], rows[i].verdict) == 0))
+                fail_msg("%s: %s", rows[i].name, verdicts[k]);
+    }
+}
+
+static void timing_is_confirmed_only_if_both_of_our_timeouts_are_known(void **state)
+{
+    (void)state;
+    facts.flags.is_whole = false;
+    set_timing(&facts.flags, "100", "1000");
+    assert_non_null(reported("timing-fits"));
+    facts.flags.value[FLAG_HEARTBEAT][0] = '\0';
+    assert_null(reported("timing-fits"));
+    set_timing(&facts.flags, "100", "");
+    assert_null(reported("timing-fits"));
+}
+
+static void a_members_timing_is_unknown_if_either_timeout_is(void **state)
+{
+    struct etcd_flags *theirs = &second_facts->settings.flags;
+
+    (void)state;
+    another_region_with_timing();
+    theirs->is_whole = false;
+    assert_null(reported("timing-unknown"));
+    set_timing(theirs, "", "1400");
+    assert_non_null(reported("timing-unknown"));
+    set_timing(theirs, "140", "");
+    assert_non_null(reported("timing-unknown"));
+    set_timing(&facts.flags, "100", "1000"); /* known to be too short */
+    assert_null(reported("timing-unknown"));
+}
+
+static void only_a_responding_member_lacks_a_measurement_or_flags(void **state)
+{
+    (void)state;
+    not_measured();
+    flags_in_a_file();
+    view->endpoints[SECOND].member.value = 0;
+    assert_non_null(reported("not-measured"));
+    second_facts->peer = PORT_SILENT;
+    assert_null(reported("not-measured"));
+    assert_null(reported("flags-hidden"));
+}
+
+static void each_shared_flag_is_compared_or_reported_as_hidden(void **state)
+{
+    static const char *const other_values[FLAGS_SHARED] = {"110", "1100", "1000", "64", "revision", "1", "jwt"};
+    struct etcd_flags *theirs = &second_facts->settings.flags;
+
+    (void)state;
+    theirs->is_whole = false;
+    for (enum etcd_flag flag = 0; flag < FLAGS_SHARED; flag++)
+        set_flag(theirs, flag, etcd_flag_default(flag));
+    assert_null(reported("flags-hidden"));
+    for (enum etcd_flag flag = 0; flag < FLAGS_SHARED; flag++) {
+        set_flag(theirs, flag, other_values[flag]);
+        assert_non_null(reported("flags-differ"));
+        set_flag(theirs, flag, "");
+        assert_non_null(reported("flags-hidden"));
+        set_flag(theirs, flag, etcd_flag_default(flag));
+    }
+}
+
+static void timeouts_that_are_too_short_are_not_to_be_adopted(void **state)
+{
+    (void)state;
+    another_region();
+    set_timing(&facts.flags, "110", "1100");
+    other_tokens();
+    assert_false(preflight_flag_differs(&facts, SECOND, FLAG_HEARTBEAT));
+    assert_false(preflight_flag_differs(&facts, SECOND, FLAG_ELECTION));
+    assert_true(preflight_flag_differs(&facts, SECOND, FLAG_AUTH_TOKEN));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(each_check_has_a_case),
         TEST(the_recommended_timeouts_follow_the_round_trip),
         TEST(timing_is_confirmed_only_if_it_is_known_to_fit),
+        TEST(a_full_volume_stops_only_a_new_member),
+        TEST(a_database_is_near_a_known_quota_from_80_percent),
+        TEST(an_assumed_default_only_warns),
+        TEST(the_longest_round_trip_names_its_members),
+        TEST(the_shortest_timeouts_count_whoever_has_them),
+        TEST(timing_is_short_long_or_suitable),
+        TEST(timing_is_confirmed_only_if_both_of_our_timeouts_are_known),
+        TEST(a_members_timing_is_unknown_if_either_timeout_is),
+        TEST(only_a_responding_member_lacks_a_measurement_or_flags),
+        TEST(each_shared_flag_is_compared_or_reported_as_hidden),
+        TEST(timeouts_that_are_too_short_are_not_to_be_adopted),
     };
     struct CMUnitTest case_tests[CASES];
 

@@ -153,10 +153,72 @@ static void each_check_has_a_case(void **state)
     assert_each_check_has_a_case(&preflight_network_rows, cases, CASES);
 }
 
+static void a_silent_peer_port_suggests_a_proxy_only_if_a_running_member_accepts_the_connection(void **state)
+{
+    (void)state;
+    mesh();
+    join->reachability.members[SECOND][0] = REACH_REFUSED;
+    assert_null(reported("peer-port-silent"));
+    join->reachability.members[SECOND][0] = REACH_ACCEPTS;
+    view->endpoints[SECOND].member.value = 0;
+    assert_null(reported("peer-port-silent"));
+}
+
+static void our_unknown_name_is_reported_only_once(void **state)
+{
+    (void)state;
+    typo_in_our_domain();
+    no_connection();
+    assert_null(reported("own-url-elsewhere"));
+}
+
+static void one_inbound_connection_confirms_our_peer_url(void **state)
+{
+    (void)state;
+    assert_int_equal(severity_of("way-back"), SEVERITY_NOTE);
+    no_connection_while_waiting();
+    assert_null(reported("way-back"));
+    assert_non_null(strstr(reported("way-back-not-checked")->sentence, "No connection arrived"));
+    facts.ours = second->id; /* a member needs no such check */
+    assert_null(reported("way-back-not-checked"));
+}
+
+static void a_missing_peer_url_has_no_scheme(void **state)
+{
+    (void)state;
+    tls();
+    second->peer_urls.count = 0;
+    assert_int_equal(reported("certificates-not-told")->about, 1U << 0 | 1U << 2);
+    assert_null(reported("schemes-differ"));
+    tls_only_on_members();
+    join->settings.peer_urls.count = 0;
+    assert_null(reported("schemes-differ"));
+}
+
+static void a_certificate_expires_soon_in_its_last_two_weeks(void **state)
+{
+    int64_t *left_s = &facts.certificates[CERTIFICATE_PEER].left_s;
+
+    (void)state;
+    with_certificate();
+    *left_s = 14 * 86400;
+    assert_null(reported("certificate-ends-soon"));
+    *left_s = 14 * 86400 - 1;
+    assert_non_null(reported("certificate-ends-soon"));
+    *left_s = 1;
+    assert_non_null(reported("certificate-ends-soon"));
+    assert_null(reported("certificate-ended"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(each_check_has_a_case),
+        TEST(a_silent_peer_port_suggests_a_proxy_only_if_a_running_member_accepts_the_connection),
+        TEST(our_unknown_name_is_reported_only_once),
+        TEST(one_inbound_connection_confirms_our_peer_url),
+        TEST(a_missing_peer_url_has_no_scheme),
+        TEST(a_certificate_expires_soon_in_its_last_two_weeks),
     };
     struct CMUnitTest case_tests[CASES];
 

@@ -40,6 +40,9 @@ static void each_spelling_is_read(void **state)
         {"3.99999999999", ""},
         {"3.5.99999999999", "3.5"},
         {"-3.5", ""},
+        {"3.6.14rc1", "3.6.14"},
+        {"3.999.999", "3.999.999"},
+        {"3.1000", ""},
     };
 
     (void)state;
@@ -86,6 +89,7 @@ static void each_meeting_is_judged(void **state)
         {"3.6.14", {"3.5.33", "3.5.16"}, VERSION_NEEDS_PATCH, VERSION_CONFLICT_NONE},
         {"3.6.14", {"3.6.14", "3.5.33"}, VERSION_CONFLICT_NONE, VERSION_CONFLICT_NONE},
         {"3.5.16", {"3.6.14", "3.5.33"}, VERSION_NEEDS_PATCH, VERSION_CONFLICT_NONE},
+        {"3.5.26", {"3.6.14", "3.5.33"}, VERSION_CONFLICT_NONE, VERSION_CONFLICT_NONE},
         {"3.5", {"3.6.14", "3.5.33"}, VERSION_CONFLICT_NONE, VERSION_CONFLICT_NONE}, /* its patch is not known */
         {"3.7.1", {"3.6.14"}, VERSION_CONFLICT_NONE, VERSION_CONFLICT_NONE},
         {"3.5.33", {"3.6.14"}, VERSION_TOO_OLD, VERSION_CONFLICT_NONE},
@@ -186,6 +190,26 @@ static void the_manual_names_the_same_releases(void **state)
     }
 }
 
+static void formatting_stays_within_the_buffer(void **state)
+{
+    (void)state;
+    for (size_t bytes = 0; bytes <= 6; bytes++) {
+        char text[8] = "-------";
+        version_text(version_parse("3.6.14"), text, bytes);
+        assert_int_equal(text[bytes], '-');
+        assert_int_equal(text[0], bytes > 0 ? '\0' : '-');
+    }
+}
+
+static void a_range_of_one_version_starts_and_ends_with_it(void **state)
+{
+    struct version_range range = {0};
+
+    (void)state;
+    version_range_add(&range, version_parse("3.0.17"));
+    assert_true(version_is_known(range.lowest) && version_is_known(range.highest));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -195,6 +219,8 @@ int main(void)
         cmocka_unit_test(each_skill_has_its_first_release),
         cmocka_unit_test(what_a_minor_has_from_its_first_release_on_stays),
         cmocka_unit_test(the_manual_names_the_same_releases),
+        cmocka_unit_test(formatting_stays_within_the_buffer),
+        cmocka_unit_test(a_range_of_one_version_starts_and_ends_with_it),
     };
     return cmocka_run_group_tests_name("version", tests, NULL, NULL);
 }
