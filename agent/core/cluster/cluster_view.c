@@ -64,7 +64,7 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
-        if (cluster_id_equals(endpoint->cluster, view->cluster) && member_id_is_known(endpoint->member) &&
+        if (cluster_id_equals(endpoint->cluster, view->cluster) &&
             member_id_equals(endpoint->member, endpoint->leader) &&
             (leader == NULL || endpoint->raft_term > leader->raft_term))
             leader = endpoint;
