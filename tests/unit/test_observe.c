@@ -1,17 +1,22 @@
-/* What a look may believe, and what it remembers. */
+/* The facts that an observation takes from the volume and the plan directory, and the limits of its poll. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "bolt_bench.h"
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/join/observe.h"
+#include "usher/join/plan.h"
 #include "usher/join/wait_details.h"
+
+#define NONCE "0123456789abcdef0123456789abcdef"
 
 static struct fake_world fake;
 static struct usher usher;
@@ -114,6 +119,206 @@ static void a_learner_is_gone_for_as_long_as_somebody_asks(void **state)
     assert_int_equal(gone_after(10 * 1000), 0);
 }
 
+static const char *notes_path(void) { return scratch_path("%s/usher.json", fake.settings.data_dir); }
+
+/* "readable owner left join-record cluster nonce", each ID as "cluster/member". */
+static const char *volume(void)
+{
+    static char text[1024];
+    const struct volume_facts *facts = &usher.facts.volume;
+
+    observe_disk(&usher);
+    snprintf(text, sizeof text, "%d '%s' %llx/%llx %llx/%llx %llx '%.3s'%s%s", (int)facts->is_readable,
+             facts->owner_slot, (unsigned long long)facts->left.cluster.value,
+             (unsigned long long)facts->left.member.value, (unsigned long long)facts->join_record.cluster.value,
+             (unsigned long long)facts->join_record.member.value, (unsigned long long)facts->cluster.value,
+             facts->nonce, facts->nonce_was_used ? " used" : "", facts->has_trace ? " trace" : "");
+    return text;
+}
+
+static void what_the_notes_say(void **state)
+{
+    struct state_file notes = {.slot = "etcd-9",
+                               .left = {{1}, {2}},
+                               .join_record = {{3}, {4}},
+                               .cluster = {5},
+                               .nonce = NONCE,
+                               .nonce_was_used = true};
+    struct usher_error err = {0};
+
+    (void)state;
+    assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
+    scratch_write(notes_path(), "torn", 4);
+    assert_string_equal(volume(), "1 '' 0/0 0/0 0 ''");
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_UNKNOWN);
+    assert_true(usher.observed.state_file_problem.text[0] != '\0');
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
+    assert_string_equal(usher.observed.state_file_problem.text, "");
+    assert_int_equal(unlink(notes_path()), 0);
+    assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
+    assert_string_equal(usher.state_file.slot, "");
+}
+
+/* An empty directory beside a WAL is a wrong path, unless we emptied it ourselves: never a voter's, nor one that the
+ * others know. */
+static void a_wal_beside_it(void **state)
+{
+    struct state_file notes = {.was_voter = true};
+    struct usher_error err = {0};
+
+    (void)state;
+    scratch_write(scratch_path("%s/../wal/0.wal", fake.settings.data_dir), "x", 1);
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
+    assert_non_null(strstr(usher.observed.data_dir_detail, "wal"));
+    scratch_mkdir(scratch_path("%s/usher-archive-1", fake.settings.data_dir));
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
+    notes.was_voter = false;
+    notes.registered = fake.settings.join.peer_urls;
+    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
+    scratch_lay_member(fake.settings.data_dir); /* beside good data it is a backup */
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
+}
+
+static void what_the_database_says(void **state)
+{
+    static uint8_t pages[BOLT_BYTES];
+
+    (void)state;
+    bolt_make(pages);
+    bolt_give_bucket(pages, "key", "k", 1);
+    scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), pages, sizeof pages);
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.wal.state, WAL_REMAINS);
+    assert_int_equal(usher.facts.remains_hold_keys, TRI_YES);
+    scratch_lay_member(fake.settings.data_dir);
+    bolt_lay_applied(fake.settings.data_dir, 5);
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.remains_hold_keys, TRI_UNKNOWN);
+    assert_int_equal(usher.facts.database.applied_index, 5);
+    snprintf(fake.settings.data_dir, PATH_BYTES, "%s", fake.settings.plan_dir); /* an empty one */
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.database.applied_index, 0);
+}
+
+static void what_this_pod_was_told_to_do(void **state)
+{
+    static struct plan plan = {.state = PLAN_START, .reason = "start-listed"};
+    struct usher_error err = {0};
+
+    (void)state;
+    snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.5.21");
+    assert_true(plan_write(&fake.settings, &plan, &err));
+    observe_disk(&usher);
+    assert_true(usher.facts.has_plan);
+    assert_false(usher.facts.pod_turned_removed);
+    assert_string_equal(usher.facts.etcd_version, "3.5.21");
+    plan.state = PLAN_HOLD;
+    assert_true(plan_write(&fake.settings, &plan, &err));
+    assert_true(plan_remember_removed(&fake.settings, &err));
+    observe_disk(&usher);
+    assert_false(usher.facts.has_plan);
+    assert_true(usher.facts.pod_turned_removed);
+}
+
+enum { FORGOTTEN = 0xf0 };
+
+static void our_own(struct state_file *notes) { snprintf(notes->slot, sizeof notes->slot, "etcd-0"); }
+static void of_nobody(struct state_file *notes) { notes->slot[0] = '\0'; }
+static void of_another_slot(struct state_file *notes) { snprintf(notes->slot, sizeof notes->slot, "etcd-1"); }
+static void of_a_former_name(struct state_file *notes)
+{
+    of_another_slot(notes), notes->registered.count = 1;
+    snprintf(notes->registered.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* ours */
+}
+static void of_our_namespace(struct state_file *notes)
+{
+    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "ours");
+}
+static void of_another_namespace(struct state_file *notes)
+{
+    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "theirs");
+}
+static void that_was_added(struct state_file *notes)
+{
+    notes->join_record.member.value = 7, notes->join_record.cluster.value = FAKE_CLUSTER;
+}
+static void that_was_left(struct state_file *notes)
+{
+    notes->left.member.value = 7, notes->left.cluster.value = FAKE_CLUSTER;
+}
+static void with_a_nonce(struct state_file *notes) { snprintf(notes->nonce, sizeof notes->nonce, "0123"); }
+static void that_founded(struct state_file *notes) { with_a_nonce(notes), notes->nonce_was_used = true; }
+
+static void that_knew_others(struct state_file *notes)
+{
+    notes->endpoint_count = 1;
+    snprintf(notes->endpoints[0], sizeof notes->endpoints[0], "http://1");
+}
+
+static void of_a_forgotten_cluster(struct state_file *notes)
+{
+    that_was_added(notes), that_founded(notes), that_knew_others(notes);
+    notes->cluster.value = FORGOTTEN;
+}
+
+static const struct {
+    const char *name;
+    void (*change)(struct state_file *notes);
+    enum tri is_of_other_slot;
+    bool has_trace, has_nonce, nonce_was_used;
+} cases[] = {
+    {"our own", our_own, TRI_NO, false, false, false},
+    {"nobody's yet", of_nobody, TRI_NO, false, false, false},
+    {"another slot's", of_another_slot, TRI_YES, false, false, false},
+    {"of this machine under another name", of_a_former_name, TRI_NO, false, false, false},
+    {"of our namespace", of_our_namespace, TRI_NO, false, false, false},
+    {"of another namespace", of_another_namespace, TRI_YES, false, false, false},
+    {"added once", that_was_added, TRI_NO, true, false, false},
+    {"left once", that_was_left, TRI_NO, true, false, false},
+    {"about to found", with_a_nonce, TRI_NO, false, true, false},
+    {"has founded", that_founded, TRI_NO, false, true, true},
+    {"knew other members", that_knew_others, TRI_NO, true, false, false},
+    {"all of a cluster that a person gave up", of_a_forgotten_cluster, TRI_NO, false, false, false},
+};
+
+static void each_note_says_its_part(void **state)
+{
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct state_file notes = {0};
+        struct usher_error err = {0};
+        const struct volume_facts *volume = &usher.facts.volume;
+
+        fake_world_init(&fake, scratch_path("%s/%zu", (const char *)*state, i), 3);
+        snprintf(fake.settings.pod_namespace, sizeof fake.settings.pod_namespace, "ours");
+        our_own(&notes);
+        cases[i].change(&notes);
+        assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+        memset(&usher, 0, sizeof usher);
+        usher_init(&usher, &fake.settings, &fake.world, &fake.store);
+        usher.record = fake.record;
+        usher.record.forgotten[usher.record.forgotten_count++].value = FORGOTTEN;
+        observe_disk(&usher);
+        if (volume->is_readable != TRI_YES || volume->is_of_other_slot != cases[i].is_of_other_slot ||
+            volume->has_trace != cases[i].has_trace || (volume->nonce[0] != '\0') != cases[i].has_nonce ||
+            volume->nonce_was_used != cases[i].nonce_was_used)
+            fail_msg("%s", cases[i].name);
+        assert_int_equal(volume->join_record.member.value, notes.join_record.member.value);
+        assert_int_equal(volume->left.member.value, notes.left.member.value);
+    }
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -122,6 +327,11 @@ int main(void)
         TEST(what_lies_beside_the_data_is_a_fact),
         TEST(an_etcd_that_runs_writes_on),
         TEST(a_learner_is_gone_for_as_long_as_somebody_asks),
+        TEST(what_the_notes_say),
+        TEST(a_wal_beside_it),
+        TEST(what_the_database_says),
+        TEST(what_this_pod_was_told_to_do),
+        TEST(each_note_says_its_part),
     };
     return cmocka_run_group_tests_name("observe", tests, NULL, NULL);
 }
