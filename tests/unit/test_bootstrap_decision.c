@@ -110,6 +110,40 @@ static void once_record_unreadable(struct bench *b)
 static void once_timeout(struct bench *b) { once(b), b->view.endpoints[1].reach = REACH_SILENT; }
 static void once_not_tried(struct bench *b) { once(b), b->view.endpoints[1].reach = REACH_UNKNOWN; }
 static void once_trace(struct bench *b) { once(b), b->facts.volume.has_trace = true; }
+static void last_endpoint_unasked(struct bench *b) { alone(b), b->view.endpoints[2].state = ENDPOINT_UNKNOWN; }
+static void first_endpoint_times_out(struct bench *b) { alone(b), b->view.endpoints[0].reach = REACH_SILENT; }
+static void not_the_first_without_a_set(struct bench *b) { not_the_first_machine(b), no_set(b); }
+static void another_agent_would_bootstrap(struct bench *b)
+{
+    alone(b), bench_set(b->facts.bootstrap.rival, URL_BYTES, "http://a:2379");
+}
+static void objections_were_cleared(struct bench *b)
+{
+    not_the_first_machine(b), an_agent_does_not_respond(b), another_agent_would_bootstrap(b);
+    b->facts.bootstrap.bootstrapper[0] = b->facts.bootstrap.unresponsive[0] = b->facts.bootstrap.rival[0] = '\0';
+}
+static void another_slot_has_data(struct bench *b)
+{
+    alone_recorded(b), b->record.slots[b->record.slot_count++] = (struct record_slot){.name = "pod-1", .id = {0xa1}};
+}
+static void claimed_with_a_short_nonce(struct bench *b)
+{
+    alone(b), claim(b, "pod-0", "1"), bench_set(b->facts.volume.nonce, NONCE_BYTES, "1");
+}
+static void used_nonce_was_cleared(struct bench *b) { alone_nonce_used(b), b->facts.volume.nonce[0] = '\0'; }
+static void permit_names_another_claim(struct bench *b) { alone_claimed_other(b), bench_permit(b, "forget=1"); }
+static void init_planned_a_restore(struct bench *b) { alone(b), b->facts.plan_restores = true; }
+static void snapshot_is_ready(struct bench *b)
+{
+    init_planned_a_restore(b), b->facts.settings.restores = true, b->facts.restore = RESTORE_READY;
+}
+static void planned_with_our_claim(struct bench *b) { alone_planned(b), claim(b, "pod-0", "n1"); }
+static void planned_with_another_claim(struct bench *b) { alone_planned(b), claim(b, "pod-0", "n2"); }
+static void planned_without_a_record(struct bench *b) { alone_planned(b), b->facts.record = NULL; }
+static void once_with_an_empty_record(struct bench *b)
+{
+    once(b), b->facts.settings.has_set_record = true, b->record.state = RECORD_EMPTY;
+}
 
 static const struct join_case cases[] = {
     CASE(alone, BOOTSTRAP, BOOTSTRAP, 0, 0, ""),
@@ -164,13 +198,69 @@ static const struct join_case cases[] = {
     CASE(once_trace, WAIT, VOLUME_HAS_TRACE, 0, 0, ""),
     CASE(once_timeout, WAIT, SILENT_ENDPOINTS, 0, 0, ""),
     CASE(once_not_tried, WAIT, SILENT_ENDPOINTS, 0, 0, ""),
+    CASE(last_endpoint_unasked, WAIT, SOMETHING_ANSWERS, 0, 0, ""),
+    CASE(first_endpoint_times_out, WAIT, SILENT_ENDPOINTS, 0, 0, ""),
+    CASE(not_the_first_without_a_set, WAIT, NOT_THE_ONE, 0, 0, ""),
+    CASE(another_agent_would_bootstrap, WAIT, BOOTSTRAPPERS_DISAGREE, 0, 0, ""),
+    CASE(objections_were_cleared, BOOTSTRAP, BOOTSTRAP, 0, 0, ""),
+    CASE(another_slot_has_data, WAIT, RECORD_HAS_CLUSTER, 0, 0xc1, ""),
+    CASE(claimed_with_a_short_nonce, BOOTSTRAP, BOOTSTRAP, 0, 0, ""),
+    CASE(used_nonce_was_cleared, BOOTSTRAP, BOOTSTRAP, 0, 0, ""),
+    CASE(permit_names_another_claim, WAIT, CLAIMED_BY_OTHER, 0, 0, ""),
+    CASE(init_planned_a_restore, KEEP, BOOTSTRAP_PLANNED, 0, 0, ""),
+    CASE(snapshot_is_ready, BOOTSTRAP, BOOTSTRAP_FROM_SNAPSHOT, 0, 0, ""),
+    CASE(planned_with_our_claim, KEEP, BOOTSTRAP_PLANNED, 0, 0, ""),
+    CASE(planned_with_another_claim, WAIT, WAIT_FOR_CLUSTER, 0, 0, ""),
+    CASE(planned_without_a_record, KEEP, BOOTSTRAP_PLANNED, 0, 0, ""),
+    CASE(once_with_an_empty_record, BOOTSTRAP, BOOTSTRAP, 0, 0, ""),
 };
+
+static void only_the_bootstrap_member_may_claim(void **state)
+{
+    static const struct {
+        void (*arrange)(struct bench *bench);
+        bool may_claim;
+    } rows[] = {
+        {alone, true},
+        {alone_claimed, true},
+        {once_with_an_empty_record, true},
+        {alone_never, false},
+        {alone_claimed_other, false},
+        {alone_recorded, false},
+        {alone_record_null, false},
+        {not_the_first_pod, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_new();
+        rows[i].arrange(bench);
+        if (bootstrap_may_claim(&bench->facts) != rows[i].may_claim)
+            fail_msg("row %zu", i);
+        free(bench);
+    }
+}
+
+static void a_bootstrap_needs_an_empty_volume_and_no_cluster(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    assert_int_equal(bootstrap_decide(&bench->facts).reason, REASON_FACTS_INCOMPLETE);
+    alone(bench);
+    bench_with_data(bench);
+    assert_int_equal(bootstrap_decide(&bench->facts).reason, REASON_FACTS_INCOMPLETE);
+    free(bench);
+}
 
 int main(void)
 {
-    enum { CASES = sizeof cases / sizeof cases[0] };
-    struct CMUnitTest tests[CASES];
+    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 2 };
+    struct CMUnitTest tests[OTHERS + CASES] = {
+        cmocka_unit_test(only_the_bootstrap_member_may_claim),
+        cmocka_unit_test(a_bootstrap_needs_an_empty_volume_and_no_cluster),
+    };
 
-    join_cases_to_tests(cases, CASES, tests);
+    join_cases_to_tests(cases, CASES, tests + OTHERS);
     return cmocka_run_group_tests_name("bootstrap_decision", tests, NULL, NULL);
 }

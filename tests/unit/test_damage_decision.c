@@ -27,6 +27,11 @@ static void no_room(struct bench *bench)
     bench->facts.free_bytes = 10;
     bench->view.endpoints[0].db_size_bytes = 1000;
 }
+static void log_of_v2(struct bench *bench)
+{
+    bench->facts.log = WAL_COMPAT_UP_TO_3_5;
+    bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.6.17");
+}
 static void permitted(struct bench *bench)
 {
     asks_a_person(bench);
@@ -65,6 +70,7 @@ static void each_case(void **state)
         {"no room beside it", no_room, DATA_DAMAGED, JOIN_REFUSE, REASON_NO_SPACE_TO_ARCHIVE},
         {"whole data is never moved by itself", nothing, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
         {"whole, and nobody else is there", others_gone, DATA_INTACT, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"intact, but this etcd cannot replay its log", log_of_v2, DATA_INTACT, JOIN_REFUSE, REASON_LOG_OF_V2},
         {"not read", nothing, DATA_HEALTH_UNKNOWN, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"a person says so", permitted, DATA_INTACT, JOIN_ARCHIVE, REASON_ARCHIVE_BY_PERMIT},
         {"a person named another", permitted_for_another, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
@@ -81,6 +87,8 @@ static void each_case(void **state)
         decision = damage_decide(&bench->facts, rows[i].health);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason)
             fail_msg("%s: %s, %s", rows[i].name, join_action_name(decision.action), reason_name(decision.reason));
+        if (decision.reason == REASON_DATA_DAMAGED || decision.reason == REASON_ETCD_NOT_UP)
+            assert_true(decision.would_help.kind == PERMIT_ARCHIVE && decision.would_help.id == BENCH_OURS);
         free(bench);
     }
 }

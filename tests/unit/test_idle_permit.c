@@ -78,11 +78,23 @@ static void without_a_record_there_is_the_file(void **state)
     free(bench);
 }
 
+static void one_is_a_valid_id(void **state)
+{
+    const struct join_decision refused = {.action = JOIN_REFUSE, .target = {1}};
+    struct bench *bench = bench_new();
+
+    (void)state;
+    permit_list_parse(&bench->record.permits, "forget=1,replace=1", PERMIT_FROM_RECORD);
+    assert_ptr_equal(idle_permit(&bench->facts, &refused), &bench->record.permits.permits[1]);
+    free(bench);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_permit),
         cmocka_unit_test(only_at_the_end_of_a_way),
+        cmocka_unit_test(one_is_a_valid_id),
         cmocka_unit_test(without_a_record_there_is_the_file),
     };
     return cmocka_run_group_tests_name("idle_permit", tests, NULL, NULL);

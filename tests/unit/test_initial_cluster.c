@@ -98,12 +98,25 @@ static void the_founder_names_itself_alone(void **state)
     free(list);
 }
 
+static void nothing_is_written_beyond_the_buffer(void **state)
+{
+    const struct url_list urls = {.count = 1, .url = {"a:1"}};
+    char text[] = "########";
+
+    (void)state;
+    assert_false(initial_cluster_render_alone("me", &urls, text, 0));
+    assert_int_equal(text[0], '#');
+    assert_false(initial_cluster_render_alone("me", &urls, text, 1));
+    assert_memory_equal(text, "\0#", 2);
+    assert_true(initial_cluster_render_alone("me", &urls, text, 7));
+    assert_memory_equal(text, "me=a:1\0#", 8);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_member_and_each_url_is_named),
-        cmocka_unit_test(keys_cannot_collide),
-        cmocka_unit_test(nothing_rather_than_half),
+        cmocka_unit_test(each_member_and_each_url_is_named), cmocka_unit_test(keys_cannot_collide),
+        cmocka_unit_test(nothing_rather_than_half),          cmocka_unit_test(nothing_is_written_beyond_the_buffer),
         cmocka_unit_test(the_founder_names_itself_alone),
     };
     return cmocka_run_group_tests_name("initial_cluster", tests, NULL, NULL);

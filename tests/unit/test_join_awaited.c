@@ -47,6 +47,10 @@ static void it_has_not_called_for_long(struct bench *b)
     b->facts.is_dialed = TRI_NO;
     b->facts.polled_for_ms = JOIN_DIAL_WAIT_MS;
 }
+static void the_source_is_not_listed(struct bench *b) { b->view.list_from.value = 0xb0; }
+static void a_downgrade_is_enabled(struct bench *b) { bench_set(b->facts.downgrade_to, VERSION_BYTES, "3.5"); }
+static void a_downgrade_was_cancelled(struct bench *b) { a_downgrade_is_enabled(b), b->facts.downgrade_to[0] = '\0'; }
+static void our_url_is_held(struct bench *b) { b->facts.reachability.holder.is_held = true; }
 static void notes_cannot_be_read(struct bench *b) { b->facts.volume.is_readable = TRI_NO; }
 
 /* clang-format off */
@@ -64,6 +68,10 @@ static const struct row rows[] = {
     {"the entry is for another URL", the_entry_is_anothers, REASON_NO_QUORUM_WAIT},
     {"somebody runs as our entry", somebody_runs_as_ours, REASON_NO_QUORUM_WAIT},
     {"what this volume was cannot be read", notes_cannot_be_read, REASON_NO_QUORUM_WAIT},
+    {"the list's source is not a member", the_source_is_not_listed, REASON_NO_QUORUM_WAIT},
+    {"no member joins during a downgrade", a_downgrade_is_enabled, REASON_DOWNGRADE_IS_ON},
+    {"a cancelled downgrade is no obstacle", a_downgrade_was_cancelled, REASON_START_AWAITED},
+    {"our URL resolves to another member", our_url_is_held, REASON_OWN_URL_HELD},
 };
 /* clang-format on */
 
@@ -77,7 +85,8 @@ static void a_row_decides(void **state)
     decision = join_decide(&bench->facts);
     assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
     assert_int_equal(decision.action, row->reason == REASON_START_AWAITED ? JOIN_START_JOINING : JOIN_WAIT);
-    assert_int_equal(decision.target.value, row->reason == REASON_NO_QUORUM_WAIT ? 0 : BENCH_OURS);
+    assert_int_equal(decision.target.value,
+                     row->reason == REASON_START_AWAITED || row->reason == REASON_NOBODY_CALLS ? BENCH_OURS : 0);
     free(bench);
 }
 

@@ -104,6 +104,17 @@ static void two_are_in_sync(struct bench *b) { so_many_are_in_sync(b, 2); }
 static void there_is_only_one(struct bench *b) { so_many_are_in_sync(b, 1), b->view.list.count = 1; }
 static void there_are_two(struct bench *b) { so_many_are_in_sync(b, 2), b->view.list.count = 2; }
 
+static void removed_just_now(struct bench *b) { b->facts.since_our_removal_ms = 0; }
+static void removed_long_enough_ago(struct bench *b) { b->facts.since_our_removal_ms = 1100; }
+static void first_name_is_unknown(struct bench *b) { b->facts.reachability.members[0][0] = REACH_NO_NAME; }
+static void last_name_is_unknown(struct bench *b) { b->facts.reachability.members[2][0] = REACH_NO_NAME; }
+static void first_has_moved(struct bench *b) { b->facts.reachability.members[0][0] = REACH_REFUSED; }
+static void last_has_moved(struct bench *b) { b->facts.reachability.members[2][0] = REACH_REFUSED; }
+static void first_name_is_unclear(struct bench *b) { b->facts.reachability.members[0][0] = REACH_UNKNOWN; }
+static void last_reports_the_alarm(struct bench *b) { quota_is_below(b), b->view.endpoints[2].no_space.count = 1; }
+static void smallest_quota(struct bench *b) { quota_is_below(b), b->facts.quota_bytes = 1; }
+static void volume_is_full(struct bench *b) { room(b, 0, 1); }
+static void fits_exactly(struct bench *b) { room(b, 388, 260); }
 static void our_own_removal(struct bench *b) { b->facts.since_our_removal_ms = 100; }
 static void etcd_is_tried(struct bench *b) { b->facts.etcd_is_tried = true; }
 static void etcd_starts(struct bench *b) { b->facts.etcd_starts = TRI_YES; }
@@ -146,6 +157,17 @@ static const struct row rows[] = {
     {"we took somebody out a moment ago", our_own_removal, REASON_REMOVAL_SPACING, 0},
     {"its etcd is tried just now", etcd_is_tried, REASON_ETCD_IS_TRIED, 0},
     {"its etcd was seen to start", etcd_starts, REASON_ADD_LEARNER, 0},
+    {"a removal in this millisecond", removed_just_now, REASON_REMOVAL_SPACING, 0},
+    {"a removal 1.1 s ago", removed_long_enough_ago, REASON_ADD_LEARNER, 0},
+    {"the first member's name does not exist", first_name_is_unknown, REASON_NAME_UNKNOWN, BENCH_OURS + 1},
+    {"the last member's name does not exist", last_name_is_unknown, REASON_NAME_UNKNOWN, BENCH_OURS + 3},
+    {"the first member has moved", first_has_moved, REASON_MEMBER_ELSEWHERE, BENCH_OURS + 1},
+    {"the last member has moved", last_has_moved, REASON_MEMBER_ELSEWHERE, BENCH_OURS + 3},
+    {"the first member's lookup timed out", first_name_is_unclear, REASON_NAMES_UNCLEAR, 0},
+    {"only the last member reports NOSPACE", last_reports_the_alarm, REASON_ADD_LEARNER, 0},
+    {"a quota of one byte", smallest_quota, REASON_QUOTA_TOO_SMALL, 0},
+    {"a full volume", volume_is_full, REASON_VOLUME_TOO_SMALL, 0},
+    {"the database and two WAL segments fit exactly", fits_exactly, REASON_ADD_LEARNER, 0},
 };
 /* clang-format on */
 
@@ -216,7 +238,7 @@ static void who_cannot_start_changes_nothing(void **state)
 static void a_learner_that_was_left_behind_gives_way(void **state)
 {
     struct bench *bench = bench_new();
-    struct member *learner = bench_member(bench, 0xe1, 9);
+    struct member *learner = bench_member(bench, 1, 9);
     struct join_decision decision;
 
     (void)state;
@@ -225,7 +247,7 @@ static void a_learner_that_was_left_behind_gives_way(void **state)
     bench->facts.learners_refused = 1;
     bench_recorded(bench);
     bench_set(bench->record.slots[bench->record.slot_count].name, NAME_BYTES, "pod-9");
-    bench->record.slots[bench->record.slot_count++].id.value = 0xe1;
+    bench->record.slots[bench->record.slot_count++].id.value = 1;
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS;
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT); /* the voters may hear of it */
     bench->facts.learner_connectivity = CONNECTIVITY_CONNECTED;
@@ -235,7 +257,7 @@ static void a_learner_that_was_left_behind_gives_way(void **state)
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS;
     decision = join_decide(&bench->facts);
-    assert_true(decision.action == JOIN_REMOVE && decision.target.value == 0xe1 &&
+    assert_true(decision.action == JOIN_REMOVE && decision.target.value == 1 &&
                 decision.reason == REASON_LEARNER_LEFT_BEHIND);
     learner->client_urls.count = 1; /* it ran */
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
@@ -270,9 +292,22 @@ static void an_entry_whose_url_leads_to_a_member_is_taken_back(void **state)
     free(bench);
 }
 
+static void up_to_two_wal_segments_are_reserved(void **state)
+{
+    static const int64_t rows[][2] = {{-1, -1},      {0, 0}, {64000000, 0}, {64000001, 1}, {128000000, 64000000},
+                                      {128000001, 1}};
+    static struct join_facts facts;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        facts.free_bytes = rows[i][0];
+        assert_int_equal(join_free_bytes_for_db(&facts), rows[i][1]);
+    }
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 4];
+    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 5];
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
@@ -282,5 +317,6 @@ int main(void)
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(who_cannot_start_changes_nothing);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_learner_that_was_left_behind_gives_way);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(an_entry_whose_url_leads_to_a_member_is_taken_back);
+    tests[count++] = (struct CMUnitTest)cmocka_unit_test(up_to_two_wal_segments_are_reserved);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

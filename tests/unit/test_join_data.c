@@ -102,6 +102,52 @@ static void removed_space_for_the_leaders(struct bench *b)
                          b->view.endpoints[1].leader = b->view.endpoints[1].member;
 }
 static void removed_drop(struct bench *b) { removed_no_space(b), bench_permit(b, "drop=a0"); }
+static void data_names_another_single_member(struct bench *b)
+{
+    older_copy(b), b->facts.database.known[0].value = 0xb0;
+}
+static void other_slot_has_our_id(struct bench *b) { older_copy(b), b->record.slots[1].id.value = BENCH_OURS; }
+static void other_slot_has_no_id(struct bench *b) { older_copy(b), b->record.slots[1].id.value = 0; }
+static void older_copy_only_other_slot(struct bench *b)
+{
+    older_copy(b), b->record.slots[0] = b->record.slots[--b->record.slot_count];
+}
+static void single_member_without_a_record(struct bench *b) { older_copy(b), b->facts.record = NULL; }
+static void left_mark_of_another_cluster(struct bench *b)
+{
+    stale_unreachable(b), b->facts.volume.left.cluster.value = BENCH_OTHER_CLUSTER;
+}
+static void volumes_swapped_with_the_last(struct bench *b)
+{
+    entry_elsewhere(b), bench_set(b->view.endpoints[2].address, URL_BYTES, "http://pod-0:2379");
+}
+static void another_cluster_at_our_entry(struct bench *b)
+{
+    volumes_swapped_with_the_last(b), b->view.endpoints[2].cluster.value = BENCH_OTHER_CLUSTER;
+}
+static void learner_with_unknown_urls(struct bench *b)
+{
+    url_changed_learner(b), b->facts.settings.peer_urls.count = 0;
+}
+static void last_member_has_our_url(struct bench *b) { data(b), bench_member(b, 0xb0, 0); }
+static void older_copy_and_three_voters(struct bench *b)
+{
+    older_copy_and_a_quorum(b), b->view.list.members[0].is_learner = true;
+}
+/* The other voter has no quorum without us. */
+static void older_copy_and_two_voters(struct bench *b)
+{
+    older_copy_and_three_voters(b), b->view.list.members[1].is_learner = true;
+}
+static void two_versions_ahead(struct bench *b)
+{
+    data(b), bench_set(b->facts.etcd_version, VERSION_BYTES, "3.6.17");
+    bench_set(b->view.list.members[1].version, VERSION_BYTES, "3.4.23");
+}
+static void removed_volume_is_full(struct bench *b)
+{
+    removed_no_space(b), b->facts.free_bytes = 0, b->view.endpoints[0].db_size_bytes = 1;
+}
 
 static const struct join_case cases[] = {
     CASE(data, START, START_LISTED, 0xa0, 0xc1, ""),
@@ -145,34 +191,27 @@ static const struct join_case cases[] = {
     CASE(removed_space_for_the_leaders, ARCHIVE, ARCHIVE_STALE, 0xa0, 0xc1, ""),
     CASE(removed_no_space, REFUSE, NO_SPACE_TO_ARCHIVE, 0xa0, 0xc1, "drop=a0"),
     CASE(removed_drop, DROP, DROP_BY_PERMIT, 0xa0, 0xc1, "drop=a0"),
+    CASE(data_names_another_single_member, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(other_slot_has_our_id, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(other_slot_has_no_id, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(older_copy_only_other_slot, WAIT, OLDER_THAN_RECORD, 0xa0, 0xc1, ""),
+    CASE(single_member_without_a_record, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(left_mark_of_another_cluster, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(volumes_swapped_with_the_last, START, START_LISTED, 0xa0, 0xc1, "start=a0"),
+    CASE(another_cluster_at_our_entry, REFUSE, ENTRY_ELSEWHERE, 0xa0, 0xc1, ""),
+    CASE(learner_with_unknown_urls, START, START_LISTED, 0xa0, 0xc1, ""),
+    CASE(last_member_has_our_url, REFUSE, URL_HELD_BY_OTHER, 0xb0, 0xc1, ""),
+    CASE(older_copy_and_three_voters, REMOVE, OLDER_THAN_CLUSTER, 0xa0, 0xc1, ""),
+    CASE(older_copy_and_two_voters, START, START_LISTED, 0xa0, 0xc1, ""),
+    CASE(two_versions_ahead, REFUSE, VERSION_TOO_NEW, 0xa2, 0xc1, ""),
+    CASE(removed_volume_is_full, REFUSE, NO_SPACE_TO_ARCHIVE, 0xa0, 0xc1, "drop=a0"),
 };
-
-/* With a WAL, it does not matter which member has our URL. */
-static void our_entry_is_the_one_in_the_wal(void **state)
-{
-    struct bench *bench = bench_new();
-    struct member *named;
-
-    (void)state;
-    data(bench);
-    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_STARTED);
-    named = bench_member(bench, 0xb0, 7);
-    bench->facts.wal.member.value = 0xb0;
-    assert_ptr_equal(our_entry_find(&bench->facts).member, named);
-    bench->facts.wal.member.value = 0xb1;
-    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_ABSENT);
-    bench->view.live = LIVE_NO_QUORUM;
-    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_UNKNOWN);
-    free(bench);
-}
 
 int main(void)
 {
-    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 1 };
-    struct CMUnitTest tests[OTHERS + CASES] = {
-        cmocka_unit_test(our_entry_is_the_one_in_the_wal),
-    };
+    enum { CASES = sizeof cases / sizeof cases[0] };
+    struct CMUnitTest tests[CASES];
 
-    join_cases_to_tests(cases, CASES, tests + OTHERS);
+    join_cases_to_tests(cases, CASES, tests);
     return cmocka_run_group_tests_name("join_data", tests, NULL, NULL);
 }

@@ -40,6 +40,10 @@ static void remains_with_keys(struct bench *b) { remains_nonce(b), b->facts.rema
 static void remains_unread(struct bench *b) { remains_nonce(b), b->facts.remains_hold_keys = TRI_UNKNOWN; }
 static void remains_used_nonce(struct bench *b) { remains_nonce(b), b->facts.volume.nonce_was_used = true; }
 static void remains_no_quorum(struct bench *b) { remains(b), bench_no_quorum(b); }
+static void data_dir_state_out_of_range(struct bench *b)
+{
+    b->facts.data_dir_state = (enum data_dir_state)(DATA_DIR_WAL_IS_MOUNT + 1);
+}
 
 static const struct join_case cases[] = {
     CASE(zeroed, WAIT, FACTS_INCOMPLETE, 0, 0, ""),
@@ -74,6 +78,7 @@ static const struct join_case cases[] = {
     CASE(remains_unread, WAIT, REMAINS_WAIT, 0, 0, ""),
     CASE(remains_used_nonce, WAIT, REMAINS_WAIT, 0, 0, ""),
     CASE(remains_no_quorum, WAIT, REMAINS_WAIT, 0, 0, ""),
+    CASE(data_dir_state_out_of_range, WAIT, FACTS_INCOMPLETE, 0, 0, ""),
 };
 
 static void actions_have_names_and_effects(void **state)

@@ -1,5 +1,6 @@
 /* Rows J9 to J15 of the join table: the data directory is empty, and a cluster responds. */
 #include "join_cases.h"
+#include "restore_scene.h"
 
 static void fresh(struct bench *b) { (void)b; }
 static void fresh_state_unreadable(struct bench *b) { b->facts.volume.is_readable = TRI_NO; }
@@ -13,15 +14,6 @@ static void fresh_blocker_gone(struct bench *b)
     fresh_blocked(b), b->view.list.members[b->view.list.count - 1].is_learner = false;
 }
 static void fresh_second_learner(struct bench *b) { fresh_blocked(b), b->facts.learners_refused = 2; }
-static void fresh_record_unreadable(struct bench *b) { b->record.state = RECORD_UNREADABLE; }
-static void fresh_record_long_unreadable(struct bench *b)
-{
-    fresh_record_unreadable(b), b->facts.record_unread_ms = JOIN_POLL_WINDOW_MS;
-}
-static void join_only_record_unreadable(struct bench *b)
-{
-    fresh_record_unreadable(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER;
-}
 static void own_unstarted_url_moved(struct bench *b)
 {
     own_unstarted(b), bench_recorded(b);
@@ -127,6 +119,85 @@ static void no_quorum_unknown(struct bench *b)
 {
     no_quorum(b), b->view.endpoint_count = 1, b->view.endpoints[0].state = ENDPOINT_UNKNOWN;
 }
+static void last_voter_of_a_full_record_is_lost(struct bench *b)
+{
+    no_quorum_lost(b);
+    for (size_t i = 3; i < SLOTS_MAX; i++)
+        b->record.slots[b->record.slot_count++] = (struct record_slot){.id = {BENCH_OURS + i}, .is_empty = i >= 34};
+}
+static void no_quorum_one_of_two_lost(struct bench *b) { no_quorum_one_is_empty(b), b->record.slot_count = 2; }
+static void no_quorum_third_has_left(struct bench *b) { no_quorum_one_is_empty(b), b->record.slots[2].has_left = true; }
+static void no_quorum_third_has_no_id(struct bench *b) { no_quorum_one_is_empty(b), b->record.slots[2].id.value = 0; }
+static void no_quorum_refused_or_down(struct bench *b) { no_quorum_refused(b), b->view.endpoint_count = 3; }
+static void no_quorum_access_denied(struct bench *b) { no_quorum_refused(b), b->view.access = REASON_ACCESS_NO_USER; }
+static void read_only_access(struct bench *b) { b->view.access = REASON_ACCESS_NO_USER; }
+static void new_url(struct bench *b) { bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380"); }
+static void added_in_another_cluster(struct bench *b)
+{
+    own_unstarted(b), b->facts.volume.join_record.cluster.value = BENCH_OTHER_CLUSTER;
+}
+static void added_in_another_cluster_elsewhere(struct bench *b) { added_in_another_cluster(b), new_url(b); }
+static void own_entry_started_elsewhere(struct bench *b)
+{
+    own_unstarted(b), new_url(b), b->view.list.members[3].client_urls.count = 1;
+}
+static void own_unstarted_shares_its_url(struct bench *b) { own_unstarted(b), bench_member(b, 0xb0, 0); }
+static void own_unstarted_responds_too_new(struct bench *b)
+{
+    own_unstarted_responds(b), bench_set(b->facts.etcd_version, VERSION_BYTES, "3.6.17");
+    bench_set(b->view.list.members[0].version, VERSION_BYTES, "3.4.23");
+}
+/* The entry's peer URL is spelled differently, but resolves to our address. */
+static void resolves_here(struct bench *b)
+{
+    unstarted(b), new_url(b), b->facts.here = (struct members_here){1, {{BENCH_OURS}}};
+}
+static void resolves_here_but_responds(struct bench *b)
+{
+    resolves_here(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_LEARNER);
+}
+static void resolves_here_but_of_another_slot(struct bench *b)
+{
+    resolves_here(b), bench_recorded(b), bench_set(b->record.slots[0].name, NAME_BYTES, "pod-7");
+}
+/* Several machines have our name, so the recorded member may be another machine's. */
+static void name_is_shared(struct bench *b) { lost_elsewhere(b), bench_member(b, 0xb0, 0); }
+static void name_is_shared_with_unstarted(struct bench *b)
+{
+    name_is_shared(b), b->view.list.members[4].client_urls.count = 0;
+}
+static void name_is_shared_and_recorded_responds(struct bench *b)
+{
+    name_is_shared(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
+}
+static void first_member_is_configured(struct bench *b)
+{
+    only_remembered(b), bench_set(b->view.endpoints[3].address, URL_BYTES, "http://pod-1:2379");
+}
+static void first_endpoint_is_configured(struct bench *b)
+{
+    only_remembered(b), b->view.endpoints[0].is_remembered = false;
+}
+static void no_endpoint_is_configured(struct bench *b) { only_remembered(b), b->view.endpoint_count--; }
+static void remembered_and_expected(struct bench *b)
+{
+    only_remembered(b), b->facts.settings.expected_cluster.value = BENCH_CLUSTER;
+}
+static void remembered_and_on_our_volume(struct bench *b)
+{
+    only_remembered(b), b->facts.volume.cluster.value = BENCH_CLUSTER;
+}
+/* The restore has emptied the record's slots, but its request lists pod-0. */
+static void remembered_after_a_restore(struct bench *b)
+{
+    bench_recorded(b), scene_restored(b, 1), only_remembered(b);
+    b->view.list.members[0].peer_urls.count = 0, b->facts.wal = (struct wal_facts){.state = WAL_NONE};
+    bench_set(b->record.slots[0].name, NAME_BYTES, "pod-1");
+}
+static void remembered_after_a_restore_without_us(struct bench *b)
+{
+    remembered_after_a_restore(b), bench_set(b->facts.settings.slot_name, NAME_BYTES, "other");
+}
 
 static const struct join_case cases[] = {
     CASE(fresh, ADD, ADD_LEARNER, 0, 0xc1, ""),
@@ -135,9 +206,6 @@ static const struct join_case cases[] = {
     CASE(fresh_blocked, WAIT, LEARNER_BEFORE_US, 0, 0xc1, ""),
     CASE(fresh_blocker_gone, ADD, ADD_LEARNER, 0, 0xc1, ""),
     CASE(fresh_second_learner, ADD, ADD_LEARNER, 0, 0xc1, ""),
-    CASE(fresh_record_unreadable, WAIT, RECORD_UNREAD, 0, 0, ""), /* the set may have migrated */
-    CASE(fresh_record_long_unreadable, ADD, ADD_LEARNER, 0, 0xc1, ""),
-    CASE(join_only_record_unreadable, ADD, ADD_LEARNER, 0, 0xc1, ""),
     CASE(own_unstarted, START_JOINING, START_JOINING, 0xa0, 0xc1, ""),
     CASE(own_unstarted_url_moved, REMOVE, REPLACE_UNSTARTED, 0xa0, 0xc1, ""),
     CASE(own_unstarted_responds, REFUSE, LIVE_TWIN, 0xa0, 0xc1, ""),
@@ -177,13 +245,62 @@ static const struct join_case cases[] = {
     CASE(no_quorum_beside_a_learner, WAIT, QUORUM_LOST, 0, 0xc1, ""),
     CASE(no_quorum_refused, WAIT, SOMETHING_ANSWERS, 0, 0, ""),
     CASE(no_quorum_unknown, WAIT, ENDPOINTS_UNKNOWN, 0, 0, ""),
+    CASE(last_voter_of_a_full_record_is_lost, WAIT, QUORUM_LOST, 0, 0, ""),
+    CASE(no_quorum_one_of_two_lost, WAIT, QUORUM_LOST, 0, 0, ""),
+    CASE(no_quorum_third_has_left, WAIT, QUORUM_LOST, 0, 0, ""),
+    CASE(no_quorum_third_has_no_id, WAIT, QUORUM_LOST, 0, 0, ""),
+    CASE(no_quorum_refused_or_down, WAIT, SOMETHING_ANSWERS, 0, 0, ""),
+    CASE(no_quorum_access_denied, WAIT, ACCESS_NO_USER, 0, 0, ""),
+    CASE(read_only_access, WAIT, ACCESS_NO_USER, 0, 0xc1, ""),
+    CASE(added_in_another_cluster, REMOVE, REPLACE_UNSTARTED, 0xa0, 0xc1, ""),
+    CASE(added_in_another_cluster_elsewhere, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(own_entry_started_elsewhere, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(own_unstarted_shares_its_url, REFUSE, TWO_ENTRIES, 0, 0xc1, ""),
+    CASE(own_unstarted_responds_too_new, REFUSE, VERSION_TOO_NEW, 0xa1, 0xc1, ""),
+    CASE(resolves_here, REMOVE, REPLACE_UNSTARTED, 0xa0, 0xc1, ""),
+    CASE(resolves_here_but_responds, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(resolves_here_but_of_another_slot, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(name_is_shared, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(name_is_shared_with_unstarted, WAIT, LOST_ELSEWHERE_WAIT, 0xa0, 0xc1, ""),
+    CASE(name_is_shared_and_recorded_responds, REFUSE, LIVE_TWIN, 0xa0, 0xc1, ""),
+    CASE(first_member_is_configured, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(first_endpoint_is_configured, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(no_endpoint_is_configured, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(remembered_and_expected, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(remembered_and_on_our_volume, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(remembered_after_a_restore, ADD, ADD_LEARNER, 0, 0xc2, ""),
+    CASE(remembered_after_a_restore_without_us, WAIT, RECORD_OF_ANOTHER, 0, 0xc2, ""),
 };
+
+/* With a WAL, it does not matter which member has our URL. */
+static void our_entry_is_the_one_in_the_wal(void **state)
+{
+    struct bench *bench = bench_new();
+    struct member *named;
+
+    (void)state;
+    data(bench);
+    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_STARTED);
+    assert_false(our_entry_find(&bench->facts).is_in_record);
+    bench_recorded(bench);
+    assert_true(our_entry_find(&bench->facts).is_in_record);
+    named = bench_member(bench, 0xb0, 7);
+    bench->facts.wal.member.value = 0xb0;
+    assert_ptr_equal(our_entry_find(&bench->facts).member, named);
+    bench->facts.wal.member.value = 0xb1;
+    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_ABSENT);
+    bench->view.live = LIVE_NO_QUORUM;
+    assert_int_equal(our_entry_find(&bench->facts).state, OUR_ENTRY_UNKNOWN);
+    free(bench);
+}
 
 int main(void)
 {
-    enum { CASES = sizeof cases / sizeof cases[0] };
-    struct CMUnitTest tests[CASES];
+    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 1 };
+    struct CMUnitTest tests[OTHERS + CASES] = {
+        cmocka_unit_test(our_entry_is_the_one_in_the_wal),
+    };
 
-    join_cases_to_tests(cases, CASES, tests);
+    join_cases_to_tests(cases, CASES, tests + OTHERS);
     return cmocka_run_group_tests_name("join_empty", tests, NULL, NULL);
 }

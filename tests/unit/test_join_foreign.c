@@ -95,6 +95,69 @@ static void moved_alone(struct bench *b) { moved(b), bench_unreachable(b); }
 static void moved_back_by_setting(struct bench *b) { moved(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
 static void moved_back_with_its_volume(struct bench *b) { moved(b), b->facts.volume.has_trace = true; }
 static void moved_and_added(struct bench *b) { moved(b), own_unstarted(b), b->facts.volume.has_trace = false; }
+static void moved_back_by_expected_id(struct bench *b)
+{
+    moved(b), b->facts.settings.expected_cluster.value = BENCH_CLUSTER;
+}
+static void moved_with_data(struct bench *b) { moved_alone(b), bench_with_data(b); }
+static void another_set_moved(struct bench *b)
+{
+    moved_unrecorded(b), bench_set(b->record.slots[0].name, NAME_BYTES, "other");
+}
+static void moved_unrecorded_but_last_configured(struct bench *b)
+{
+    moved_unrecorded(b), b->view.endpoints[3].cluster.value = BENCH_CLUSTER;
+}
+static void no_record(struct bench *b) { b->facts.record = NULL; }
+/* The record may show that the set has migrated away. */
+static void record_unreadable(struct bench *b)
+{
+    b->record.state = RECORD_UNREADABLE, b->facts.record_unread_ms = 9999;
+}
+static void record_long_unreadable(struct bench *b) { record_unreadable(b), b->facts.record_unread_ms = 10000; }
+static void record_unreadable_join_only(struct bench *b)
+{
+    record_unreadable(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER;
+}
+static void first_of_another_cluster(struct bench *b) { b->view.endpoints[0].cluster.value = BENCH_OTHER_CLUSTER; }
+static void first_is_not_the_expected(struct bench *b)
+{
+    first_of_another_cluster(b), b->facts.settings.expected_cluster.value = BENCH_CLUSTER;
+}
+static void two_clusters_around_one_down(struct bench *b)
+{
+    last_of_another_cluster(b), b->view.endpoints[1].cluster.value = 0;
+}
+static void our_successor_responds(struct bench *b)
+{
+    other_than_recorded(b), b->facts.restored.cluster.value = BENCH_CLUSTER;
+}
+static void stray_seed_recorded_in_an_outage(struct bench *b) { stray_seed_in_an_outage(b), bench_recorded(b); }
+static void replaced_by_permit_responds(struct bench *b)
+{
+    bench_recorded(b), two_clusters(b), b->record.has_others = true;
+    b->record.forgotten[b->record.forgotten_count++].value = BENCH_OTHER_CLUSTER;
+    b->record.replaced[b->record.replaced_count++].value = BENCH_OTHER_CLUSTER;
+}
+static void replaced_by_request_responds(struct bench *b)
+{
+    replaced_by_permit_responds(b), bench_set(b->record.restore.id, sizeof b->record.restore.id, "1");
+}
+static void third_cluster_after_a_restore(struct bench *b)
+{
+    replaced_by_request_responds(b), b->view.endpoints[1].cluster.value = 0xc3;
+}
+static void foreign_slot_removed(struct bench *b) { foreign_slot(b), b->view.list.count--; }
+static void foreign_slot_copy_responds(struct bench *b)
+{
+    foreign_slot(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
+}
+static void foreign_slot_connected(struct bench *b)
+{
+    foreign_slot(b), b->facts.our_connectivity = CONNECTIVITY_CONNECTED;
+}
+/* A permit is not used up while the start has to wait. */
+static void foreign_slot_connected_permit(struct bench *b) { foreign_slot_connected(b), bench_permit(b, "start=a0"); }
 
 static const struct join_case cases[] = {
     CASE(foreign_by_record, START, START_LISTED, 0xa0, 0xc1, ""), /* its own quorum lists it, at our address */
@@ -139,13 +202,75 @@ static const struct join_case cases[] = {
     CASE(moved_back_by_setting, ADD, ADD_LEARNER, 0, 0xc1, ""),
     CASE(moved_back_with_its_volume, ADD, ADD_LEARNER, 0, 0xc1, ""),
     CASE(moved_and_added, START_JOINING, START_JOINING, 0xa0, 0xc1, ""),
+    CASE(moved_back_by_expected_id, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(moved_with_data, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(another_set_moved, WAIT, RECORD_OF_ANOTHER, 0, 0xc1, ""),
+    CASE(moved_unrecorded_but_last_configured, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(no_record, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(record_unreadable, WAIT, RECORD_UNREAD, 0, 0, ""),
+    CASE(record_long_unreadable, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(record_unreadable_join_only, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(first_of_another_cluster, REFUSE, CLUSTERS_DISAGREE, 0, 0xc1, ""),
+    CASE(first_is_not_the_expected, REFUSE, CLUSTERS_DISAGREE, 0, 0xc1, ""),
+    CASE(two_clusters_around_one_down, REFUSE, CLUSTERS_DISAGREE, 0, 0xc1, ""),
+    CASE(our_successor_responds, WAIT, CLUSTERS_DISAGREE, 0, 0xc1, ""),
+    CASE(stray_seed_recorded_in_an_outage, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(replaced_by_permit_responds, REFUSE, FORGOTTEN_ANSWERS, 0, 0xc1, ""),
+    CASE(replaced_by_request_responds, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(third_cluster_after_a_restore, REFUSE, CLUSTERS_DISAGREE, 0, 0xc1, ""),
+    CASE(foreign_slot_removed, REFUSE, FOREIGN_SLOT, 0xa0, 0xc1, ""),
+    CASE(foreign_slot_copy_responds, REFUSE, FOREIGN_SLOT, 0xa0, 0xc1, ""),
+    CASE(foreign_slot_connected, REFUSE, FOREIGN_SLOT, 0xa0, 0xc1, ""),
+    CASE(foreign_slot_connected_permit, WAIT, COPY_CONNECTED_WAIT, 0xa0, 0xc1, ""),
 };
+
+static enum stray_verdict judge(const struct bench *bench, uint64_t cluster)
+{
+    return stray_judge(&bench->facts, &(struct endpoint_view){.cluster = {cluster}});
+}
+
+/* The record names c2, and the data is of c1. */
+static void only_a_quorum_overrides_the_recorded_cluster(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    foreign_by_record(bench);
+    bench_set(bench->facts.volume.owner_slot, NAME_BYTES, "pod-0");
+    assert_int_equal(judge(bench, 0xc1), STRAY_NONE);
+    assert_int_equal(judge(bench, 0xc2), STRAY_DROP);
+    bench_unreachable(bench);
+    assert_int_equal(judge(bench, 0xc1), STRAY_REFUSE);
+    assert_int_equal(judge(bench, 0xc2), STRAY_NONE);
+    assert_int_equal(judge(bench, 0), STRAY_NONE);
+    free(bench);
+}
+
+static void the_wanted_cluster_is_the_wals_then_the_expected_then_the_recorded(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    other_than_recorded(bench);
+    bench->record.state = RECORD_UNREADABLE;
+    assert_int_equal(join_wanted_cluster(&bench->facts).value, 0);
+    bench->record.state = RECORD_CLUSTER;
+    assert_int_equal(join_wanted_cluster(&bench->facts).value, 0xc2);
+    bench->facts.settings.expected_cluster.value = 0xc3;
+    assert_int_equal(join_wanted_cluster(&bench->facts).value, 0xc3);
+    bench_with_data(bench);
+    assert_int_equal(join_wanted_cluster(&bench->facts).value, 0xc1);
+    free(bench);
+}
 
 int main(void)
 {
-    enum { CASES = sizeof cases / sizeof cases[0] };
-    struct CMUnitTest tests[CASES];
+    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 2 };
+    struct CMUnitTest tests[OTHERS + CASES] = {
+        cmocka_unit_test(only_a_quorum_overrides_the_recorded_cluster),
+        cmocka_unit_test(the_wanted_cluster_is_the_wals_then_the_expected_then_the_recorded),
+    };
 
-    join_cases_to_tests(cases, CASES, tests);
+    join_cases_to_tests(cases, CASES, tests + OTHERS);
     return cmocka_run_group_tests_name("join_foreign", tests, NULL, NULL);
 }

@@ -53,6 +53,14 @@ static void old_member_answers(void)
     bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_NO_QUORUM);
 }
 
+static void first_endpoint_is_old(void) { bench->view.endpoints[0].cluster.value = BENCH_CLUSTER; }
+static void empty_record(void) { bench->record = (struct set_record){.state = RECORD_EMPTY}; }
+static void added_for_our_volume(void)
+{
+    bench_member(bench, 0xe1, 0)->client_urls.count = 0;
+    bench->facts.volume.join_record.member.value = 0xe1;
+}
+
 static void old_quorum_answers(void)
 {
     bench->view.live = LIVE_REACHABLE;
@@ -106,6 +114,11 @@ static const struct row {
      {empty_volume, unreadable_record, restored_cluster_answers, record_is_denied},
      JOIN_ADD,
      REASON_ADD_LEARNER},
+    {"R0 does not stop a join that has begun",
+     {empty_volume, unreadable_record, restored_cluster_answers, added_for_our_volume},
+     JOIN_START_JOINING,
+     REASON_START_JOINING},
+    {"R0 does not apply to an empty record", {noted_stop, empty_record}, JOIN_START, REASON_START_UNSEEN},
     {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"the same, later",
      {begun_by_another, recorded, third_cluster, earlier_nonce},
@@ -138,6 +151,7 @@ static const struct row {
     {"R5", {requested, we_stopped}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R6 a quorum", {requested, all_stopped, old_quorum_answers}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
     {"R6 one member", {requested, all_stopped, old_member_answers}, JOIN_WAIT, REASON_RESTORE_STOPPING},
+    {"R6 the first endpoint", {requested, all_stopped, first_endpoint_is_old}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R7 whatever the bootstrap policy",
      {requested, all_stopped, never_bootstraps},
      JOIN_BEGIN_RESTORE,
@@ -185,6 +199,8 @@ static void row_holds(void **state)
     assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
     assert_int_equal(decision.action, row->action);
     assert_true(decision.action != JOIN_WAIT || decision.again_in_ms > 0);
+    if (decision.action == JOIN_WAIT && row->name[0] == 'R')
+        assert_int_equal(decision.again_in_ms, 500);
     assert_int_equal(decide_from_saved_facts().reason, row->reason);
     free(bench);
 }
@@ -221,6 +237,7 @@ static void objections_to_the_snapshot(void **state)
 {
     (void)state;
     OBJECTS(bench_set(facts->etcd_version, VERSION_BYTES, "3.5.36"), OBJECTION_TOO_NEW);
+    OBJECTS(no_snapshot(), OBJECTION_NO_SNAPSHOT);
     OBJECTS(facts->etcd_version[0] = '\0', OBJECTION_NONE);
     OBJECTS(facts->quota_bytes = SCENE_BYTES, OBJECTION_QUOTA);
     OBJECTS(facts->quota_bytes = SCENE_BYTES + 1, OBJECTION_NONE);
@@ -239,6 +256,8 @@ static void objections_to_the_pod(void **state)
     OBJECTS(facts->restore_tool = RESTORE_TOOL_ETCDCTL, OBJECTION_NO_TOOL);
     OBJECTS((facts->restore_tool = RESTORE_TOOL_ETCDCTL, facts->snapshot.version[2] = facts->etcd_version[2] = '5'),
             OBJECTION_NONE);
+    OBJECTS(facts->free_bytes = 0, OBJECTION_SPACE);
+    OBJECTS((begun_by_another(), recorded()), OBJECTION_NONE);
     OBJECTS(facts->wal.is_denied = true, OBJECTION_VOLUME);
     OBJECTS(facts->volume.is_readable = TRI_NO, OBJECTION_VOLUME);
     OBJECTS(facts->volume.is_of_other_slot = TRI_YES, OBJECTION_VOLUME);
@@ -257,11 +276,55 @@ static void the_bump_reaches_the_minimum(void **state)
     assert_int_equal(restore_revision_bump(&plain, 3000, 0), 0);
 }
 
+static void only_the_named_slot_bootstraps_a_restore_in_progress(void **state)
+{
+    (void)state;
+    bench = scene_new();
+    requested();
+    assert_true(join_bootstraps_restore(&bench->facts));
+    withdrawn();
+    assert_false(join_bootstraps_restore(&bench->facts));
+    requested_to_join();
+    bench->facts.settings.slot_name[0] = '\0';
+    assert_false(join_bootstraps_restore(&bench->facts));
+    free(bench);
+}
+
+static void a_replaced_site_needs_a_restore(void **state)
+{
+    const struct join_decision disagree = {.reason = REASON_CLUSTERS_DISAGREE}, other = {.reason = REASON_START_UNSEEN};
+
+    (void)state;
+    bench = scene_new();
+    assert_false(join_needs_restore(&bench->facts, &disagree));
+    other_site_serves();
+    assert_true(join_needs_restore(&bench->facts, &disagree));
+    assert_false(join_needs_restore(&bench->facts, &other));
+    free(bench);
+}
+
+/* That cluster was never recorded, so the decision does not name it. */
+static void superseded_data_is_archived_without_its_cluster(void **state)
+{
+    struct join_decision decision;
+
+    (void)state;
+    bench = scene_new();
+    begun(), third_cluster(), earlier_nonce();
+    decision = join_decide(&bench->facts);
+    assert_int_equal(decision.target.value, 0xa0);
+    assert_int_equal(decision.cluster.value, 0);
+    free(bench);
+}
+
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 4 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 7 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(a_recorded_backup_is_not_passed_over),
+        cmocka_unit_test(only_the_named_slot_bootstraps_a_restore_in_progress),
+        cmocka_unit_test(a_replaced_site_needs_a_restore),
+        cmocka_unit_test(superseded_data_is_archived_without_its_cluster),
         cmocka_unit_test(objections_to_the_snapshot),
         cmocka_unit_test(objections_to_the_pod),
         cmocka_unit_test(the_bump_reaches_the_minimum),

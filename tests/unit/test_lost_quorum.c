@@ -21,6 +21,7 @@ static const struct lost_row {
     {"two of three", NULL, 3, 2, 2, RECORD_CLUSTER, true},
     {"one of three, and ours", "etcd-2", 3, 1, 2, RECORD_CLUSTER, true},
     {"ours, which the record knows already", "etcd-0", 3, 1, 1, RECORD_CLUSTER, false},
+    {"the only voter", NULL, 1, 1, 1, RECORD_CLUSTER, true},
     {"one of two", NULL, 2, 1, 1, RECORD_CLUSTER, true},
     {"two of four", NULL, 4, 2, 2, RECORD_CLUSTER, true},
     {"two of five", NULL, 5, 2, 2, RECORD_CLUSTER, false},

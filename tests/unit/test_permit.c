@@ -46,6 +46,7 @@ static const struct row rows[] = {
     {"replace=0", PERMIT_REPLACE, 0, NULL, false, false},
     {"replace=100000000000000a0", PERMIT_REPLACE, 0xa0, NULL, false, false}, /* 17 digits: a name, no ID */
     {"replace=0xa0", PERMIT_REPLACE, 0xa0, NULL, false, false},
+    {"\tarchive=x\r", PERMIT_ARCHIVE, 0, "x", true, false},
     {"bad,replace=a0", PERMIT_REPLACE, 0xa0, NULL, true, true},
 };
 
@@ -97,7 +98,7 @@ static void words_and_kinds_agree(void **state)
         assert_int_equal(list.permits[0].kind, kind);
     }
     assert_string_equal(permit_kind_name(PERMIT_UNKNOWN), "unknown");
-    assert_string_equal(permit_kind_name((enum permit_kind)99), "unknown");
+    assert_string_equal(permit_kind_name((enum permit_kind)(PERMIT_RESTORE + 1)), "unknown");
 }
 
 int main(void)

@@ -311,9 +311,19 @@ static void a_config_file_is_complete(void **state)
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, set_up, scratch_remove)
+static void states_have_names(void **state)
+{
+    static const char *const names[] = {"unknown", "start", "hold", "removed", "refused", "unknown"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        assert_string_equal(plan_state_name((enum plan_state)i), names[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(states_have_names),
         ROW(launch_is_as_the_header_says),
         ROW(a_value_with_a_lines_end_is_not_written),
         ROW(unchanged_content_is_not_written_again),

@@ -38,6 +38,9 @@ static const struct row {
     {"our own entry", "http://new:2380", {"10.0.0.1:2380"}, "10.0.0.1:2380", A, NOBODY, ""},
     {"localhost, beside other machines", "http://localhost:2380", {"127.0.0.1:2380"}, "10.0.0.1:2380", 0, A, ""},
     {"all addresses, beside other machines", "http://0.0.0.0:2380", {"0.0.0.0:2380"}, "10.0.0.1:2380", 0, A, ""},
+    {"all IPv6 addresses", "http://[::]:2380", {"[::]:2380"}, "10.0.0.1:2380", 0, A, ""},
+    {"localhost skips a member on IPv6 loopback", "http://localhost:2380", {NULL}, "[::1]:2380", 0, B, ""},
+    {"localhost skips an unresolved member", "http://localhost:2380", {NULL}, NULL, 0, B, ""},
     {"localhost, another port", "http://localhost:2381", {"127.0.0.1:2381"}, "10.0.0.1:2380", 0, NOBODY, ""},
     {"our own name is 127.0.1.1 on this machine alone",
      "http://new:2380",
@@ -121,14 +124,28 @@ static void where_two_names_meet(void **state)
     }
 }
 
+static void members_at_our_address_are_found(void **state)
+{
+    static const struct member_list list = {
+        .count = 2, .members = {{.id = {A}, .peer_urls.count = 2}, {.id = {B}, .peer_urls.count = 1}}};
+    static const struct resolved_url resolved[] = {
+        {1, {"10.0.0.3:2380"}}, {1, {"10.0.0.1:2380"}}, {1, {"10.0.0.2:2380"}}, {1, {"10.0.0.3:2380"}}};
+    struct members_here here = url_find_here(&(struct url_list){.count = 1}, &list, resolved);
+
+    (void)state;
+    assert_int_equal(here.count, 1);
+    assert_int_equal(here.ids[0].value, B);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 2];
+    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 3];
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
         tests[count] = (struct CMUnitTest){rows[count].name, a_row_holds, NULL, NULL, (void *)(uintptr_t)&rows[count]};
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_cluster_on_loopback_addresses_is_one);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(where_two_names_meet);
+    tests[count++] = (struct CMUnitTest)cmocka_unit_test(members_at_our_address_are_found);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

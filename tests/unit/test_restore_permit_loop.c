@@ -262,5 +262,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_restored_cluster_is_not_recorded_yet, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(the_record_keeps_it, set_up, scratch_remove),
     };
-    return cmocka_run_group_tests_name("given_up", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("restore_permit_loop", tests, NULL, NULL);
 }
