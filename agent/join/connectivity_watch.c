@@ -10,7 +10,7 @@ enum { FIND_MS = 500 };
 static void find_addresses(struct connectivity_sample *asked, const struct world *world,
                            const struct cluster_view *view)
 {
-    bool wanted[MEMBERS_MAX] = {false}, some_wanted = false;
+    bool wanted[MEMBERS_MAX] = {false};
     struct member_answers answers;
 
     for (size_t i = 0; i < asked->count; i++) {
@@ -18,10 +18,8 @@ static void find_addresses(struct connectivity_sample *asked, const struct world
         bool is_wanted = voter != NULL && voter->client_urls.count > 1 &&
                          cluster_view_find_endpoint(view, view->cluster, voter->id) == NULL;
         if (is_wanted)
-            wanted[voter - view->list.members] = some_wanted = true;
+            wanted[voter - view->list.members] = true;
     }
-    if (!some_wanted)
-        return;
     ask_members(world, view, wanted, deadline_in_ms(FIND_MS), &answers);
     for (size_t i = 0; i < asked->count; i++) {
         size_t at = (size_t)(member_list_find(&view->list, asked->voters[i]) - view->list.members);

@@ -67,17 +67,13 @@ void observe_health(const struct usher *usher, struct quorum_health *out)
 {
     const struct member_list *list = &usher->view.list;
     struct member_answers answers;
-    bool wanted[MEMBERS_MAX] = {false}, is_whole = true;
+    bool wanted[MEMBERS_MAX] = {false};
 
     quorum_health_from_view(&usher->view, out);
     if (usher->view.live != LIVE_REACHABLE)
         return;
-    for (size_t i = 0; i < list->count; i++) {
+    for (size_t i = 0; i < list->count; i++)
         wanted[i] = !out->is_healthy[i] && member_is_started(&list->members[i]);
-        is_whole &= !wanted[i];
-    }
-    if (is_whole)
-        return;
     ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
     for (size_t i = 0; i < list->count; i++)
         out->is_healthy[i] |= answers.address[i] != NULL &&
