@@ -215,6 +215,7 @@ static void a_cluster_that_lives_ends_its_permit(void **state)
     assert_true(adopt(FAKE_CLUSTER));
     assert_int_equal(fake.record.permits.count, 1);
     assert_int_equal(log_bench_count(words), 1);
+    assert_true(log_bench_count("the cluster is running") == 1 && log_bench_count(" warn ") == 1);
     log_bench_end();
 }
 
@@ -245,6 +246,49 @@ static void the_last_good_snapshot_of_this_cluster(void **state)
     assert_int_equal(fake.record.snapshot.revision, 5);
 }
 
+static bool times_out(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
+                      struct usher_error *why)
+{
+    (void)self, (void)record, (void)deadline, (void)out_conflict;
+    return usher_error_set(why, "timed out");
+}
+
+static void a_failed_read_or_write_reports_its_cause(void **state)
+{
+    (void)state;
+    usher.record_store.swap = times_out;
+    assert_false(apply_record_empty(&usher, &err));
+    assert_non_null(strstr(err.text, "timed out"));
+    fake.record_is_unreadable = true;
+    assert_false(apply_record_migrated(&usher, deadline_never(), &err));
+    assert_non_null(strstr(err.text, "the test's record is not readable"));
+}
+
+static void a_bootstrap_without_a_record_keeps_its_unused_nonce(void **state)
+{
+    struct join_decision decision = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
+
+    (void)state;
+    usher.record_store.read = NULL;
+    snprintf(usher.state_file.nonce, sizeof usher.state_file.nonce, "a");
+    assert_true(apply_bootstrap(&usher, &decision, &err));
+    assert_string_equal(usher.state_file.nonce, "a");
+    assert_int_equal(fake.record_swaps, 0);
+}
+
+static void earlier_permits_stay_in_a_file_that_others_cannot_read(void **state)
+{
+    const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
+    char text[64];
+
+    (void)state;
+    permit_list_parse(&usher.facts.file_permits, "start=a0,archive=a1", PERMIT_FROM_FILE);
+    assert_true(apply_drop_permit(&usher, &usher.facts.file_permits.permits[1], &err));
+    scratch_read(path, text, sizeof text);
+    assert_string_equal(text, "start=a0");
+    assert_int_equal(scratch_mode(path) & 07707, 0600);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -259,6 +303,9 @@ int main(void)
         TEST(a_cluster_that_lives_ends_its_permit),
         TEST(a_set_has_moved),
         TEST(the_last_good_snapshot_of_this_cluster),
+        TEST(a_failed_read_or_write_reports_its_cause),
+        TEST(a_bootstrap_without_a_record_keeps_its_unused_nonce),
+        TEST(earlier_permits_stay_in_a_file_that_others_cannot_read),
     };
     return cmocka_run_group_tests_name("apply_record", tests, NULL, NULL);
 }

@@ -200,6 +200,7 @@ static void another_site_is_joined_only_while_it_confirms_its_cluster(void **sta
     assert_true(set_record_replaced(&fake.record, (struct cluster_id){0xa1}));
     assert_true(set_record_replaced(&fake.record, (struct cluster_id){0xa2}));
     assert_false(begin());
+    assert_non_null(strstr(err.text, "no longer has a request"));
     assert_int_equal(fake.record_swaps, 1);
 }
 
@@ -248,8 +249,11 @@ static void the_bootstrap_member_takes_the_request_id_as_its_nonce(void **state)
 
 static void no_plan_is_written_if_the_volume_cannot_be_prepared(void **state)
 {
-    (void)state;
     stage_snapshot();
+    snprintf(fake.settings.wal_dir, PATH_BYTES, "%s/%0300d", (const char *)*state, 0); /* too long to be cleared */
+    assert_false(bootstrap());
+    assert_string_equal(usher.state_file.nonce, "");
+    fake.settings.wal_dir[0] = '\0';
     scratch_write(in_data_dir("usher.json/in-the-way"), "", 0);
     assert_false(bootstrap());
     assert_false(scratch_exists(in_data_dir(RESTORE_SNAPSHOT)));

@@ -82,11 +82,32 @@ static void gauges_are_read_where_the_voter_is(void **state)
     assert_string_equal(gauges_read_at[2], "http://inner-4:2379");
 }
 
+static void count_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                           struct etcd_status *out, bool *known)
+{
+    assert_in_range(deadline_left_ms(deadline), 0, 500); /* the metrics need the rest of the time */
+    fake.status_calls += (unsigned)count;
+    statuses(self, addresses, count, deadline, out, known);
+}
+
+static void a_voter_with_one_url_needs_no_search(void **state)
+{
+    struct connectivity_watch watch;
+
+    (void)state;
+    peer_connectivity_reset(&watch);
+    fake.world.etcd.read_statuses = count_statuses;
+    fake.view.list.members[1].client_urls.count = 1;
+    (void)connectivity_watch_read(&watch, &fake.world, &fake.view, (struct member_id){1}, deadline_in_ms(1000));
+    assert_int_equal(fake.status_calls, 4);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_url_that_leads_to_it_is_found, make, scratch_remove),
         cmocka_unit_test_setup_teardown(gauges_are_read_where_the_voter_is, make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_voter_with_one_url_needs_no_search, make, scratch_remove),
     };
     return cmocka_run_group_tests_name("ask_members", tests, NULL, NULL);
 }

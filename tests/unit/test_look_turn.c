@@ -198,6 +198,29 @@ static void nobody_is_no_member(void **state)
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
 }
 
+static void the_last_list_with_three_voters_is_dated(void **state)
+{
+    int64_t began_ms = iteration_now_ms(&sidecar.iteration);
+
+    (void)state;
+    sidecar_poll(&sidecar);
+    fake.jumped_ms += 1000;
+    fake.view.list.members[2].is_learner = true;
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.three_voters_at_ms, began_ms);
+}
+
+static void the_join_record_identifies_us_before_the_first_poll(void **state)
+{
+    struct state_file file = {.join_record = {.member = {5}, .cluster = {6}}};
+
+    (void)state;
+    assert_true(state_file_write(fake.settings.data_dir, &file, NULL));
+    sidecar.iteration.state.start_is_settled = false;
+    sidecar_read_identity(&sidecar);
+    assert_true(sidecar.iteration.id.value == 5 && sidecar.iteration.cluster.value == 6);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -208,6 +231,8 @@ int main(void)
         TEST(what_the_list_says_of_us),
         TEST(who_we_are),
         TEST(nobody_is_no_member),
+        TEST(the_last_list_with_three_voters_is_dated),
+        TEST(the_join_record_identifies_us_before_the_first_poll),
     };
     return cmocka_run_group_tests_name("look_turn", tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 
 #include "bolt_bench.h"
 #include "fake_world.h"
+#include "log_bench.h"
 #include "scratch.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
@@ -74,7 +75,11 @@ static void what_lies_beside_the_data_is_a_fact(void **state)
     observe_disk(&usher);
     assert_non_null(permit_find(&usher.facts.file_permits, PERMIT_ARCHIVE, 0xa0, NULL));
     assert_non_null(permit_find(&usher.facts.file_permits, PERMIT_DROP, 0, "etcd-0"));
+    assert_int_equal(usher.facts.file_permits.permits[0].source, PERMIT_FROM_FILE);
     assert_true(usher.facts.has_wal_dir);
+    assert_int_equal(unlink(path), 0);
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.file_permits.count, 0);
 }
 
 static enum tri somebody_listens(void *self, const char *address, struct deadline deadline)
@@ -319,6 +324,111 @@ static void each_note_says_its_part(void **state)
     }
 }
 
+static void names_of_one_letter_are_compared_too(void **state)
+{
+    struct state_file file = {.slot = "a"};
+
+    (void)state;
+    assert_true(state_file_write(fake.settings.data_dir, &file, NULL));
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
+    file = (struct state_file){.pod_namespace = "a"};
+    assert_true(state_file_write(fake.settings.data_dir, &file, NULL));
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_NO); /* our namespace is unknown */
+    snprintf(fake.settings.pod_namespace, NAME_BYTES, "b");
+    snprintf(fake.settings.wal_dir, PATH_BYTES, "w");
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
+    assert_true(usher.facts.has_wal_dir);
+}
+
+static void an_unused_nonce_outlives_a_forgotten_cluster(void **state)
+{
+    struct state_file file = {.cluster = {FORGOTTEN}, .nonce = NONCE};
+
+    (void)state;
+    assert_true(state_file_write(fake.settings.data_dir, &file, NULL));
+    usher.record = (struct set_record){.state = RECORD_EMPTY, .forgotten_count = 1, .forgotten = {{FORGOTTEN}}};
+    observe_disk(&usher);
+    assert_string_equal(usher.facts.volume.nonce, NONCE);
+}
+
+static void a_wal_problem_is_cleared_with_its_cause(void **state)
+{
+    (void)state;
+    scratch_lay_member(fake.settings.data_dir);
+    assert_int_equal(unlink(scratch_path("%s/member/snap/db", fake.settings.data_dir)), 0);
+    observe_disk(&usher);
+    assert_string_not_equal(usher.observed.wal_problem.text, "");
+    bolt_lay_applied(fake.settings.data_dir, 5);
+    observe_disk(&usher);
+    assert_string_equal(usher.observed.wal_problem.text, "");
+}
+
+/* etcd creates its WAL directory by a rename, which fails on a mount point. */
+static void an_empty_wal_directory_must_not_be_a_mount_point(void **state)
+{
+    (void)state;
+    snprintf(fake.settings.wal_dir, PATH_BYTES, "/proc");
+    observe_disk(&usher);
+    assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_IS_MOUNT);
+}
+
+static void a_poll_request_omits_empty_duplicate_and_excess_addresses(void **state)
+{
+    static char addresses[ENDPOINTS_MAX + 1][32];
+    struct poll_request request = {0};
+
+    (void)state;
+    observe_add_address(&request, "", false);
+    assert_int_equal(request.address_count, 0);
+    for (size_t i = 0; i <= ENDPOINTS_MAX; i++) {
+        snprintf(addresses[i], sizeof addresses[i], "http://host-%zu", i);
+        observe_add_address(&request, addresses[i], false);
+        observe_add_address(&request, addresses[i], false);
+        assert_int_equal(request.address_count, i < ENDPOINTS_MAX ? i + 1 : ENDPOINTS_MAX);
+    }
+    request.address_count = 0;
+    usher.state_file.endpoint_count = 1;
+    snprintf(usher.state_file.endpoints[0], URL_BYTES, "http://remembered");
+    observe_add_known_addresses(&usher, &request);
+    assert_int_equal(request.address_count, 1);
+}
+
+static void the_response_to_our_own_change_replaces_one_poll(void **state)
+{
+    (void)state;
+    observe_take_list(&usher, &fake.view.list);
+    observe_cluster(&usher, deadline_never());
+    assert_true(fake.looks == 0 && usher.view.list.count == 3);
+    observe_cluster(&usher, deadline_never());
+    assert_int_equal(fake.looks, 1);
+}
+
+static void at_most_eight_endpoints_of_other_clusters_are_logged(void **state)
+{
+    (void)state;
+    log_bench_begin();
+    observe_join(&usher);
+    assert_int_equal(log_bench_count("ignoring the response"), 0);
+    scratch_lay_member(fake.settings.data_dir);
+    fake.view.cluster.value = 0xbad;
+    fake.view.endpoint_count = 9;
+    for (size_t i = 0; i < 9; i++) {
+        fake.view.endpoints[i] =
+            (struct endpoint_view){.is_remembered = true, .state = ENDPOINT_SERVING, .cluster = {0xbad}};
+        snprintf(fake.view.endpoints[i].address, URL_BYTES, "http://%0*zu", URL_BYTES - 8, i); /* the longest URL */
+    }
+    observe_join(&usher);
+    assert_int_equal(log_bench_count("(cluster bad)"), 8);
+    assert_int_equal(usher.view.live, LIVE_UNREACHABLE);
+    fake.view.endpoints[8] = (struct endpoint_view){.state = ENDPOINT_NO_QUORUM};
+    observe_join(&usher);
+    assert_int_equal(usher.view.live, LIVE_NO_QUORUM);
+    log_bench_end();
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -332,6 +442,13 @@ int main(void)
         TEST(what_the_database_says),
         TEST(what_this_pod_was_told_to_do),
         TEST(each_note_says_its_part),
+        TEST(names_of_one_letter_are_compared_too),
+        TEST(an_unused_nonce_outlives_a_forgotten_cluster),
+        TEST(a_wal_problem_is_cleared_with_its_cause),
+        TEST(an_empty_wal_directory_must_not_be_a_mount_point),
+        TEST(a_poll_request_omits_empty_duplicate_and_excess_addresses),
+        TEST(the_response_to_our_own_change_replaces_one_poll),
+        TEST(at_most_eight_endpoints_of_other_clusters_are_logged),
     };
     return cmocka_run_group_tests_name("observe", tests, NULL, NULL);
 }

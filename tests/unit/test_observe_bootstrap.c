@@ -398,6 +398,83 @@ static void a_port_that_takes_everything_is_no_etcd(void **state)
     assert_int_not_equal(decided(), REASON_BOOTSTRAP);
 }
 
+static size_t resolved_count; /* of the last call; SIZE_MAX = there was none */
+
+static void count_and_look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                              struct resolved_url *out)
+{
+    resolved_count = count;
+    look_up(self, urls, count, deadline, out);
+}
+
+static size_t names_resolved(void)
+{
+    resolved_count = SIZE_MAX;
+    observe_bootstrap(&usher);
+    return resolved_count;
+}
+
+static void names_are_resolved_only_to_find_our_url_among_other_urls(void **state)
+{
+    (void)state;
+    three_machines(REACH_REFUSED);
+    swap_endpoints(0, 2);
+    assert_int_equal(decided(), REASON_BOOTSTRAP);
+    fake.world.network.resolve_urls = count_and_look_up;
+    assert_int_equal(names_resolved(), SIZE_MAX);
+    snprintf(fake.settings.endpoints[0], URL_BYTES, "dns:etcd:2379");
+    snprintf(fake.settings.endpoints[1], URL_BYTES, "http://10.0.0.3:2379");
+    assert_int_equal(names_resolved(), 3);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_YES); /* a name for several members has no order */
+    swap_endpoints(1, 2);
+    assert_int_equal(decided(), REASON_NOT_THE_ONE);
+    assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://a:2379");
+    fake.settings.endpoint_count = 1;
+    assert_int_equal(names_resolved(), SIZE_MAX);
+    fake.settings.endpoint_count = 3;
+    fake.settings.client_urls.count = 0;
+    assert_int_equal(names_resolved(), SIZE_MAX);
+}
+
+/* Another candidate needs both to tell whether it may bootstrap. */
+static void a_waiting_agent_reports_its_position_and_reader_id(void **state)
+{
+    (void)state;
+    three_machines(REACH_SILENT);
+    signed_there[0] = '\0';
+    usher.record_store.readers = sign;
+    assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_NO);
+    assert_string_equal(usher.observed.reader, "0000000000000007");
+    swap_endpoints(0, 2);
+    lock_is_held = true;
+    assert_int_equal(decided(), REASON_RECORD_NOT_READABLE);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
+    assert_string_equal(usher.observed.reader, "");
+    lock_is_held = false;
+    assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
+    assert_string_equal(usher.observed.reader, "0000000000000007");
+    fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {0xc9}};
+    assert_int_equal(decided(), REASON_RECORD_HAS_CLUSTER);
+    assert_string_equal(usher.observed.reader, "");
+}
+
+static void a_member_with_data_is_a_candidate_only_for_a_restore(void **state)
+{
+    (void)state;
+    three_machines(REACH_REFUSED);
+    swap_endpoints(0, 2);
+    scratch_lay_member(fake.settings.data_dir);
+    assert_int_equal(decided(), REASON_START_UNSEEN);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_UNKNOWN);
+    fake.settings.join.restores = true;
+    fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = usher.facts.wal.cluster};
+    permit_list_parse(&fake.record.permits, scratch_path("restore=%llx", (unsigned long long)fake.record.cluster.value),
+                      PERMIT_FROM_RECORD);
+    assert_int_equal(decided(), REASON_SNAPSHOT_COMES);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -415,6 +492,9 @@ int main(void)
         TEST(whom_nobody_asked_may_remember_one),
         TEST(who_would_restore_is_told_in_time),
         TEST(a_port_that_takes_everything_is_no_etcd),
+        TEST(names_are_resolved_only_to_find_our_url_among_other_urls),
+        TEST(a_waiting_agent_reports_its_position_and_reader_id),
+        TEST(a_member_with_data_is_a_candidate_only_for_a_restore),
     };
     return cmocka_run_group_tests_name("observe_bootstrap", tests, NULL, NULL);
 }

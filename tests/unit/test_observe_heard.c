@@ -142,6 +142,45 @@ static void only_the_leaders_word_counts(void **state)
     assert_int_equal(fake.gauge_reads, 0);
 }
 
+static void traffic_is_sampled_every_50_ms_for_up_to_a_second(void **state)
+{
+    int64_t began_ms = fake.world.clock.now_ms(&fake);
+
+    (void)state;
+    assert_true(is_healthy());
+    assert_int_equal(fake.gauge_reads, 3);
+    assert_in_range(fake.world.clock.now_ms(&fake) - began_ms, 0, 100);
+    fake.bytes_a_read = 0;
+    assert_false(is_healthy());
+    assert_in_range(fake.world.clock.now_ms(&fake) - began_ms, 0, 100 + 1050);
+}
+
+static void a_member_that_knows_no_leader_does_not_hide_it(void **state)
+{
+    (void)state;
+    fake.view.endpoint_count = 2;
+    fake.view.endpoints[0].leader.value = 0;
+    assert_true(is_healthy());
+    fake.view.endpoints[0].leader.value = 1;
+    fake.view.endpoints[1].leader.value = 0;
+    assert_true(is_healthy());
+}
+
+static void only_started_members_that_the_poll_missed_are_queried(void **state)
+{
+    struct quorum_health health;
+
+    (void)state;
+    fake.view.list.members[2].client_urls.count = 0;
+    fake.view.endpoints[2].member.value = 3;
+    assert_false(is_healthy());
+    assert_int_equal(fake.status_calls, 0);
+    sidecar.usher.view.endpoints[0].member.value = 0;
+    observe_health(&sidecar.usher, &health);
+    assert_true(health.is_healthy[0] && !health.is_healthy[2]);
+    assert_true(fake.status_calls == 1 && fake.gauge_reads == 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -153,6 +192,9 @@ int main(void)
         TEST(the_newest_leader_is_asked),
         TEST(only_voters_are_listened_for),
         TEST(only_the_leaders_word_counts),
+        TEST(traffic_is_sampled_every_50_ms_for_up_to_a_second),
+        TEST(a_member_that_knows_no_leader_does_not_hide_it),
+        TEST(only_started_members_that_the_poll_missed_are_queried),
     };
     return cmocka_run_group_tests_name("observe_heard", tests, NULL, NULL);
 }

@@ -175,11 +175,48 @@ static void the_log_of_who_starts(void **state)
     assert_int_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
 }
 
+static void a_new_voter_needs_the_sync_state_of_the_others(void **state)
+{
+    (void)state;
+    snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.3.27");
+    fake.settings.with_init = false;
+    for (size_t i = 0; i < 3; i++)
+        snprintf(fake.view.endpoints[i].version, VERSION_BYTES, "3.3.27");
+    fake.raft_index[0] = 5000;
+    observe_join(&usher);
+    assert_true(usher.facts.sync_is_asked);
+    assert_int_equal(usher.facts.voters_in_sync, 1);
+}
+
+static void etcds_flags_are_read_before_an_add_until_they_are_known(void **state)
+{
+    (void)state;
+    flags_reads = 0;
+    fake.view.live = LIVE_NO_QUORUM;
+    observe_join(&usher);
+    fake.view.live = LIVE_REACHABLE;
+    usher.facts.quota_bytes = 4000000000;
+    observe_join(&usher);
+    assert_int_equal(flags_reads, 0);
+    usher.facts.quota_bytes = 0;
+    observe_join(&usher);
+    assert_true(usher.observed.has_launcher);
+    usher.facts.quota_bytes = 0;
+    observe_join(&usher);
+    assert_int_equal(flags_reads, 1);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(all_that_speaks_against_an_add), TEST(who_reads_v2_keys_asks_for_none),
-        TEST(each_look_asks_everything_anew), TEST(the_learner_before_us), TEST(the_log_of_who_starts)};
+        TEST(all_that_speaks_against_an_add),
+        TEST(who_reads_v2_keys_asks_for_none),
+        TEST(each_look_asks_everything_anew),
+        TEST(the_learner_before_us),
+        TEST(the_log_of_who_starts),
+        TEST(a_new_voter_needs_the_sync_state_of_the_others),
+        TEST(etcds_flags_are_read_before_an_add_until_they_are_known),
+    };
     return cmocka_run_group_tests_name("observe_join", tests, NULL, NULL);
 }

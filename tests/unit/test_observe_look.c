@@ -159,6 +159,7 @@ static void what_was_seen_before_is_no_answer(void **state)
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
     assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
+    assert_int_equal(log_bench_count(" warn "), 1);
     assert_true(usher.counters.looks == 2 && usher.counters.poll_failures == 1);
     log_bench_end();
 }

@@ -1,5 +1,5 @@
 /* Who counts as healthy is what the quorum rule stands on: only who says itself that it is this member, of this
- * cluster, and sees a leader. And which version of etcd will run here. */
+ * cluster, and sees a leader. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -83,29 +83,6 @@ static void without_a_barrier_read_nobody_is(void **state)
     assert_false(health.is_healthy[0] || health.is_healthy[1]);
 }
 
-/* The launcher asked the very binary that will run; --etcd-version stands where there is no launcher. */
-static void the_version_is_the_launchers_word_first(void **state)
-{
-    static const struct {
-        const char *given, *launcher, *version;
-    } cases[] = {{"3.5.9", NULL, "3.5.9"},
-                 {"3.5.9", "3.6.1", "3.6.1"},
-                 {"3.5.9", "no version", "3.5.9"},
-                 {"", "3.6.1", "3.6.1"},
-                 {"", NULL, ""}};
-    const char *path = scratch_path("%s/" ETCD_VERSION_FILE, fake.settings.plan_dir);
-
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        remove(path);
-        if (cases[i].launcher != NULL)
-            scratch_write(path, cases[i].launcher, strlen(cases[i].launcher));
-        snprintf(fake.settings.etcd_version, VERSION_BYTES, "%s", cases[i].given);
-        observe_etcd_version(&usher);
-        assert_string_equal(usher.facts.etcd_version, cases[i].version);
-    }
-}
-
 /* What the record said before may be old by now, and an empty volume would act on it. */
 static void a_record_that_cannot_be_read_is_unknown(void **state)
 {
@@ -125,7 +102,6 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         TEST(only_its_own_word_makes_a_member_healthy),
         TEST(without_a_barrier_read_nobody_is),
-        TEST(the_version_is_the_launchers_word_first),
         TEST(a_record_that_cannot_be_read_is_unknown),
     };
     return cmocka_run_group_tests_name("observe_members", tests, NULL, NULL);

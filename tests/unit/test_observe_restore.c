@@ -79,6 +79,9 @@ static void the_launchers_quota_overrides_the_pod_spec(void **state)
     write_plan_file(ETCD_QUOTA_FILE, "5000");
     observe_snapshot_file(&usher, path);
     assert_int_equal(facts->quota_bytes, 5000);
+    write_plan_file(ETCD_QUOTA_FILE, ""); /* etcd uses its default */
+    observe_snapshot_file(&usher, path);
+    assert_int_equal(facts->quota_bytes, INT64_C(2) << 30);
 }
 
 static void the_launcher_reports_the_restore_tool(void **state)
@@ -140,14 +143,14 @@ static void a_staged_snapshot_counts_only_with_the_requested_checksum(void **sta
     facts->free_bytes = -1;
     snapshot_file_staged_path(fake.settings.data_dir, REQUEST_ID, path);
     scratch_write(path, zeros, sizeof zeros);
-    write_plan_file(ETCD_END_FILE, "Error: no");
+    write_plan_file(ETCD_END_FILE, "x");
     observe_restore(&usher);
     assert_int_equal(facts->snapshot.bytes, 0);
     assert_non_null(strstr(usher.observed.restore_status, "no longer on this volume"));
     snprintf(usher.record.restore.sha256, SHA256_TEXT_BYTES, "%064d", 0);
     observe_restore(&usher);
     assert_int_equal(facts->snapshot.bytes, 100);
-    assert_non_null(strstr(usher.observed.restore_status, "Error: no"));
+    assert_non_null(strstr(usher.observed.restore_status, "failed: x"));
     write_plan_file(ETCD_END_FILE, "");
     observe_restore(&usher);
     assert_string_equal(usher.observed.restore_status, "");
@@ -245,6 +248,36 @@ static void each_known_agent_is_queried_once(void **state)
     assert_false(asked.volumes[0].has_agent);
 }
 
+/* Our own pod is terminating too, according to this API. */
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
+{
+    (void)self, (void)err;
+    assert_in_range(deadline_left_ms(deadline), 0, 2000);
+    *out = fake.own_pod;
+    out->is_deleted = name != NULL && (strcmp(name, "etcd-0") == 0 || strcmp(name, fake.other_pod_name) == 0);
+}
+
+static void any_other_terminating_pod_delays_a_permitted_restore(void **state)
+{
+    static const char *const terminating[] = {"", "etcd-1", "etcd-2"};
+
+    (void)state;
+    fake.world.kube.read_pod = read_pod;
+    fake.view = (struct cluster_view){.live = LIVE_UNREACHABLE};
+    fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
+    fake.settings.join.restores = true;
+    snprintf(fake.record.slots[0].name, NAME_BYTES, "etcd-1");
+    snprintf(fake.record.slots[1].name, NAME_BYTES, "etcd-0");
+    permit_list_parse(&fake.record.permits, "restore=c1", PERMIT_FROM_RECORD);
+    scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), "x", 1);
+    for (size_t i = 0; i < 3; i++) {
+        snprintf(fake.other_pod_name, NAME_BYTES, "%s", terminating[i]);
+        observe_join(&usher);
+        assert_int_equal(join_decide(facts).reason, i == 0 ? REASON_RESTORE_BEGINS : REASON_RESTORE_HELD_UP);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -258,6 +291,7 @@ int main(void)
         TEST(an_unreadable_record_is_qualified_by_the_cluster_and_the_error),
         TEST(a_cluster_that_differs_from_the_record_may_be_its_successor),
         TEST(each_known_agent_is_queried_once),
+        TEST(any_other_terminating_pod_delays_a_permitted_restore),
     };
     return cmocka_run_group_tests_name("observe_restore", tests, NULL, NULL);
 }

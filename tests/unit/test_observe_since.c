@@ -223,6 +223,99 @@ static void and_tell_that_it_is_heard(void **state)
     assert_false(usher.facts.our_id_has_traffic); /* it answers itself */
 }
 
+/* The monotonic clock may start at 0, which is a valid time. */
+static void durations_can_start_at_time_zero(void **state)
+{
+    const struct join_facts *facts = &usher.facts;
+
+    (void)state;
+    fake.jumped_ms = -fake.world.clock.now_ms(&fake);
+    usher.progress.observing_since_ms = usher.applied.our_removal_at_ms = 0;
+    usher.progress.is_held = true;
+    observe_join(&usher);
+    observe_join(&usher);
+    assert_int_equal(fake.record_reads, 1);
+    observe_expire_record(&usher);
+    fake.record_is_unreadable = true;
+    observe_join(&usher);
+    fake.jumped_ms += 700;
+    observe_join(&usher);
+    assert_true(facts->record_unread_ms == 700 && facts->polled_for_ms == 700 && facts->since_our_removal_ms == 700);
+}
+
+static void no_member_responds(void)
+{
+    fake.view.live = LIVE_UNREACHABLE;
+    fake.view.endpoint_count = 0;
+}
+
+static void the_stateful_set_is_cached_only_with_a_recorded_cluster(void **state)
+{
+    (void)state;
+    no_member_responds();
+    usher.progress.is_held = true;
+    assert_int_equal(sets_asked(), 1);
+    assert_int_equal(sets_asked(), 1);
+    assert_false(usher.facts.set_was_ready);
+    usher.record = (struct set_record){.state = RECORD_EMPTY};
+    assert_int_equal(sets_asked(), 2);
+    fake.view.live = LIVE_UNKNOWN;
+    assert_int_equal(sets_asked(), 2);
+    fake.view.live = LIVE_NO_QUORUM;
+    assert_int_equal(sets_asked(), 3);
+}
+
+static void the_record_is_not_cached_during_a_restore_or_if_the_store_forbids_it(void **state)
+{
+    (void)state;
+    usher.progress.is_held = true;
+    usher.record_store.keep_ms = 0;
+    observe_join(&usher);
+    observe_join(&usher);
+    assert_int_equal(fake.record_reads, 2);
+    usher.record_store.keep_ms = 5000;
+    usher.record.restore = (struct restore_request){.state = REQUEST_PENDING, .id = "1", .replaces = {FAKE_CLUSTER}};
+    observe_join(&usher);
+    assert_int_equal(fake.record_reads, 3);
+}
+
+static void a_restore_request_needs_no_bootstrap_facts(void **state)
+{
+    (void)state;
+    no_member_responds();
+    fake.record.restore = (struct restore_request){.state = REQUEST_PENDING, .id = "1", .replaces = {FAKE_CLUSTER}};
+    usher.facts.restore = RESTORE_READY;
+    usher.facts.restored.cluster.value = 9;
+    observe_join(&usher);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_UNKNOWN);
+    assert_true(usher.facts.restore == RESTORE_UNKNOWN &&
+                usher.facts.restored.cluster.value == 0); /* nothing is stale */
+}
+
+static void the_expected_cluster_follows_a_restore(void **state)
+{
+    (void)state;
+    fake.settings.join.expected_cluster.value = fake.record.forgotten[0].value = fake.record.replaced[0].value = 0xa1;
+    fake.record.forgotten_count = fake.record.replaced_count = 1;
+    observe_join(&usher);
+    assert_int_equal(usher.facts.settings.expected_cluster.value, FAKE_CLUSTER);
+}
+
+static void any_member_without_a_quorum_may_supply_its_local_list(void **state)
+{
+    (void)state;
+    without_a_quorum();
+    fake.settings.endpoint_count = 1;
+    snprintf(fake.settings.endpoints[0], URL_BYTES, "http://2");
+    fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
+    fake.view.endpoints[2].state = ENDPOINT_NO_QUORUM;
+    observe_join(&usher);
+    assert_true(usher.facts.has_own_list);
+    fake.view.live = LIVE_REACHABLE; /* the linearizable list is better */
+    observe_join(&usher);
+    assert_false(usher.facts.has_own_list);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -236,6 +329,12 @@ int main(void)
         TEST(the_set_is_asked_where_nobody_answers_an_empty_volume),
         TEST(the_gauges_are_read_of_who_does_not_answer),
         TEST(and_tell_that_it_is_heard),
+        TEST(durations_can_start_at_time_zero),
+        TEST(the_stateful_set_is_cached_only_with_a_recorded_cluster),
+        TEST(the_record_is_not_cached_during_a_restore_or_if_the_store_forbids_it),
+        TEST(a_restore_request_needs_no_bootstrap_facts),
+        TEST(the_expected_cluster_follows_a_restore),
+        TEST(any_member_without_a_quorum_may_supply_its_local_list),
     };
     return cmocka_run_group_tests_name("observe_since", tests, NULL, NULL);
 }

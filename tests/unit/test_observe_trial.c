@@ -140,6 +140,7 @@ static void its_word_ends_the_wait(void **state)
     assert_int_equal(fake.jumped_ms, 0);
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* the next turn looks at everything else anew */
     assert_int_equal(fake.jumped_ms, 60);
+    assert_int_equal(usher.facts.etcd_starts, TRI_UNKNOWN);
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
@@ -193,6 +194,55 @@ static void the_reasons_are_what_the_launcher_looks_for(void **state)
     assert_string_equal(reason_name(REASON_ETCD_CANNOT_START), PLAN_TRIAL_FAILED);
 }
 
+static bool wait_a_short_step(void *self, struct deadline deadline)
+{
+    assert_in_range(deadline_left_ms(deadline), 0, 20);
+    (void)wait_a_moment(self, deadline);
+    return fake.is_poked;
+}
+
+static void one_wait_lasts_a_second_unless_it_is_interrupted(void **state)
+{
+    (void)state;
+    fake.settings.with_init = true;
+    fake.world.clock.wait = wait_a_short_step;
+    fake.world.clock.now_ms = steps_alone;
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+    assert_int_equal(fake.jumped_ms, 1000);
+    fake.is_poked = true;
+    fake.jumped_ms = 9999;
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+    assert_int_equal(fake.jumped_ms, 10019);
+    fake.jumped_ms = 10000; /* no launcher has appeared */
+    assert_int_equal(decide(), REASON_ADD_LEARNER);
+}
+
+static void each_add_waits_for_the_launcher_again(void **state)
+{
+    (void)state;
+    fake.settings.with_init = true;
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+    fake.jumped_ms += 60 * 1000;
+    bench->view.live = LIVE_NO_QUORUM;
+    assert_int_equal(decide(), REASON_NO_QUORUM_WAIT);
+    bench->view.live = LIVE_REACHABLE;
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+}
+
+static void the_first_refused_variable_is_reported_without_a_trial(void **state)
+{
+    (void)state;
+    fake.settings.with_init = true;
+    assert_int_equal(setenv("ETCD_CONFIG_FILE", "x", 1), 0);
+    assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
+    assert_false(usher.facts.etcd_is_tried);
+    assert_int_equal(setenv("ETCD_DISCOVERY_TOKEN", "a", 1) + setenv("ETCD_DISCOVERY", "b", 1), 0);
+    assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
+    assert_non_null(strstr(usher.observed.etcd_error, "ETCD_DISCOVERY_TOKEN is set"));
+    assert_int_equal(unsetenv("ETCD_CONFIG_FILE") + unsetenv("ETCD_DISCOVERY_TOKEN") + unsetenv("ETCD_DISCOVERY"), 0);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
@@ -204,6 +254,9 @@ int main(void)
         TEST(variables_that_the_launcher_refuses),
         TEST(the_word_is_for_one_join),
         TEST(the_reasons_are_what_the_launcher_looks_for),
+        TEST(one_wait_lasts_a_second_unless_it_is_interrupted),
+        TEST(each_add_waits_for_the_launcher_again),
+        TEST(the_first_refused_variable_is_reported_without_a_trial),
     };
     return cmocka_run_group_tests_name("observe_trial", tests, NULL, NULL);
 }

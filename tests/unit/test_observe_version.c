@@ -201,6 +201,7 @@ static void an_unknown_version_is_told_once(void **state)
     look(1, "3.6.1");
     look(1, "3.6.1");
     assert_int_equal(log_bench_count("USHER_ETCD_VERSION"), 1);
+    assert_true(log_bench_count("local etcd is unknown") == 1 && log_bench_count(" warn ") == 1);
     log_bench_end();
 }
 
@@ -223,6 +224,92 @@ static void data_asks_nobody(void **state)
     assert_false(usher.view.list.members[1].was_asked_version);
 }
 
+/* The launcher has queried the binary that will run. --etcd-version applies without a launcher. */
+static void the_launchers_version_overrides_the_flag(void **state)
+{
+    static const struct {
+        const char *given, *launcher, *version;
+    } cases[] = {{"3.5.9", NULL, "3.5.9"},
+                 {"3.5.9", "3.6.1", "3.6.1"},
+                 {"3.5.9", "no version", "3.5.9"},
+                 {"", "3.6.1", "3.6.1"},
+                 {"", NULL, ""}};
+    const char *path = scratch_path("%s/" ETCD_VERSION_FILE, fake.settings.plan_dir);
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        remove(path);
+        if (cases[i].launcher != NULL)
+            scratch_write(path, cases[i].launcher, strlen(cases[i].launcher));
+        snprintf(fake.settings.etcd_version, VERSION_BYTES, "%s", cases[i].given);
+        observe_etcd_version(&usher);
+        assert_string_equal(usher.facts.etcd_version, cases[i].version);
+    }
+}
+
+static void a_member_that_never_started_is_not_queried(void **state)
+{
+    (void)state;
+    fake.view.list.members[2].client_urls.count = 0;
+    look(2, "3.5.9");
+    assert_false(usher.view.list.members[2].was_asked_version);
+}
+
+static void the_cluster_version_comes_only_from_our_cluster(void **state)
+{
+    (void)state;
+    fake.world.etcd.read_cluster_version = cluster_version;
+    fake.view.endpoints[1].cluster.value = 0xbad;
+    look(2, "3.5.9");
+    assert_int_equal(asked_for_the_cluster, 1);
+    snprintf(fake.view.version, VERSION_BYTES, "3.3"); /* stale */
+    look(0, "");
+    assert_string_equal(usher.view.version, "");
+}
+
+static void without_a_quorum_only_a_local_list_gets_versions(void **state)
+{
+    (void)state;
+    fake.view.live = LIVE_NO_QUORUM;
+    look(3, "3.5.9");
+    assert_string_equal(known(0), "");
+    usher.facts.has_own_list = true;
+    look(3, "3.5.9");
+    assert_string_equal(known(0), "3.5.9");
+}
+
+static enum tri has_v2_keys(void *self, const char *const *addresses, size_t count, struct deadline deadline)
+{
+    (void)self, (void)deadline;
+    assert_int_equal(count, 1);
+    assert_string_equal(addresses[0], "http://2");
+    return TRI_YES;
+}
+
+static void only_members_before_3_6_are_queried_for_v2_keys(void **state)
+{
+    struct member *members = usher.view.list.members;
+
+    (void)state;
+    fake.world.maintenance.has_v2_keys = has_v2_keys;
+    usher.view = fake.view;
+    snprintf(members[1].version, VERSION_BYTES, "3.6.0");
+    snprintf(members[2].version, VERSION_BYTES, "3.5.9");
+    observe_v2_keys(&usher);
+    assert_int_equal(usher.facts.has_v2_keys, TRI_YES);
+    usher.view.endpoint_count = members[2].client_urls.count = 0;
+    observe_v2_keys(&usher);
+    assert_int_equal(usher.facts.has_v2_keys, TRI_UNKNOWN);
+}
+
+static void an_empty_volume_has_no_wal_to_judge(void **state)
+{
+    (void)state;
+    usher.facts.log = WAL_COMPAT_ALL;
+    observe_log(&usher);
+    assert_int_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -238,6 +325,12 @@ int main(void)
         TEST(a_downgrade_is_known_while_it_is_on),
         TEST(another_clusters_members_are_others),
         TEST(data_asks_nobody),
+        TEST(the_launchers_version_overrides_the_flag),
+        TEST(a_member_that_never_started_is_not_queried),
+        TEST(the_cluster_version_comes_only_from_our_cluster),
+        TEST(without_a_quorum_only_a_local_list_gets_versions),
+        TEST(only_members_before_3_6_are_queried_for_v2_keys),
+        TEST(an_empty_volume_has_no_wal_to_judge),
     };
     return cmocka_run_group_tests_name("observe_version", tests, NULL, NULL);
 }

@@ -189,6 +189,7 @@ static void names_get_their_time(void **state)
 {
     (void)state;
     others = REACH_UNKNOWN;
+    fake.jumped_ms = -fake.world.clock.now_ms(&fake); /* 0 is a valid time */
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
     fake.jumped_ms += JOIN_POLL_WINDOW_MS - 1000;
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
@@ -244,7 +245,71 @@ static void a_long_list_is_asked_in_part(void **state)
     }
     observe_reach(&usher, deadline_in_ms(REACHABILITY_MS));
     assert_int_equal(usher.facts.reachability.members[0][0], REACH_REFUSED);
-    assert_int_equal(usher.facts.reachability.members[MEMBERS_MAX - 1][MEMBER_URLS_MAX - 1], REACH_UNKNOWN);
+    assert_int_equal(usher.facts.reachability.members[64 / MEMBER_URLS_MAX - 1][MEMBER_URLS_MAX - 1], REACH_REFUSED);
+    assert_int_equal(usher.facts.reachability.members[64 / MEMBER_URLS_MAX + 1][0], REACH_UNKNOWN);
+    snprintf(list->members[MEMBERS_MAX - 1].peer_urls.url[MEMBER_URLS_MAX - 1], URL_BYTES, "http://long.name:2380");
+    assert_true(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS))
+                    .is_held); /* all are resolved */
+}
+
+static void the_first_member_can_hold_our_url_too(void **state)
+{
+    (void)state;
+    others = REACH_ACCEPTS;
+    fake.view.list.members[0].peer_urls = fake.view.list.members[1].peer_urls;
+    fake.view.list.count = fake.view.endpoint_count = 1;
+    assert_int_equal(joins_at("http://short:2380"), REASON_OWN_URL_HELD);
+    assert_int_equal(usher.facts.reachability.holder.member.value, 1);
+}
+
+static void an_exact_match_needs_no_other_spelling(void **state)
+{
+    (void)state;
+    usher.facts.wal = (struct wal_facts){.state = WAL_IDS, .member = {1}};
+    usher.view.list.members[0].peer_urls = fake.settings.join.peer_urls;
+    observe_here(&usher);
+    assert_int_equal(usher.facts.here.count, 0);
+}
+
+static enum tri nobody_dials(void *self, const char *peer_url, struct deadline deadline)
+{
+    (void)self, (void)deadline;
+    assert_string_equal(peer_url, "http://short:2380");
+    return TRI_NO;
+}
+
+/* Member 2 was added as the second voter at our URL, and has never started. */
+static void add_us_as_second_voter(void)
+{
+    fake.world.network.peer_port_is_dialed = nobody_dials;
+    fake.view.list.count = 2;
+    fake.view.list.members[1] = (struct member){.id = {2}, .peer_urls = fake.settings.join.peer_urls};
+    fake.view.list_from.value = 1;
+    fake.view.endpoint_count = fake.record.slot_count = 1;
+    fake.view.live = LIVE_NO_QUORUM;
+    fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
+    fake.has_own_list = true;
+}
+
+static void a_second_voter_waits_to_be_dialed_unless_it_added_itself(void **state)
+{
+    struct state_file file = {.join_record = {{FAKE_CLUSTER}, {2}}};
+
+    (void)state;
+    add_us_as_second_voter();
+    assert_int_equal(joins_at("http://short:2380"), REASON_NOBODY_CALLS);
+    assert_true(state_file_write(fake.settings.data_dir, &file, NULL));
+    assert_int_equal(joins_at("http://short:2380"), REASON_START_AWAITED);
+    assert_int_equal(usher.facts.is_dialed, TRI_UNKNOWN);
+}
+
+static void a_member_does_not_start_at_the_address_of_another(void **state)
+{
+    (void)state;
+    add_us_as_second_voter();
+    snprintf(fake.view.list.members[0].peer_urls.url[0], URL_BYTES, "http://long.name:2380");
+    assert_int_equal(joins_at("http://short:2380"), REASON_OWN_URL_HELD);
+    assert_int_equal(usher.facts.reachability.holder.member.value, 1);
 }
 
 int main(void)
@@ -261,6 +326,10 @@ int main(void)
         TEST(nobody_is_added_where_a_member_lives),
         TEST(names_get_their_time),
         TEST(a_long_list_is_asked_in_part),
+        TEST(the_first_member_can_hold_our_url_too),
+        TEST(an_exact_match_needs_no_other_spelling),
+        TEST(a_second_voter_waits_to_be_dialed_unless_it_added_itself),
+        TEST(a_member_does_not_start_at_the_address_of_another),
     };
     return cmocka_run_group_tests_name("observe_ways", tests, NULL, NULL);
 }

@@ -15,6 +15,7 @@
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
+#include "usher/core/cluster/known_bad.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -197,6 +198,85 @@ static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **stat
     assert_int_equal(close(lock), 0);
 }
 
+static void each_finding_is_logged_with_its_level_and_text(void **state)
+{
+    struct endpoint_view *own = &fake.view.endpoints[0];
+
+    (void)state;
+    snprintf(own->version, sizeof own->version, "3.5.2");
+    assert_int_equal(said_after(1, known_bad_etcd("3.5.2")->remedy), 1);
+    assert_true(log_bench_count(" warn ") == 1 && log_bench_count(" info ") == 1);
+    own->is_corrupt = true;
+    assert_int_equal(said_after(1, reason_sentence(REASON_UNREADY_CORRUPT)), 1);
+    assert_int_equal(log_bench_count(" error "), 1);
+    fake.view.list.members[0].id.value = 9;
+    fake.view.endpoints[1].raft_index = 4;
+    own->raft_applied_index = 5;
+    assert_int_equal(said_after(2, reason_sentence(REASON_CLUSTER_IS_OLDER)), 1);
+    assert_int_equal(log_bench_count(" error "), 2);
+}
+
+static void a_refusal_quotes_the_error_of_the_local_etcd(void **state)
+{
+    (void)state;
+    fake.view.access = REASON_ACCESS_WANTS_TLS;
+    snprintf(fake.view.endpoints[0].problem, PROBLEM_BYTES, "x");
+    assert_int_equal(said_after(2, "Seen: x"), 1);
+    assert_int_equal(log_bench_count(reason_sentence(REASON_ACCESS_WANTS_TLS)), 1);
+}
+
+static void an_etcd_that_reports_only_one_id_is_not_another_member(void **state)
+{
+    (void)state;
+    fake.view.endpoints[0].member.value = 0;
+    assert_int_equal(said_after(1, "is a different member"), 0);
+    fake.view.endpoints[0].member.value = 1;
+    fake.view.endpoints[0].cluster.value = 0;
+    assert_int_equal(said_after(1, "is a different member"), 0);
+}
+
+static void a_torn_wal_is_reported_as_unreadable_data(void **state)
+{
+    (void)state;
+    scratch_lay_member(fake.settings.data_dir);
+    scratch_write(scratch_only(scratch_path("%s/member/wal", fake.settings.data_dir), "0"), "torn", 4);
+    sidecar.iteration.id.value = 0;
+    assert_int_equal(said_after(1, "the data directory cannot be read"), 1);
+    assert_int_equal(sidecar.usher.facts.wal.state, WAL_TORN);
+    assert_int_equal(log_bench_count(" warn "), 1);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN); /* although the list is of our cluster */
+}
+
+static void a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_seconds(void **state)
+{
+    int lock;
+
+    (void)state;
+    scratch_lay_member(fake.settings.data_dir);
+    fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
+    sidecar.iteration.etcd_expected_since_ms = 0;
+    fake.jumped_ms += 30 * 1000 - fake.world.clock.now_ms(&fake);
+    sidecar_poll(&sidecar);
+    lock = open(scratch_path("%s/member/snap/db", fake.settings.data_dir), O_RDWR);
+    assert_int_equal(flock(lock, LOCK_EX), 0);
+    fake.view.endpoints[0].state = ENDPOINT_UNKNOWN;
+    sidecar_poll(&sidecar);
+    assert_int_equal(log_bench_count(" warn "), 0);
+    fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
+    assert_int_equal(said_after(1, "Next: set --local-endpoint"), 1);
+    assert_int_equal(log_bench_count(" warn "), 1);
+    assert_int_equal(close(lock), 0);
+}
+
+static void an_unreadable_record_is_read_again_after_five_seconds(void **state)
+{
+    (void)state;
+    sidecar.poll.waits_for_all = fake.record_is_unreadable = true;
+    sidecar.usher.record.state = RECORD_UNKNOWN;
+    (void)said_after(6, "record");
+    assert_int_equal(fake.record_reads, 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -210,6 +290,12 @@ int main(void)
         TEST(another_member_at_our_address_is_told_once_and_does_not_count),
         TEST(unreadable_data_is_not_reported_as_a_wrong_endpoint),
         TEST(an_etcd_that_does_not_listen_where_we_knock_is_told_once),
+        TEST(each_finding_is_logged_with_its_level_and_text),
+        TEST(a_refusal_quotes_the_error_of_the_local_etcd),
+        TEST(an_etcd_that_reports_only_one_id_is_not_another_member),
+        TEST(a_torn_wal_is_reported_as_unreadable_data),
+        TEST(a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_seconds),
+        TEST(an_unreadable_record_is_read_again_after_five_seconds),
     };
     return cmocka_run_group_tests_name("sidecar_look", tests, NULL, NULL);
 }

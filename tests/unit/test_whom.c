@@ -282,15 +282,67 @@ static void or_one_is_not_connected_to_the_others(void **state)
     assert_matches(text, "all voters respond* 5 s");
 }
 
+static void the_cluster_version_stands_for_an_unreachable_member(void **state)
+{
+    (void)state;
+    assert_matches(described(REASON_VERSION_TOO_NEW, 0), "");
+    snprintf(usher.view.version, VERSION_BYTES, "3.4");
+    assert_matches(described(REASON_VERSION_TOO_NEW, 0), "*unreachable member*etcd 3.4*");
+}
+
+static void read_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                         struct deadline deadline, struct peer_metrics *out)
+{
+    (void)self, (void)addresses, (void)count, (void)deadline;
+    *out = (struct peer_metrics){.was_read = true, .shows_connected = target.value == 1};
+}
+
+/* `etcd-usher remove-member` would count the running member that it cannot reach as unhealthy. */
+static void etcdctl_is_advised_if_a_running_voter_is_unreachable_from_here(void **state)
+{
+    struct message message = {0};
+
+    (void)state;
+    fake.world.etcd.read_peer_metrics = read_metrics;
+    only_the_second_answers();
+    wait_details_describe_unavailable(&usher, "http://1", &message);
+    assert_non_null(strstr(message.text, reason_sentence(REASON_VOTER_AWAY)));
+    assert_matches(message.text, "*Seen: member 3 *Next: bring *: `etcdctl member remove 3 --endpoints=http://1` *");
+}
+
+static void the_last_voter_in_the_list_is_described_too(void **state)
+{
+    struct message message = {0};
+
+    (void)state;
+    usher.view.list.count = 3;
+    wait_details_describe_unavailable(&usher, "http://2", &message);
+    assert_matches(message.text, "*Seen: member 3 *no peer connection to member 1 *");
+    assert_null(strstr(message.text, "all voters respond"));
+    wait_details_describe_unavailable(&usher, "http://0", &message);
+    assert_matches(message.text, "*no peer connection to member 3 *");
+    usher.facts.has_own_list = true;
+    usher.view.endpoint_count = 2;
+    assert_matches(described(REASON_NO_QUORUM_WAIT, 0), "no response from member 3 *");
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(each_answer_by_itself),          TEST(a_pod_that_restarts_is_not_gone),
-        TEST(who_did_not_look_does_not_know), TEST(without_a_url_nobody_was_asked),
-        TEST(each_of_its_urls_has_to_say_so), TEST(each_reason_names_whom_it_is_about),
-        TEST(why_it_stands_in_our_way),       TEST(all_missing_voters_are_named),
-        TEST(who_is_away_comes_back_or_goes), TEST(or_one_is_not_connected_to_the_others),
+        TEST(each_answer_by_itself),
+        TEST(a_pod_that_restarts_is_not_gone),
+        TEST(who_did_not_look_does_not_know),
+        TEST(without_a_url_nobody_was_asked),
+        TEST(each_of_its_urls_has_to_say_so),
+        TEST(each_reason_names_whom_it_is_about),
+        TEST(why_it_stands_in_our_way),
+        TEST(all_missing_voters_are_named),
+        TEST(who_is_away_comes_back_or_goes),
+        TEST(or_one_is_not_connected_to_the_others),
+        TEST(the_cluster_version_stands_for_an_unreachable_member),
+        TEST(etcdctl_is_advised_if_a_running_voter_is_unreachable_from_here),
+        TEST(the_last_voter_in_the_list_is_described_too),
     };
     return cmocka_run_group_tests_name("whom", tests, NULL, NULL);
 }
