@@ -196,5 +196,5 @@ int main(void)
         TEST(a_member_that_knows_no_leader_does_not_hide_it),
         TEST(only_started_members_that_the_poll_missed_are_queried),
     };
-    return cmocka_run_group_tests_name("observe_heard", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("observe_health", tests, NULL, NULL);
 }

@@ -336,5 +336,5 @@ int main(void)
         TEST(the_expected_cluster_follows_a_restore),
         TEST(any_member_without_a_quorum_may_supply_its_local_list),
     };
-    return cmocka_run_group_tests_name("observe_since", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("observe_timing", tests, NULL, NULL);
 }

@@ -297,5 +297,5 @@ int main(void)
         TEST(a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_seconds),
         TEST(an_unreadable_record_is_read_again_after_five_seconds),
     };
-    return cmocka_run_group_tests_name("sidecar_look", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_poll_reports", tests, NULL, NULL);
 }

@@ -234,5 +234,5 @@ int main(void)
         TEST(the_last_list_with_three_voters_is_dated),
         TEST(the_join_record_identifies_us_before_the_first_poll),
     };
-    return cmocka_run_group_tests_name("look_turn", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_poll", tests, NULL, NULL);
 }

@@ -198,5 +198,5 @@ int main(void)
                                               TEST(who_was_left_out_is_named),
                                               TEST(what_was_seen_before_is_no_answer),
                                               TEST(who_is_behind_for_a_moment_is_asked_again)};
-    return cmocka_run_group_tests_name("observe_look", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("observe_cluster", tests, NULL, NULL);
 }

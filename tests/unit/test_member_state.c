@@ -69,5 +69,5 @@ static void each_change_sets_its_own(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {cmocka_unit_test(each_change_sets_its_own)};
-    return cmocka_run_group_tests_name("standing", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("member_state", tests, NULL, NULL);
 }

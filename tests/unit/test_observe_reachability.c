@@ -331,5 +331,5 @@ int main(void)
         TEST(a_second_voter_waits_to_be_dialed_unless_it_added_itself),
         TEST(a_member_does_not_start_at_the_address_of_another),
     };
-    return cmocka_run_group_tests_name("observe_ways", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("observe_reachability", tests, NULL, NULL);
 }

@@ -321,5 +321,5 @@ int main(void)
         cmocka_unit_test(a_voter_is_found_by_its_other_url),
         cmocka_unit_test(without_a_list_nothing_is_known),
     };
-    return cmocka_run_group_tests_name("gauge_watch", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("connectivity_watch", tests, NULL, NULL);
 }

@@ -31,5 +31,5 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_slow_look_brings_old_news, scratch_make, scratch_remove)};
-    return cmocka_run_group_tests_name("look_times", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_poll_times", tests, NULL, NULL);
 }

@@ -344,5 +344,5 @@ int main(void)
         TEST(etcdctl_is_advised_if_a_running_voter_is_unreachable_from_here),
         TEST(the_last_voter_in_the_list_is_described_too),
     };
-    return cmocka_run_group_tests_name("whom", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("wait_details", tests, NULL, NULL);
 }
