@@ -112,6 +112,7 @@ static void two_clusters_are_no_choice(void **state)
     facts.live = LIVE_NO_QUORUM;
     rescue_gather(volumes, 5, &record, &facts);
     assert_int_equal(rescue_decide(&facts).reason, REASON_VERIFY_TWO_CLUSTERS);
+    assert_int_equal(rescue_decide(&facts).action, ADMIN_REFUSE);
 }
 
 /* People know members by the names of their slots; two addresses of one etcd-usher are one volume. */
@@ -203,6 +204,7 @@ static void a_restore_goes_on(void **state)
     facts.live = LIVE_NO_QUORUM;
     rescue_gather(volumes, 3, &record, &facts);
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESTORE_AWAITED);
+    assert_int_equal(rescue_decide(&facts).action, ADMIN_REFUSE);
 }
 
 /* Each pod asks itself first, and `kubectl usher rescue` wants them to agree. */
@@ -228,6 +230,78 @@ static void all_who_are_asked_name_the_same(void **state)
     }
 }
 
+static void a_successor_has_a_recorded_cluster_with_a_quorum(void **state)
+{
+    static const struct {
+        uint64_t old, cluster;
+        bool has_quorum, bootstraps, succeeds;
+    } cases[] = {{1, 3, true, false, true},   {2, 3, true, false, true}, {9, 3, true, false, false},
+                 {1, 3, false, false, false}, {1, 3, true, true, false}, {1, 0, true, false, false},
+                 {1, 2, true, false, false}};
+    static struct volume_report volume = {.replaced_count = 2, .replaced = {{1}, {2}}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        volume.cluster.value = cases[i].cluster;
+        volume.has_quorum = cases[i].has_quorum;
+        volume.bootstraps = cases[i].bootstraps;
+        assert_int_equal(volume_report_succeeds(&volume, (struct cluster_id){cases[i].old}), cases[i].succeeds);
+    }
+}
+
+static void the_list_has_the_members_of_the_newest_volume_then_all_others_as_learners(void **state)
+{
+    static const struct set_record record = {
+        .state = RECORD_CLUSTER, .cluster = {0xC1}, .slot_count = 2, .slots = {{.name = "without-id"}, {.id = {2}}}};
+    static const struct volume_report volumes[] = {
+        {.cluster = {0xC1}, .member = {3}, .url = "c", .is_empty = true},
+        {.cluster = {0xC2}, .member = {4}, .has_quorum = true},
+        {.cluster = {0xC1},
+         .member = {1},
+         .url = "a",
+         .quorum_at_s = 70,
+         .data = {.applied_index = 1, .member_count = 1, .members = {{.id = {1}, .peer_url = "http://a:2380"}}}}};
+    const struct member *members = facts.list.members;
+
+    (void)state;
+    facts.live = LIVE_NO_QUORUM;
+    rescue_gather(volumes, 3, &record, &facts);
+    assert_true(facts.list.count == 3 && facts.listed_count == 1 && !facts.has_quorum);
+    for (size_t i = 0; i < 3; i++)
+        assert_true(members[i].id.value == i + 1 && members[i].is_learner == (i > 0));
+    assert_true(members[0].peer_urls.count == 1 && members[0].client_urls.count == 0);
+    assert_string_equal(members[0].peer_urls.url[0], "http://a:2380");
+    assert_true(members[2].peer_urls.count == 0 && members[2].client_urls.count == 1);
+    assert_true(facts.statuses[0] == VOLUME_PRESENT && facts.statuses[1] == VOLUME_UNRESPONSIVE &&
+                facts.statuses[2] == VOLUME_LOST);
+    assert_int_equal(facts.quorum_at_s[0], 70);
+    facts.is_gone[0] = facts.is_gone[1] = true;
+    assert_int_equal(rescue_decide(&facts).target.value, 1);
+}
+
+/* The cluster 0xC2 comes from a restore that did not finish. */
+static void after_a_failed_restore_only_the_replaced_cluster_is_a_source(void **state)
+{
+    static struct volume_report volumes[8];
+    static struct set_record record;
+
+    (void)state;
+    make(&(struct row){.volumes = "HF", .applied = "39"}, volumes, &record);
+    assert_true(set_record_replace(&record));
+    record.restore.replaces.value = 0xC1;
+    rescue_gather(volumes, 2, &record, &facts);
+    assert_true(facts.has_two_clusters); /* a restore by permit has no request ID */
+    record.restore.id[0] = '1';
+    rescue_gather(volumes, 2, &record, &facts);
+    assert_true(!facts.has_two_clusters && facts.applied[0] == 3 && facts.applied[1] == 0);
+    record.replaced_count = 0; /* it was forgotten, and no restore is awaited */
+    rescue_gather(volumes, 2, &record, &facts);
+    assert_true(facts.has_two_clusters);
+    volumes[1].data.applied_index = 1;
+    rescue_gather(volumes, 2, &record, &facts);
+    assert_true(facts.has_two_clusters);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -239,6 +313,9 @@ int main(void)
         cmocka_unit_test(a_name_that_two_sets_have_proves_no_loss),
         cmocka_unit_test(a_restore_goes_on),
         cmocka_unit_test(all_who_are_asked_name_the_same),
+        cmocka_unit_test(a_successor_has_a_recorded_cluster_with_a_quorum),
+        cmocka_unit_test(the_list_has_the_members_of_the_newest_volume_then_all_others_as_learners),
+        cmocka_unit_test(after_a_failed_restore_only_the_replaced_cluster_is_a_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

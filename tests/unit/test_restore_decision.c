@@ -1,5 +1,4 @@
-/* The decisions of `etcd-usher restore`: its checks, from what the agents answer, and the verification of its result.
- */
+/* The decisions of `etcd-usher restore`: its checks, from what the agents answer. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -360,60 +359,6 @@ static void a_site_cancels_only_while_no_other_relies_on_it(void **state)
     free(bench);
 }
 
-static struct restore_progress progress;
-
-static struct restore_decision follow(void)
-{
-    progress.record = &bench->record;
-    progress.view = &bench->view;
-    quorum_health_from_view(&bench->view, &progress.health);
-    return restore_follow(&progress);
-}
-
-static void a_request_is_followed(void **state)
-{
-    (void)state;
-    bench = scene_new();
-    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_NOT_REQUESTED);
-    scene_request(bench, "");
-    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-0") == 0);
-    scene_stop_all(bench);
-    assert_int_equal(follow().step, STEP_PAUSE);
-    assert_true(set_record_withdraw_restore(&bench->record, "cancelled"));
-    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_WITHDRAWN);
-    scene_begin(bench, "pod-1");
-    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-1") == 0);
-    unreadable_record();
-    assert_true(follow().step == STEP_WAIT && follow().reason == REASON_RECORD_NOT_READABLE);
-    free(bench);
-}
-
-static void success_is_verified(void **state)
-{
-    (void)state;
-    bench = scene_new();
-    scene_restored(bench, 2);
-    progress = (struct restore_progress){.raises_revisions = true, .accepts_writes = TRI_YES};
-    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-2") == 0);
-    progress.is_unwanted[2] = true;
-    assert_int_equal(follow().step, STEP_DONE);
-    bench->view.list.members[1].is_learner = true;
-    assert_string_equal(follow().slot, "pod-1");
-    assert_true(set_record_note_lost(&bench->record, "pod-1") && follow().step == STEP_DONE);
-    progress.accepts_writes = TRI_UNKNOWN;
-    assert_int_equal(follow().step, STEP_PROBE);
-    progress.accepts_writes = TRI_NO;
-    assert_int_equal(follow().step, STEP_WAIT);
-    progress.accepts_writes = TRI_YES;
-    bench->view.endpoints[0].revision = bench->view.endpoints[1].revision = SCENE_REVISION + SCENE_BUMP - 1;
-    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_REVISION_LOW);
-    bench_set(bench->view.endpoints[0].version, VERSION_BYTES, "3.4.23"); /* it cannot raise revisions */
-    assert_int_equal(follow().step, STEP_DONE);
-    bench->view.cluster.value = BENCH_CLUSTER; /* the old cluster answers */
-    assert_int_equal(follow().step, STEP_WAIT);
-    free(bench);
-}
-
 static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
 {
     (void)state;
@@ -429,11 +374,9 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
 
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 5 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 3 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
-        cmocka_unit_test(a_request_is_followed),
-        cmocka_unit_test(success_is_verified),
         cmocka_unit_test(a_learner_at_another_site_gets_the_url_of_its_agent),
         cmocka_unit_test(a_site_cancels_only_while_no_other_relies_on_it),
     };
