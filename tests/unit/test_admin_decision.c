@@ -65,6 +65,9 @@ static void whom_a_word_means(void **state)
         {"etcd-0.east", 1, FIRST + 2},
         {"http://etcd-0.east:2379", 1, FIRST + 2},
         {"http://etcd-0.east:2380/", 1, FIRST + 2},
+        {"etcd-0.west", 1, FIRST},
+        {"etcd-1.east:2379", 1, FIRST + 3},
+        {"etcd-0.east:23", 0, 0},
         {"etcd-0.eas", 0, 0},
         {"etcd-9", 0, 0},
         {"", 0, 0},
@@ -154,6 +157,51 @@ static void not_while_the_cluster_is_not_known(void **state)
     check(second, ADMIN_WAIT, REASON_ACCESS_LOGIN, 0);
 }
 
+static void a_member_matches_its_name_and_its_addresses(void **state)
+{
+    static const struct member member = {.name = "m",
+                                         .peer_urls = {3, {"http://h:2380", "no-scheme:2380", "http://:2380"}},
+                                         .client_urls = {1, {"http://[fd00::1]:2379"}}};
+
+    (void)state;
+    assert_true(admin_member_matches(&member, "m"));
+    assert_true(admin_member_matches(&member, "h"));
+    assert_true(admin_member_matches(&member, "[fd00::1]"));
+    assert_false(admin_member_matches(&member, "[fd00"));
+    assert_false(admin_member_matches(&member, "no-scheme"));
+    assert_false(admin_member_matches(&member, ""));
+}
+
+static void only_alarms_of_our_cluster_count(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < MEMBERS; i++) {
+        view->endpoints[i].is_corrupt = true;
+        assert_true(admin_has_alarm(view, ALARM_CORRUPT) && !admin_has_alarm(view, ALARM_NO_SPACE));
+        view->endpoints[i].cluster.value = CLUSTER + 1;
+        assert_false(admin_has_alarm(view, ALARM_CORRUPT));
+    }
+}
+
+static void a_login_that_any_endpoint_rejects_is_refused(void **state)
+{
+    (void)state;
+    view->access = view->endpoints[MEMBERS - 1].access = REASON_ACCESS_LOGIN;
+    view->endpoints[MEMBERS - 1].problem[0] = '?';
+    check((struct member_id){FIRST + 1}, ADMIN_REFUSE, REASON_ACCESS_LOGIN, 0);
+}
+
+static void the_leader_stays_until_it_has_a_successor(void **state)
+{
+    struct admin_decision decision;
+
+    (void)state;
+    facts.health.is_healthy[1] = facts.health.is_healthy[2] = false;
+    decision = admin_replace_leader(&facts, REASON_HANDOVER_MOVE);
+    assert_int_equal(decision.action, ADMIN_WAIT);
+    assert_int_equal(decision.reason, REASON_HANDOVER_NOBODY_FIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +210,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(not_from_who_cannot_hand_over, set_up, tear_down),
         cmocka_unit_test_setup_teardown(or_away_from_ours, set_up, tear_down),
         cmocka_unit_test_setup_teardown(not_while_the_cluster_is_not_known, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_matches_its_name_and_its_addresses, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_alarms_of_our_cluster_count, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_login_that_any_endpoint_rejects_is_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_leader_stays_until_it_has_a_successor, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

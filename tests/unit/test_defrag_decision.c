@@ -164,28 +164,40 @@ static void members_are_defragmented_one_at_a_time(void **state)
     }
 }
 
+static void check(const struct defrag_facts *facts, const struct defrag_progress *progress, enum admin_action action,
+                  enum reason reason, uint64_t target)
+{
+    struct admin_decision decision = decide(facts, progress);
+
+    assert_string_equal(reason_name(decision.reason), reason_name(reason));
+    assert_int_equal(decision.action, action);
+    assert_int_equal(decision.target.value, target);
+}
+
+static const struct defrag_facts no_options = {0};
+static const struct defrag_progress fresh = {0}, settled = {SETTLED};
+
 static void a_lost_quorum_is_attributed_to_the_unconfirmed_member(void **state)
 {
     (void)state;
     view.live = LIVE_NO_QUORUM;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).reason,
-                     REASON_ORDER_NO_QUORUM);
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED, .unconfirmed = {1}}).reason,
-                     REASON_SHRINK_OPEN);
+    check(&no_options, &settled, ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(&no_options, &(struct defrag_progress){SETTLED, .unconfirmed = {1}}, ADMIN_WAIT, REASON_SHRINK_OPEN, 1);
 }
 
 static void history_is_compacted_only_on_request(void **state)
 {
-    const struct defrag_progress fresh = {0};
-    struct defrag_facts facts = {0};
+    const struct cluster_facts observed = {.view = &view};
+    struct defrag_facts facts = {.observed = &observed, .keep = 699};
 
     (void)state;
-    assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_STAYS);
+    check(&facts, &fresh, ADMIN_SKIP, REASON_SHRINK_HISTORY_STAYS, 0);
+    assert_int_equal(defrag_compacts_to(&facts), 0);
     facts.drops_history = true;
-    facts.keep = 100;
-    assert_int_equal(decide(&facts, &fresh).action, ADMIN_COMPACT);
-    facts.keep = REVISION;
-    assert_int_equal(decide(&facts, &fresh).reason, REASON_SHRINK_HISTORY_SHORT);
+    check(&facts, &fresh, ADMIN_COMPACT, REASON_SHRINK_COMPACT, 0);
+    assert_int_equal(defrag_compacts_to(&facts), 1);
+    for (facts.keep = 700; facts.keep <= 701; facts.keep++)
+        check(&facts, &fresh, ADMIN_SKIP, REASON_SHRINK_HISTORY_SHORT, 0);
 }
 
 static void alarms_change_the_decision(void **state)
@@ -194,11 +206,106 @@ static void alarms_change_the_decision(void **state)
 
     (void)state;
     view.endpoints[1].no_space.count = 1;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &done).reason, REASON_SHRINK_DONE_ALARM);
-    put(1, LEAN); /* nothing was written, or counted, since the alarm */
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){SETTLED}).action, ADMIN_DEFRAGMENT);
+    check(&no_options, &done, ADMIN_DONE, REASON_SHRINK_DONE_ALARM, 0);
+    put(1, LEAN); /* the size in use is not updated during the alarm */
+    check(&no_options, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
     view.endpoints[1].is_corrupt = true;
-    assert_int_equal(decide(&(struct defrag_facts){0}, &(struct defrag_progress){0}).reason, REASON_SHRINK_CORRUPT);
+    check(&no_options, &fresh, ADMIN_REFUSE, REASON_SHRINK_CORRUPT, 0);
+}
+
+static void every_member_must_be_within_1000_entries_of_the_leader(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        view.endpoints[i].raft_applied_index = 3999;
+        check(&no_options, &settled, ADMIN_WAIT, REASON_SHRINK_NOT_FIT, i + 1);
+        view.endpoints[i].raft_applied_index = 4000;
+        check(&no_options, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
+    }
+}
+
+static void a_member_is_skipped_only_if_the_gain_is_known_to_be_small(void **state)
+{
+    static const struct {
+        int64_t size, in_use;
+        bool is_skipped;
+    } rows[] = {{100000000, 90000000, true},
+                {100000000, 89999999, false},
+                {2000000, 1000001, true},
+                {2000000, 1000000, false},
+                {1, 1, true},
+                {0, 1, false},
+                {-1, 1, false},
+                {1, 0, false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        view.endpoints[1].db_size_bytes = rows[i].size;
+        view.endpoints[1].db_in_use_bytes = rows[i].in_use;
+        check(&no_options, &settled, rows[i].is_skipped ? ADMIN_SKIP : ADMIN_DEFRAGMENT,
+              rows[i].is_skipped ? REASON_SHRINK_LEAN : REASON_SHRINK_NEXT, 2);
+    }
+}
+
+static void the_copy_and_a_wal_segment_must_fit(void **state)
+{
+    enum { WAL = 67108864 };
+    static const struct {
+        int64_t size, in_use, free, needed;
+        enum tri has_space;
+    } rows[] = {
+        {9000, 900, WAL + 1000, WAL + 1000, TRI_YES},
+        {9000, 900, WAL + 999, WAL + 1000, TRI_NO},
+        {9000, 900, 0, WAL + 1000, TRI_NO},
+        {9000, 900, -1, WAL + 1000, TRI_UNKNOWN},
+        {9000, 1, WAL, WAL + 1, TRI_NO},
+        /* Without the size in use, the size of the file is only an upper bound. */
+        {9000, 0, WAL + 10000, WAL + 10000, TRI_YES},
+        {9000, 0, WAL, WAL + 10000, TRI_UNKNOWN},
+        {9000, 0, WAL - 1, WAL + 10000, TRI_NO},
+        {0, 0, WAL, 0, TRI_UNKNOWN},
+        {-1, 0, WAL, 0, TRI_UNKNOWN},
+        /* A size that could overflow counts as unknown. */
+        {4500000000000000000, 0, -1, 5000000000000000000 + WAL, TRI_UNKNOWN},
+        {INT64_MAX / 2, 0, WAL, 0, TRI_UNKNOWN},
+    };
+    const struct cluster_facts observed = {.view = &view, .cluster = {CLUSTER}};
+    struct defrag_facts facts = {.observed = &observed};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        view.endpoints[0].db_size_bytes = rows[i].size;
+        view.endpoints[0].db_in_use_bytes = rows[i].in_use;
+        facts.free_bytes = &rows[i].free;
+        assert_int_equal(defrag_needs_bytes(&view.endpoints[0]), rows[i].needed);
+        assert_int_equal(defrag_has_space(&facts, 0), rows[i].has_space);
+    }
+    view.endpoint_count = 0;
+    assert_int_equal(defrag_has_space(&facts, 0), TRI_UNKNOWN);
+}
+
+static void every_remaining_voter_needs_space_before_any_is_paused(void **state)
+{
+    static const int64_t free_bytes[] = {-1, -1, 0};
+    const struct defrag_facts facts = {.free_bytes = free_bytes};
+    const struct defrag_progress uncounted = {.history_is_settled = true};
+
+    (void)state;
+    check(&facts, &settled, ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, 3);
+    check(&facts, &(struct defrag_progress){SETTLED, .done_count = 1, .done = {{3}}}, ADMIN_DEFRAGMENT,
+          REASON_SHRINK_NEXT, 2);
+    check(&facts, &uncounted, ADMIN_RECOUNT, REASON_SHRINK_RECOUNT, 0);
+    view.endpoints[0].no_space.count = 1; /* a recount needs a write, which the alarm prevents */
+    check(&facts, &uncounted, ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, 3);
+    put(2, LEARNER);
+    check(&facts, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
+}
+
+static void the_attempts_on_a_removed_member_count_for_no_other(void **state)
+{
+    (void)state;
+    check(&no_options, &(struct defrag_progress){SETTLED, .unconfirmed = {9}, .tries = 2}, ADMIN_DEFRAGMENT,
+          REASON_SHRINK_NEXT, 2);
 }
 
 int main(void)
@@ -208,6 +315,11 @@ int main(void)
         cmocka_unit_test_setup(a_lost_quorum_is_attributed_to_the_unconfirmed_member, set_up),
         cmocka_unit_test_setup(history_is_compacted_only_on_request, set_up),
         cmocka_unit_test_setup(alarms_change_the_decision, set_up),
+        cmocka_unit_test_setup(every_member_must_be_within_1000_entries_of_the_leader, set_up),
+        cmocka_unit_test_setup(a_member_is_skipped_only_if_the_gain_is_known_to_be_small, set_up),
+        cmocka_unit_test_setup(the_copy_and_a_wal_segment_must_fit, set_up),
+        cmocka_unit_test_setup(every_remaining_voter_needs_space_before_any_is_paused, set_up),
+        cmocka_unit_test_setup(the_attempts_on_a_removed_member_count_for_no_other, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

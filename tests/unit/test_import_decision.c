@@ -120,6 +120,25 @@ static void it_begins_when_all_agree(void **state)
     assert_int_equal(import_decide_start(&(struct cluster_view){0}, &seen).action, ADMIN_WAIT);
 }
 
+static void the_target_index_is_the_highest_of_our_cluster(void **state)
+{
+    static const struct cluster_view view = {
+        .live = LIVE_REACHABLE,
+        .cluster = {7},
+        .endpoint_count = 2,
+        .endpoints = {{.state = ENDPOINT_SERVING, .cluster = {7}, .member = {1}, .leader = {1}},
+                      {.state = ENDPOINT_SERVING, .cluster = {8}, .member = {2}, .raft_index = 900}}};
+    uint64_t first = 0, last = 0, none = 0;
+
+    (void)state;
+    assert_int_equal(await(102, 100, 101, &first).target.value, 2);
+    assert_int_equal(first, 102);
+    assert_int_equal(await(100, 101, 102, &last).target.value, 1);
+    assert_int_equal(last, 102);
+    (void)import_decide_start(&view, &none);
+    assert_int_equal(none, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +146,7 @@ int main(void)
         cmocka_unit_test(zeroed_facts_change_nothing),
         cmocka_unit_test(a_clearance_is_no_deletion),
         cmocka_unit_test(it_begins_when_all_agree),
+        cmocka_unit_test(the_target_index_is_the_highest_of_our_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -178,6 +178,10 @@ static void who_has_a_ready_pod_stays(void **state)
         {"one", "https://[fd00::1]:2380", "a-1/fd00::1:5", false},
         {"one", "http://etcd-1:2380", "etcd-1/,", true},
         {"one", "http://etcd-1:2380", "/,x/", false},
+        {"", "", "/", false},
+        {"a", "", "a/", true},
+        {"one", "http://a:2380", "a/", true},
+        {"one", "http://a:2380", "b,a-1/", false},
     };
 
     (void)state;
@@ -371,6 +375,83 @@ static void each_step_has_its_name(void **state)
     (void)state;
     for (int step = MIGRATE_UNKNOWN; step <= MIGRATE_SCALE_SOURCE; step++)
         assert_string_equal(migrate_step_name((enum migrate_step)step), names[step]);
+    assert_string_equal(migrate_step_name((enum migrate_step)(MIGRATE_SCALE_SOURCE + 1)), "unknown");
+}
+
+static void unknown_facts_allow_no_step(void **state)
+{
+    static const enum record_state states[] = {RECORD_UNKNOWN, RECORD_NOT_CONFIGURED};
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        begin(3, 3, 0);
+        facts.target.replicas = i == 0 ? -1 : 3;
+        facts.source.full_size = i == 1 ? 0 : 3;
+        facts.target.full_size = i == 2 ? 0 : 3;
+        check(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER, 0, 0);
+    }
+    begin(3, 1, 0);
+    facts.target.replicas = 1;
+    for (size_t i = 0; i < 2; i++) {
+        order->usher.record.state = states[i];
+        check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+    }
+    order->usher.view.access = REASON_ACCESS_NOT_ROOT;
+    check(MIGRATE_REFUSE, REASON_ACCESS_NOT_ROOT, 0, 0);
+}
+
+static void a_rollback_needs_the_record_while_the_source_has_a_pod(void **state)
+{
+    (void)state;
+    begin(3, 0, 0);
+    facts.we_are_source = true;
+    order->usher.record.state = RECORD_EMPTY;
+    facts.source.replicas = 1;
+    check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+    facts.source.replicas = 0;
+    check(MIGRATE_DONE, REASON_MOVE_DONE, 0, 0);
+    order->usher.record.state = RECORD_CLUSTER;
+    facts.source.replicas = 1;
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0, 0);
+    add_member(OLD + 3, true); /* an unrecorded learner may be ours */
+    check(MIGRATE_WAIT, REASON_MOVE_NO_RECORD, 0, 0);
+}
+
+static void a_source_that_shrank_with_its_members_is_accepted(void **state)
+{
+    (void)state;
+    begin(2, 1, 0);
+    facts.source.replicas = 2;
+    check(MIGRATE_WAIT, REASON_MOVE_JOINING, 0, 0);
+}
+
+/* In a rollback the members of the target come first in the list. */
+static void the_last_pod_without_an_agent_stops_if_a_quorum_remains(void **state)
+{
+    (void)state;
+    begin(3, 1, 0);
+    facts.we_are_source = true;
+    facts.source = (struct migrate_site){2, 3, false}; /* one of its pods has no member */
+    order->facts.health.is_healthy[0] = false;
+    check(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
+    order->facts.health.is_healthy[0] = true;
+    check(MIGRATE_CLIENTS, REASON_MOVE_CLIENTS, 0, 0);
+    facts.clients_have_moved = true;
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
+    order->facts.health.is_healthy[3] = false;
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
+}
+
+static void only_members_of_the_source_are_removed(void **state)
+{
+    (void)state;
+    begin(1, 1, 0);
+    facts.we_are_source = facts.clients_have_moved = true;
+    facts.source = facts.target = (struct migrate_site){1, 1, false};
+    check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, NEW);
+    facts.source.replicas = 0;
+    facts.dead[facts.dead_count++].value = OLD;
+    check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
 }
 
 int main(void)
@@ -388,6 +469,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_plan_continues_after_any_wait, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_login_is_waited_for, set_up, tear_down),
         cmocka_unit_test(each_step_has_its_name),
+        cmocka_unit_test_setup_teardown(unknown_facts_allow_no_step, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_rollback_needs_the_record_while_the_source_has_a_pod, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_source_that_shrank_with_its_members_is_accepted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_last_pod_without_an_agent_stops_if_a_quorum_remains, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_members_of_the_source_are_removed, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,6 +71,27 @@ static void authentication_is_enabled_by_the_agent(void **state)
     assert_null(strstr(remedy, "user add"));
 }
 
+static void every_declared_reason_is_listed_with_its_name(void **state)
+{
+    static const struct {
+        enum reason reason;
+        const char *name;
+    } declared[] = {
+#define X(number, symbol, name, row, sentence, remedy) {REASON_##symbol, name},
+        USHER_REASONS(X)
+#undef X
+    };
+    const unsigned count = sizeof declared / sizeof declared[0];
+
+    (void)state;
+    for (unsigned i = 0; i < count; i++) {
+        assert_int_equal(reason_at(i), declared[i].reason);
+        assert_string_equal(reason_name(declared[i].reason), declared[i].name);
+    }
+    assert_int_equal(reason_at(count), REASON_UNKNOWN);
+    assert_string_equal(reason_name(REASON_UNKNOWN), "unknown");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -78,6 +99,7 @@ int main(void)
         cmocka_unit_test(completed_commands_have_the_remedy_nothing),
         cmocka_unit_test(restore_can_append_the_members_to_gone),
         cmocka_unit_test(authentication_is_enabled_by_the_agent),
+        cmocka_unit_test(every_declared_reason_is_listed_with_its_name),
     };
     return cmocka_run_group_tests_name("reason", tests, NULL, NULL);
 }

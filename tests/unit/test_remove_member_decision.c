@@ -151,6 +151,9 @@ static void who_leads_then(void **state)
     assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 3);
     facts.record = NULL;
     assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 2);
+    facts.health.is_healthy[1] = false;
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 3);
+    facts.health.is_healthy[1] = true;
     view->endpoints[1].raft_applied_index = 100; /* lags behind */
     assert_int_equal(remove_member_decide(&facts, whom, target_count).target.value, 3);
     facts.preference_count = 1;
@@ -159,8 +162,10 @@ static void who_leads_then(void **state)
     for (size_t i = 1; i < 4; i++)
         view->endpoints[i].raft_applied_index = 100;
     assert_int_equal(remove_member_decide(&facts, whom, target_count).reason, REASON_HANDOVER_NOBODY_FIT);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).action, ADMIN_WAIT);
     facts.leader.value = 0x99; /* out already, and does not know it yet */
     assert_int_equal(remove_member_decide(&facts, whom, target_count).reason, REASON_ORDER_NO_LEADER);
+    assert_int_equal(remove_member_decide(&facts, whom, target_count).action, ADMIN_WAIT);
 }
 
 static void what_is_left_is_told(void **state)
@@ -278,6 +283,8 @@ static void whose_it_is(void **state)
          .record = RECORD_CLUSTER, .by_site = REASON_RETIRE_NEWER_SIDE},
         {"ours, by the record", "http://elsewhere:2380", 2, .record = RECORD_CLUSTER, .named = REASON_RETIRE_HAS_AGENT,
          .by_site = REASON_RETIRE_HAS_AGENT},
+        {"ours, where our set bootstrapped the cluster", "http://elsewhere:2380", 2, .we_founded = true,
+         .record = RECORD_CLUSTER, .named = REASON_RETIRE_HAS_AGENT, .by_site = REASON_RETIRE_HAS_AGENT},
         {"ours, by its private name", "http://etcd-7.peers:2380", 9, .record = RECORD_CLUSTER,
          .named = REASON_RETIRE_HAS_AGENT, .by_site = REASON_RETIRE_HAS_AGENT},
         {"ours, and dead", "http://etcd-2.peers:2380", 3, .is_dead = true, .record = RECORD_CLUSTER,
@@ -305,7 +312,7 @@ static void whose_it_is(void **state)
             .view = view, .owners = {&record, &set, &peer_urls, NULL, {0}}, .ours = {5}};
         struct member *member = &view->list.members[0];
         record = (struct set_record){.state = rows[i].record, .cluster = {CLUSTER}, .slot_count = 3};
-        snprintf(record.claim.nonce, NONCE_BYTES, "%s", rows[i].we_founded ? "n1" : "");
+        snprintf(record.claim.nonce, NONCE_BYTES, "%s", rows[i].we_founded ? "n" : "");
         for (unsigned slot = 0; slot < 3; slot++)
             record.slots[slot].id.value = slot + 1;
         *member = (struct member){.id = {rows[i].id}, .is_learner = rows[i].is_learner, .peer_urls.count = 1};

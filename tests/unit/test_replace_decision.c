@@ -216,13 +216,77 @@ static void test_during_a_corrupt_alarm(void **state)
     expect("names none", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
+static void test_a_pod_has_a_member_only_by_a_current_list_and_record(void **state)
+{
+    (void)state;
+    make("vL");
+    assert_ptr_equal(replace_member_of(&cluster, "etcd-1"), &view.list.members[1]);
+    view.live = LIVE_NO_QUORUM;
+    assert_null(replace_member_of(&cluster, "etcd-1"));
+    make("vL");
+    record.cluster.value = CLUSTER + 1;
+    assert_null(replace_member_of(&cluster, "etcd-1"));
+}
+
+static void test_only_an_unrecorded_member_may_be_the_new_one_of_the_pod(void **state)
+{
+    (void)state;
+    make("-Lv");
+    add_member('l', 0, UNRECORDED_ID);
+    expect("unrecorded", ADMIN_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID);
+    record.slots[2].id.value = UNRECORDED_ID;
+    expect("recorded for another pod", ADMIN_DONE, REASON_REPLACEMENT_REMOVED, 0);
+}
+
+static void test_the_first_and_the_last_pod_are_checked_too(void **state)
+{
+    (void)state;
+    make("vLv");
+    set.replicas = 2;
+    expect("the last is scaled away", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3);
+    facts.pod = "etcd-2";
+    facts.confirmed.value = 3;
+    set.start = 1;
+    expect("the first is scaled away", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 1);
+    make("vL-v");
+    set.replicas = 3;
+    strcpy(record.slots[3].name, "machine");
+    expect("a machine does not stand in for a pod", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 0);
+    make("-");
+    add_member('L', 1, UNRECORDED_ID);
+    add_member('v', 0, 1);
+    view.endpoints[0].leader = cluster.leader;
+    expect("the first is at another site", ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_SITE, UNRECORDED_ID);
+    for (size_t i = 0; i < 3; i++) {
+        make("vLv");
+        view.endpoints[i].corrupt = (struct alarm_members){1, {{2}}};
+        expect("any endpoint reports an alarm", ADMIN_REFUSE, REASON_REPLACEMENT_OTHER_CORRUPT, 0);
+    }
+}
+
+static void test_a_listed_learner_that_may_vote_is_treated_as_a_voter(void **state)
+{
+    (void)state;
+    make("vLvd");
+    view.list.members[0].is_learner = true;
+    expect("it serves as a voter", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_by_the_state_of_the_members), cmocka_unit_test(test_unknown_is_not_absent),
-        cmocka_unit_test(test_a_scale_down_finishes_first), cmocka_unit_test(test_only_the_confirmed_member_is_removed),
-        cmocka_unit_test(test_only_changes_need_the_lock),  cmocka_unit_test(test_with_voters_of_other_sites),
-        cmocka_unit_test(test_during_a_corrupt_alarm)};
+        cmocka_unit_test(test_by_the_state_of_the_members),
+        cmocka_unit_test(test_unknown_is_not_absent),
+        cmocka_unit_test(test_a_scale_down_finishes_first),
+        cmocka_unit_test(test_only_the_confirmed_member_is_removed),
+        cmocka_unit_test(test_only_changes_need_the_lock),
+        cmocka_unit_test(test_with_voters_of_other_sites),
+        cmocka_unit_test(test_during_a_corrupt_alarm),
+        cmocka_unit_test(test_a_pod_has_a_member_only_by_a_current_list_and_record),
+        cmocka_unit_test(test_only_an_unrecorded_member_may_be_the_new_one_of_the_pod),
+        cmocka_unit_test(test_the_first_and_the_last_pod_are_checked_too),
+        cmocka_unit_test(test_a_listed_learner_that_may_vote_is_treated_as_a_voter),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,6 +51,7 @@ static void check_at(const struct row *row, uint64_t verified_time)
         if (is_verified)
             retention.verified = names[i];
     }
+    memset(deletes, true, sizeof deletes);
     snapshot_retention_decide(&retention, names, count, deletes);
     for (size_t i = 0; i < count; i++)
         found[i] = deletes[i] ? 'x' : '.';
@@ -88,6 +89,11 @@ static void after_a_restore_that_may_have_lost_writes(void **state)
         {"even with keep 1", "bbC", {0}, 1, "x.."},
         {"without a revision bump", "bbbC", {10, 20, 30, 11}, 2, "xx.."},
         {"the highest revision is held", "bbC", {20, 10, 30}, 1, ".x."},
+        {"of equal revisions the later is held", "bbC", {10, 10, 30}, 1, "x.."},
+        {"the held one is of a clock that was ahead", "bCb", {10, 30, 20}, 1, "x.."},
+        {"a replaced cluster does not supersede the current one", "cbC", {0}, 2, "..."},
+        {"it supersedes an earlier one", "aabC", {0}, 3, "x..."},
+        {"an unrelated cluster does not", "aazC", {0}, 3, "...."},
         {"two restores", "aabbcC", {0}, 2, "x.x.x."},
     };
 
@@ -106,6 +112,9 @@ static void the_hold_ends(void **state)
     record.restore.at_s = FIRST_S + 1;
     check_at(&held, 20280306120000);
     check_at(&expired, 20280306120001);
+    record.restore.at_s = 1941284730; /* 2031-07-08T13:45:30Z */
+    check_at(&held, 20310715134529);
+    check_at(&expired, 20310715134530);
 }
 
 static void nothing_is_held_if_the_restore_had_all_writes(void **state)
@@ -141,6 +150,39 @@ static void only_our_own_record_counts(void **state)
     record.cluster.value = 'c';
     record.state = RECORD_UNREADABLE;
     check(&row);
+    check(&(struct row){"nothing is held, so nothing counts", "bcC", {0}, 2, "..."});
+}
+
+static void cluster_ids_are_compared_in_full(void **state)
+{
+    const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}}, {FIRST_TIME + 1, 20, {'c'}}};
+    const struct snapshot_name without_verified[] = {
+        {FIRST_TIME, 10, {'c'}}, {FIRST_TIME + 1, 20, {'z'}}, {FIRST_TIME + 2, 30, {'c'}}};
+    const struct snapshot_retention retention = {.keep = 1, .verified = names[1], .record = &record};
+    bool deletes[3];
+
+    (void)state;
+    record.replaced[1] = names[0].cluster;
+    record.restore = (struct restore_request){
+        .replaces = names[0].cluster, .revision = 10, .location = "file:/etcd-f000000000000062.db"};
+    snapshot_retention_decide(&retention, names, 2, deletes);
+    assert_true(deletes[0]);
+    snapshot_retention_decide(&retention, without_verified, 3, deletes);
+    assert_false(deletes[0]);
+}
+
+static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
+{
+    const struct snapshot_name names[] = {
+        {1, 30, {'c'}}, {2, 30, {'c'}}, {2, 31, {'c'}}, {3, 31, {'c'}}, {4, 20, {'c'}}};
+    size_t newest, other;
+
+    (void)state;
+    for (size_t i = 1; i < 5; i++)
+        assert_true(snapshot_name_compare(&names[i - 1], &names[i]) < 0 &&
+                    snapshot_name_compare(&names[i], &names[i - 1]) > 0);
+    assert_int_equal(snapshot_series_newest(names, 5, &newest, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
+    assert_true(newest == 4 && other == 3);
 }
 
 int main(void)
@@ -151,6 +193,8 @@ int main(void)
         cmocka_unit_test_setup(the_hold_ends, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(only_our_own_record_counts, set_up),
+        cmocka_unit_test_setup(cluster_ids_are_compared_in_full, set_up),
+        cmocka_unit_test_setup(of_equal_revisions_the_later_snapshot_is_offered, set_up),
     };
     return cmocka_run_group_tests_name("snapshot_retention", tests, NULL, NULL);
 }

@@ -229,6 +229,75 @@ static void when_lists_agree(void **state)
     free(other);
 }
 
+static void the_leader_is_read_last_wherever_it_is_listed(void **state)
+{
+    (void)state;
+    view->list.count = 3;
+    facts.leader = third;
+    view->endpoints[0].raft_applied_index = view->endpoints[1].raft_applied_index = 4990;
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
+    facts.health.is_healthy[0] = facts.health.is_healthy[1] = false;
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
+}
+
+static void a_list_without_candidates_is_refused_only_for_damage(void **state)
+{
+    (void)state;
+    view->list.count = 1;
+    check(snapshot_decide(&facts, &(struct snapshot_request){.damaged_count = 1, .damaged = {{FIRST}}}), ADMIN_REFUSE,
+          REASON_SNAPSHOT_DAMAGED, FIRST);
+    view->list.members[0].is_learner = true;
+    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
+}
+
+static void a_corrupt_alarm_counts_unless_it_is_of_another_cluster(void **state)
+{
+    (void)state;
+    view->endpoints[3].is_corrupt = true;
+    check(read_from(anybody), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ALARM, 0);
+    view->endpoints[3].cluster.value = CLUSTER + 1;
+    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
+}
+
+static void every_voter_is_compared(void **state)
+{
+    static struct member_list other;
+
+    (void)state;
+    view->list.count = 3;
+    for (size_t i = 0; i < 3; i++) {
+        verify.has_same_list[i] = TRI_NO;
+        check(verify_awaits(&verify), ADMIN_WAIT, REASON_VERIFY_LISTS_DIFFER, FIRST + i);
+        check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_LISTS_DIFFER, FIRST + i);
+        verify.has_same_list[i] = TRI_YES;
+        verify.keys[i].hash++;
+        check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, FIRST + i);
+        verify.keys[i].hash--;
+        other = view->list;
+        other.members[i].id.value = 0x99;
+        assert_false(verify_lists_agree(&view->list, &other));
+    }
+}
+
+static void a_member_is_blamed_only_against_a_majority(void **state)
+{
+    (void)state;
+    view->list.count = 2;
+    verify.keys[1].hash++;
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
+    assert_true(verify_is_odd(&verify, 0) && verify_is_odd(&verify, 1));
+    view->list.count = 3;
+    verify.keys[2].compacted++; /* its hash cannot break the tie */
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
+    view->list.count = 5;
+    view->list.members[3].is_learner = false;
+    view->list.members[4].id.value = FIRST + 4;
+    verify.keys[2] = verify.keys[3] = verify.keys[0];
+    verify.keys[4] = verify.keys[1];
+    check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, second.value);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -243,6 +312,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_may_pass_is_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_else_must_agree, set_up, tear_down),
         cmocka_unit_test_setup_teardown(when_lists_agree, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_leader_is_read_last_wherever_it_is_listed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_list_without_candidates_is_refused_only_for_damage, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_corrupt_alarm_counts_unless_it_is_of_another_cluster, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(every_voter_is_compared, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_is_blamed_only_against_a_majority, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
