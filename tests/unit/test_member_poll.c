@@ -429,6 +429,13 @@ static void a_promotion_goes_to_the_leader_or_else_to_a_voter(void **state)
     }
 }
 
+static void a_new_leader_is_queried_directly(void **state)
+{
+    (void)state;
+    watch = (struct leader_watch){.unreachable_leader = {3}, .unreachable_since_ms = iteration_now_ms(iteration)};
+    assert_string_equal(measure(), "31,");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -452,6 +459,7 @@ int main(void)
         TEST(traffic_is_read_from_the_leaders_metrics),
         TEST(without_the_leader_applied_entries_prove_traffic),
         TEST(a_promotion_goes_to_the_leader_or_else_to_a_voter),
+        TEST(a_new_leader_is_queried_directly),
     };
     return cmocka_run_group_tests_name("member_poll", tests, NULL, NULL);
 }

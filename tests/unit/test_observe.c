@@ -429,6 +429,32 @@ static void at_most_eight_endpoints_of_other_clusters_are_logged(void **state)
     log_bench_end();
 }
 
+static void resolve_to_one_address(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                                   struct resolved_url *out)
+{
+    (void)self, (void)urls, (void)deadline;
+    for (size_t i = 0; i < count; i++)
+        out[i] = (struct resolved_url){.count = 1, .address = {"10.0.0.1:2380"}};
+}
+
+static void our_url_is_found_under_another_spelling_in_either_kind_of_list(void **state)
+{
+    (void)state;
+    fake.world.network.resolve_urls = resolve_to_one_address;
+    fake.reach = REACH_REFUSED;
+    fake.view.list.count = 1;
+    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://alias:2380");
+    observe_join(&usher);
+    assert_int_equal(usher.facts.here.count, 1);
+    fake.view.live = LIVE_NO_QUORUM;
+    observe_join(&usher);
+    assert_int_equal(usher.facts.here.count, 0);
+    fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
+    fake.has_own_list = true;
+    observe_join(&usher);
+    assert_int_equal(usher.facts.here.count, 1);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -449,6 +475,7 @@ int main(void)
         TEST(a_poll_request_omits_empty_duplicate_and_excess_addresses),
         TEST(the_response_to_our_own_change_replaces_one_poll),
         TEST(at_most_eight_endpoints_of_other_clusters_are_logged),
+        TEST(our_url_is_found_under_another_spelling_in_either_kind_of_list),
     };
     return cmocka_run_group_tests_name("observe", tests, NULL, NULL);
 }

@@ -319,8 +319,7 @@ static bool elder_volumes(void *self, const struct stateful_set_facts *set, stru
     return api_tells_claims;
 }
 
-/* The set was deleted with its record, and applied again; the first pod has a new volume, and the others have theirs.
- */
+/* The set and its record were deleted and applied again; only the first pod has a new volume. */
 static void an_older_volume_may_hold_a_cluster(void **state)
 {
     (void)state;

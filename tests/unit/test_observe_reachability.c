@@ -117,21 +117,6 @@ static void but_not_in_kubernetes_nor_without_a_list(void **state)
     assert_int_equal(usher.facts.here.count, 1);
 }
 
-/* A whole look finds it by the list of a quorum, and by one member's own. */
-static void in_each_look(void **state)
-{
-    (void)state;
-    observe_join(&usher);
-    assert_int_equal(usher.facts.here.count, 1);
-    fake.view.live = LIVE_NO_QUORUM;
-    observe_join(&usher);
-    assert_int_equal(usher.facts.here.count, 0);
-    fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
-    fake.has_own_list = true;
-    observe_join(&usher);
-    assert_int_equal(usher.facts.here.count, 1);
-}
-
 static void each_answer_stands_with_its_url(void **state)
 {
     (void)state;
@@ -321,7 +306,6 @@ int main(void)
         TEST(but_not_in_kubernetes_nor_without_a_list),
         TEST(each_answer_stands_with_its_url),
         TEST(who_lives_at_our_url),
-        TEST(in_each_look),
         TEST(each_of_our_urls_counts),
         TEST(nobody_is_added_where_a_member_lives),
         TEST(names_get_their_time),

@@ -236,6 +236,63 @@ static void the_caller_of_a_leave_gets_progress_and_the_result(void **state)
     assert_int_equal(iteration->leaving_since_ms, -1);
 }
 
+/* One letter for each field that is set, in the struct's order. */
+static const char *letters(const struct member_state *member)
+{
+    static const char names[] = "alwjsrop";
+    static char text[sizeof names];
+    const bool fields[] = {member->removal_was_asked,
+                           member->has_left,
+                           member->was_removed,
+                           member->rejoins,
+                           member->start_is_settled,
+                           member->is_recorded,
+                           member->other_cluster_is_recorded,
+                           member->pod_is_terminating};
+    size_t length = 0;
+
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+        if (fields[i])
+            text[length++] = names[i];
+    text[length] = '\0';
+    return text;
+}
+
+static void each_transition_changes_only_its_own_fields(void **state)
+{
+    static const struct {
+        enum member_state_change change;
+        const char *from_nothing, *from_all;
+    } rows[] = {
+        {MEMBER_STATE_UNCHANGED, "", "alwjsrop"},
+        {MEMBER_STATE_REMOVAL_ASKED, "a", "alwjsrop"},
+        {MEMBER_STATE_REMOVAL_OVER, "", "lwjsrop"},
+        {MEMBER_STATE_LEFT, "l", "alsrop"},
+        {MEMBER_STATE_REMOVED, "w", "awsrop"},
+        {MEMBER_STATE_REMOVED_BEFORE, "wj", "awjsrop"},
+        {MEMBER_STATE_JOINS, "", "alsrop"},
+        {MEMBER_STATE_BOOTSTRAPS, "", "alsop"},
+        {MEMBER_STATE_START_SETTLED, "s", "alwjsrop"},
+        {MEMBER_STATE_START_OPEN, "", "alwjrop"},
+        {MEMBER_STATE_RECORDED, "r", "alwjsrop"},
+        {MEMBER_STATE_OTHER_RECORDED, "o", "alwjsop"},
+        {MEMBER_STATE_OTHER_GONE, "", "alwjsrp"},
+        {MEMBER_STATE_POD_TERMINATES, "p", "alwjsrop"},
+        {MEMBER_STATE_POD_STAYS, "", "alwjsro"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct member_state nothing = {0}, all = {true, true, true, true, true, true, true, true};
+        member_state_change(&nothing, rows[i].change);
+        if (strcmp(letters(&nothing), rows[i].from_nothing) != 0)
+            fail_msg("change %d makes \"%s\" of nothing", (int)rows[i].change, letters(&nothing));
+        member_state_change(&all, rows[i].change);
+        if (strcmp(letters(&all), rows[i].from_all) != 0)
+            fail_msg("change %d makes \"%s\" of all", (int)rows[i].change, letters(&all));
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -251,6 +308,7 @@ int main(void)
         TEST(an_unreadable_record_leaves_the_previous_copy),
         TEST(a_task_sets_times_and_the_member_state),
         TEST(the_caller_of_a_leave_gets_progress_and_the_result),
+        TEST(each_transition_changes_only_its_own_fields),
     };
     return cmocka_run_group_tests_name("sidecar_iteration", tests, NULL, NULL);
 }
