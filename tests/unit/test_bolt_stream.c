@@ -176,14 +176,14 @@ static enum data_health check(const struct database *database, size_t piece_byte
     return health;
 }
 
-#define ROW(change, words)                                                                                             \
+#define ROW(change, message)                                                                                           \
     {                                                                                                                  \
-#change, change, words                                                                                         \
+#change, change, message                                                                                       \
     }
 static const struct {
     const char *name;
     void (*change)(struct database *database);
-    const char *words; /* NULL = sound */
+    const char *message; /* NULL = sound */
 } rows[] = {
     ROW(nothing, NULL),
     ROW(first_meta_zeroed, NULL),
@@ -226,8 +226,8 @@ static void each_change_at_each_page_size(void **state)
             make(&database, page_sizes[k / 3]);
             rows[i].change(&database);
             health = check(&database, piece_sizes[k % 3], &err);
-            if (rows[i].words == NULL ? health != DATA_INTACT
-                                      : health != DATA_DAMAGED || strstr(err.text, rows[i].words) == NULL)
+            if (rows[i].message == NULL ? health != DATA_INTACT
+                                        : health != DATA_DAMAGED || strstr(err.text, rows[i].message) == NULL)
                 fail_msg("%s, pages of %zu bytes: %d, %s", rows[i].name, database.page_bytes, (int)health, err.text);
         }
     }

@@ -1,4 +1,4 @@
-/* What is read of a certificate that an etcd will show: its hosts, and its uses. */
+/* Reading etcd's certificate: its hosts, extended key usages and validity period. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@ static void extend(X509 *certificate, int kind, const char *value)
     X509_EXTENSION_free(extension);
 }
 
-/* Seconds from now; `uses` may be NULL. */
+/* The times are in seconds from now. `uses` may be NULL. */
 static void write_certificate(const char *path, const char *uses, long from_s, long until_s)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -45,14 +45,14 @@ static void write_certificate(const char *path, const char *uses, long from_s, l
     EVP_PKEY_free(key);
 }
 
-static void uses_and_hosts(void **state)
+static void key_usages_and_hosts_are_read(void **state)
 {
     static const struct {
         const char *uses, *host;
         enum tri serves, holds_host;
     } rows[] = {
         {"serverAuth,clientAuth", "10.0.0.1", TRI_YES, TRI_YES},    {"serverAuth", "10.0.0.2", TRI_YES, TRI_NO},
-        {"clientAuth", "etcd-0.example", TRI_NO, TRI_YES}, /* as kubeadm's healthcheck-client.crt */
+        {"clientAuth", "etcd-0.example", TRI_NO, TRI_YES}, /* like kubeadm's healthcheck-client.crt */
         {"anyExtendedKeyUsage", "etcd-1.example", TRI_YES, TRI_NO}, {NULL, "", TRI_YES, TRI_UNKNOWN},
     };
     const char *path = scratch_path("%s/etcd.crt", (const char *)*state);
@@ -68,12 +68,12 @@ static void uses_and_hosts(void **state)
     }
 }
 
-/* Who reads it has two clocks to doubt: the dates of the certificate, and the time here. */
-static void out_of_time_has_its_date(void **state)
+/* The message gives both the certificate's date and the local time, because either may be wrong. */
+static void an_invalid_period_is_reported_with_dates(void **state)
 {
     static const struct {
         long from_s, until_s;
-        const char *words; /* NULL: it holds */
+        const char *message; /* NULL: it is valid */
     } rows[] = {{-10 * DAY_S, DAY_S, NULL},
                 {-10 * DAY_S, -DAY_S, "it expired on "},
                 {DAY_S, 10 * DAY_S, "it is not valid before "}};
@@ -84,19 +84,19 @@ static void out_of_time_has_its_date(void **state)
         char text[CERTIFICATE_DATES_BYTES] = "", date[32], expected[128];
         write_certificate(path, NULL, rows[i].from_s, rows[i].until_s);
         certificate_read(path, "", &facts);
-        assert_int_equal(certificate_is_valid_now(&facts.times, "it", text), rows[i].words == NULL);
-        assert_int_equal(facts.left_s > 0, rows[i].words == NULL);
-        if (rows[i].words == NULL)
+        assert_int_equal(certificate_is_valid_now(&facts.times, "it", text), rows[i].message == NULL);
+        assert_int_equal(facts.left_s > 0, rows[i].message == NULL);
+        if (rows[i].message == NULL)
             continue;
         certificate_write_time(rows[i].from_s > 0 ? facts.times.from_s : facts.times.until_s, date);
-        snprintf(expected, sizeof expected, "%s%s (it is now 2", rows[i].words, date);
+        snprintf(expected, sizeof expected, "%s%s (it is now 2", rows[i].message, date);
         assert_ptr_equal(strstr(text, expected), text);
     }
 }
 
-/* Two weeks before its end; one that lives for hours is renewed every few hours, and in its last tenth that has not
- * happened. */
-static void when_to_warn(void **state)
+/* The warning starts two weeks before expiry. A short-lived certificate is renewed often, so it starts only in the last
+ * tenth of its lifetime. */
+static void the_warning_starts_shortly_before_expiry(void **state)
 {
     (void)state;
     assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, 365 * DAY_S}), 351 * DAY_S);
@@ -105,7 +105,7 @@ static void when_to_warn(void **state)
     assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, 0}), 0);
 }
 
-static void what_is_none(void **state)
+static void a_missing_or_invalid_file_is_unreadable(void **state)
 {
     const char *path = scratch_path("%s/etcd.key", (const char *)*state);
     struct certificate_facts facts;
@@ -122,10 +122,10 @@ static void what_is_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(uses_and_hosts, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(out_of_time_has_its_date, scratch_make, scratch_remove),
-        cmocka_unit_test(when_to_warn),
-        cmocka_unit_test_setup_teardown(what_is_none, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(key_usages_and_hosts_are_read, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_invalid_period_is_reported_with_dates, scratch_make, scratch_remove),
+        cmocka_unit_test(the_warning_starts_shortly_before_expiry),
+        cmocka_unit_test_setup_teardown(a_missing_or_invalid_file_is_unreadable, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
-/* The commands as a person tries them: help on standard output, what is wrong on standard error with what to do about
- * it. */
+/* The commands as a user runs them: results go to standard output, and errors go to standard error with a remedy. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +17,7 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/util/error.h"
 
-static char said[256 * 1024], complained[64 * 1024];
+static char stdout_text[256 * 1024], stderr_text[64 * 1024];
 
 static int redirect(int fd, const char *path)
 {
@@ -35,12 +34,12 @@ static void restore(int fd, int kept)
     close(kept);
 }
 
-/* `words` are separated by blanks, `@` in them is the test's folder. */
-static enum usher_exit run(enum usher_exit (*command)(int, char **), const char *folder, const char *words)
+/* `arguments` are separated by spaces. `@` in them stands for the test's directory. */
+static enum usher_exit run(enum usher_exit (*command)(int, char **), const char *folder, const char *arguments)
 {
     static char name[] = "command", admin_name[] = "remove-member", text[4096];
     char *argv[16] = {command == command_admin ? admin_name : name};
-    const char *out = scratch_path("%s/.out", folder), *err = scratch_path("%s/.err", folder), *rest = words;
+    const char *out = scratch_path("%s/.out", folder), *err = scratch_path("%s/.err", folder), *rest = arguments;
     int argc = 1, kept_out, kept_err;
     enum usher_exit result;
     size_t used = 0;
@@ -61,16 +60,16 @@ static enum usher_exit run(enum usher_exit (*command)(int, char **), const char 
     fflush(stdout);
     restore(STDOUT_FILENO, kept_out);
     restore(STDERR_FILENO, kept_err);
-    scratch_read(out, said, sizeof said);
-    scratch_read(err, complained, sizeof complained);
+    scratch_read(out, stdout_text, sizeof stdout_text);
+    scratch_read(err, stderr_text, sizeof stderr_text);
     return result;
 }
 
-static void what_is_wrong_is_told_with_what_to_do(void **state)
+static void errors_are_reported_with_a_remedy(void **state)
 {
     static const struct {
         enum usher_exit (*command)(int, char **);
-        const char *words;
+        const char *arguments;
         enum usher_exit exit;
         const char *message;
     } rows[] = {
@@ -98,9 +97,9 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
     scratch_write(scratch_path("%s/file", (const char *)*state), "no JSON", 7);
     scratch_write(scratch_path("%s/word.json", (const char *)*state), "{\"version\": 1, \"wal\": \"x\"}", 26);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        enum usher_exit exit = run(rows[i].command, *state, rows[i].words);
-        if (exit != rows[i].exit || strstr(complained, rows[i].message) == NULL || said[0] != '\0')
-            fail_msg("%s: exit %d\n%s%s", rows[i].words, (int)exit, said, complained);
+        enum usher_exit exit = run(rows[i].command, *state, rows[i].arguments);
+        if (exit != rows[i].exit || strstr(stderr_text, rows[i].message) == NULL || stdout_text[0] != '\0')
+            fail_msg("%s: exit %d\n%s%s", rows[i].arguments, (int)exit, stdout_text, stderr_text);
     }
 }
 
@@ -111,25 +110,25 @@ static void facts_are_explained_from_a_file_and_a_pipe(void **state)
 
     scratch_write(path, "{\"version\": 1}", 14);
     assert_int_equal(run(command_explain, *state, "@/facts.json"), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "decision: wait\nreason:   "));
+    assert_non_null(strstr(stdout_text, "decision: wait\nreason:   "));
     kept = dup(STDIN_FILENO);
     assert_non_null(freopen(path, "re", stdin));
     assert_int_equal(run(command_explain, *state, "-"), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "decision: wait\nreason:   "));
+    assert_non_null(strstr(stdout_text, "decision: wait\nreason:   "));
     restore(STDIN_FILENO, kept);
     assert_int_equal(run(command_explain, *state, "voter-away"), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, reason_sentence(REASON_VOTER_AWAY)));
-    assert_non_null(strstr(said, reason_remedy(REASON_VOTER_AWAY)));
+    assert_non_null(strstr(stdout_text, reason_sentence(REASON_VOTER_AWAY)));
+    assert_non_null(strstr(stdout_text, reason_remedy(REASON_VOTER_AWAY)));
     assert_int_equal(run(command_explain, *state, "145"), USHER_EXIT_DONE);
     assert_int_equal(run(command_explain, *state, "--reasons"), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "| number | name |"));
+    assert_non_null(strstr(stdout_text, "| number | name |"));
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(what_is_wrong_is_told_with_what_to_do),
+        ROW(errors_are_reported_with_a_remedy),
         ROW(facts_are_explained_from_a_file_and_a_pipe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

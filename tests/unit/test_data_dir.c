@@ -1,5 +1,5 @@
-/* What is done to the data directory: moved aside whole, never touched while an etcd holds it, thinned without losing
- * what was to stay. */
+/* Operations on the data directory: it is archived atomically, is never touched while etcd holds its lock, and pruning
+ * keeps the right archives. */
 #include <fcntl.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -20,7 +20,7 @@
 
 static const struct member_id id = {0xabc};
 
-static void lay_member(const char *data_dir)
+static void create_member(const char *data_dir)
 {
     scratch_write(scratch_path("%s/member/wal/0.wal", data_dir), "wal", 3);
     scratch_write(scratch_path("%s/member/snap/db", data_dir), "db", 2);
@@ -33,7 +33,7 @@ static void an_archive_is_one_rename(void **state)
     char path[512] = "";
     struct stat before, after;
 
-    lay_member(data_dir);
+    create_member(data_dir);
     assert_int_equal(stat(scratch_path("%s/member", data_dir), &before), 0);
     assert_false(data_dir_has_archive(data_dir));
     assert_true(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
@@ -44,10 +44,10 @@ static void an_archive_is_one_rename(void **state)
     assert_int_equal(stat(scratch_path("%s/member", path), &after), 0);
     assert_true(before.st_ino == after.st_ino); /* moved, not copied */
     assert_int_equal(scratch_mode(path), 0700);
-    /* A second one in the same second gets another name. */
-    lay_member(data_dir);
+    /* A second archive in the same second gets another name. */
+    create_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
-    lay_member(data_dir);
+    create_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
     assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 3);
     assert_true(scratch_exists(scratch_path("%s/member/wal/0.wal", path)));
@@ -66,19 +66,19 @@ static void a_separate_wal_moves_inside_its_volume(void **state)
     scratch_write(scratch_path("%s/1.wal", wal_dir), "wal", 3);
     assert_true(data_dir_archive(data_dir, wal_dir, "stale", id, path, sizeof path, &err));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", path)));
-    assert_false(
-        scratch_exists(wal_dir)); /* etcd makes a new one by deleting it first: nothing of ours may lie there */
+    assert_false(scratch_exists(
+        wal_dir)); /* etcd deletes this directory before it creates it, so the archive must not be inside */
     moved = scratch_only(*state, USHER_ARCHIVE_PREFIX);
     assert_string_equal(strrchr(moved, '/'), strrchr(path, '/')); /* the same name on both volumes */
     assert_int_equal(scratch_count(scratch_path("%s/wal", moved), ""), 2);
-    /* A WAL alone (a crash in between, or a lost data volume) can be archived, too. */
+    /* A WAL without a database (after a crash between the moves, or a lost data volume) can be archived too. */
     scratch_write(scratch_path("%s/2.wal", wal_dir), "wal", 3);
     assert_true(data_dir_archive(data_dir, wal_dir, "stale", id, path, sizeof path, &err));
     assert_int_equal(scratch_count(*state, USHER_ARCHIVE_PREFIX), 2);
 }
 
-/* The WAL went first: what is left names no member. The rest follows it into the same archive. */
-static void what_a_power_cut_left_half_done_is_gone_on_with(void **state)
+/* The WAL was moved first, so the remaining data has no member ID. It is moved into the same archive. */
+static void an_interrupted_archive_is_completed(void **state)
 {
     const char *data_dir = scratch_path("%s/data", (const char *)*state),
                *wal_dir = scratch_path("%s/wal", (const char *)*state);
@@ -105,7 +105,7 @@ static void a_running_etcd_is_left_alone(void **state)
     char path[512] = "untouched";
     int fd;
 
-    lay_member(data_dir);
+    create_member(data_dir);
     fd = open(scratch_path("%s/member/snap/db", data_dir), O_RDWR | O_CLOEXEC);
     assert_true(fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0);
     assert_false(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
@@ -118,7 +118,7 @@ static void a_running_etcd_is_left_alone(void **state)
     assert_true(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
 }
 
-static void what_cannot_be_locked_is_not_touched(void **state)
+static void data_that_cannot_be_locked_is_not_touched(void **state)
 {
     const char *data_dir = *state;
     struct usher_error err = {0};
@@ -132,14 +132,14 @@ static void what_cannot_be_locked_is_not_touched(void **state)
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", data_dir)));
 }
 
-/* Each try would leave one more, and they would speak against a founding. */
+/* Otherwise every attempt would leave an archive, and an archive prevents a bootstrap. */
 static void an_archive_that_fails_leaves_nothing(void **state)
 {
     const char *data_dir = *state, *member = scratch_path("%s/member", data_dir);
     struct usher_error err = {0};
     char path[512];
 
-    lay_member(data_dir);
+    create_member(data_dir);
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0)
         skip();                                                        /* not root */
     assert_int_equal(mount(member, member, "none", MS_BIND, NULL), 0); /* a mount point cannot be renamed */
@@ -149,13 +149,13 @@ static void an_archive_that_fails_leaves_nothing(void **state)
     assert_int_equal(umount(member), 0);
 }
 
-static void deleting_needs_that_no_wal_lies_there(void **state)
+static void data_with_a_wal_is_deleted_only_with_a_permit(void **state)
 {
     const char *data_dir = scratch_path("%s/data", (const char *)*state),
                *wal_dir = scratch_path("%s/wal", (const char *)*state);
     struct usher_error err = {0};
 
-    lay_member(data_dir);
+    create_member(data_dir);
     assert_false(data_dir_delete_member(data_dir, "", false, &err));
     assert_non_null(strstr(err.text, "contains a WAL"));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", data_dir)));
@@ -165,8 +165,8 @@ static void deleting_needs_that_no_wal_lies_there(void **state)
     assert_true(data_dir_delete_member(data_dir, "", false, &err));
     assert_false(scratch_exists(scratch_path("%s/member", data_dir)));
     assert_true(data_dir_delete_member(data_dir, "", false, &err)); /* again: nothing to do */
-    /* By permit: with its WAL, wherever that lies; nothing that a link points to. */
-    lay_member(data_dir);
+    /* With a permit, the WAL is deleted too, wherever it is. Symbolic links are not followed. */
+    create_member(data_dir);
     scratch_write(scratch_path("%s/outside/kept", (const char *)*state), "x", 1);
     assert_int_equal(symlink("../../outside", scratch_path("%s/member/link", data_dir)), 0);
     assert_true(data_dir_delete_member(data_dir, wal_dir, true, &err));
@@ -175,7 +175,7 @@ static void deleting_needs_that_no_wal_lies_there(void **state)
     assert_true(scratch_exists(scratch_path("%s/outside/kept", (const char *)*state)));
 }
 
-static void lay_archive(const char *data_dir, const char *name, bool has_wal)
+static void create_archive(const char *data_dir, const char *name, bool has_wal)
 {
     scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "%s/member/snap/db", data_dir, name), "db", 2);
     if (has_wal)
@@ -192,10 +192,10 @@ static void the_newest_archives_with_a_wal_stay(void **state)
     const char *data_dir = *state;
     struct usher_error err = {0};
 
-    lay_archive(data_dir, "20260101T000000Z-left-a", true);
-    lay_archive(data_dir, "20260102T000000Z-left-b", true);
-    lay_archive(data_dir, "20260103T000000Z-left-c", true);
-    lay_archive(data_dir, "20260104T000000Z-torn-d", false);
+    create_archive(data_dir, "20260101T000000Z-left-a", true);
+    create_archive(data_dir, "20260102T000000Z-left-b", true);
+    create_archive(data_dir, "20260103T000000Z-left-c", true);
+    create_archive(data_dir, "20260104T000000Z-torn-d", false);
     scratch_write(scratch_path("%s/usher.json", data_dir), "{}", 2);
     assert_true(data_dir_prune_archives(data_dir, "", 2, &err));
     assert_false(has_archive(data_dir, "20260101T000000Z-left-a"));
@@ -207,15 +207,15 @@ static void the_newest_archives_with_a_wal_stay(void **state)
     assert_false(data_dir_prune_archives(scratch_path("%s/absent", data_dir), "", 1, &err));
 }
 
-static void data_that_a_restore_replaced_is_neither_thinned_nor_counted(void **state)
+static void data_that_a_restore_replaced_is_neither_pruned_nor_counted(void **state)
 {
     const char *root = *state, *data_dir = scratch_path("%s/data", root), *wal_dir = scratch_path("%s/wal", root);
     struct usher_error err = {0};
 
-    lay_archive(data_dir, "20260101T000000Z-removed-a", true);
-    lay_archive(data_dir, "20260102T000000Z-replaced-b", false);
+    create_archive(data_dir, "20260101T000000Z-removed-a", true);
+    create_archive(data_dir, "20260102T000000Z-replaced-b", false);
     scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260102T000000Z-replaced-b/wal/0.wal", root), "wal", 3);
-    lay_archive(data_dir, "20260103T000000Z-replaced-unknown-2", false);
+    create_archive(data_dir, "20260103T000000Z-replaced-unknown-2", false);
     assert_true(data_dir_prune_archives(data_dir, wal_dir, 1, &err));
     assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 3);
     assert_true(data_dir_prune_archives(data_dir, wal_dir, 0, &err));
@@ -231,7 +231,7 @@ static void replaced_data_does_not_complete_an_unfinished_archive_of_another_kin
     char path[4096];
 
     scratch_mkdir(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260101T000000Z-damaged-a", data_dir));
-    lay_member(data_dir);
+    create_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", ARCHIVE_WHY_REPLACED, id, path, sizeof path, &err));
     assert_true(data_dir_prune_archives(data_dir, "", 0, &err));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", path)));
@@ -244,8 +244,8 @@ static void both_halves_of_an_archive_are_measured_and_deleted(void **state)
     struct archive_usage usage;
     struct usher_error err = {0};
 
-    lay_archive(data_dir, "20260101T000000Z-by-permit-a", true);
-    lay_archive(data_dir, "20260102T030405Z-replaced-b", false);
+    create_archive(data_dir, "20260101T000000Z-by-permit-a", true);
+    create_archive(data_dir, "20260102T030405Z-replaced-b", false);
     scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260102T030405Z-replaced-b/wal/0.wal", root), "wal", 3);
     assert_true(archive_list_read(data_dir, "", &inside, &err));
     assert_true(archive_list_read(data_dir, wal_dir, &both, &err));
@@ -266,13 +266,13 @@ static void both_halves_of_an_archive_are_measured_and_deleted(void **state)
     assert_false(archive_list_read(scratch_path("%s/absent", root), "", &both, &err));
 }
 
-static void a_clock_that_was_set_back_ages_nothing(void **state)
+static void pruning_keeps_the_new_archive_after_the_clock_was_set_back(void **state)
 {
     const char *data_dir = *state;
     struct usher_error err = {0};
     char path[4096];
 
-    lay_archive(data_dir, "20990101T000000Z-left-a", true);
+    create_archive(data_dir, "20990101T000000Z-left-a", true);
     scratch_lay_member(data_dir);
     assert_true(data_dir_archive(data_dir, "", "left", (struct member_id){0xb}, path, sizeof path, &err));
     assert_true(data_dir_prune_archives(data_dir, "", 1, &err));
@@ -280,8 +280,8 @@ static void a_clock_that_was_set_back_ages_nothing(void **state)
     assert_false(has_archive(data_dir, "20990101T000000Z-left-a"));
 }
 
-/* The two halves of an archive of a separate WAL directory stay together, and go together. */
-static void thinning_keeps_the_halves_together(void **state)
+/* With a separate WAL directory an archive has two halves. They are kept or deleted together. */
+static void pruning_keeps_the_halves_together(void **state)
 {
     const char *root = *state, *data_dir = scratch_path("%s/data", root), *wal_dir = scratch_path("%s/wal", root);
     struct usher_error err = {0};
@@ -299,7 +299,7 @@ static void thinning_keeps_the_halves_together(void **state)
     assert_true(scratch_exists(scratch_path("%s/0.wal", wal_dir)));
 }
 
-static void a_wrong_place_is_named(void **state)
+static void a_bad_location_is_reported(void **state)
 {
     const char *root = *state, *data_dir = scratch_path("%s/data", root);
     char detail[512];
@@ -316,7 +316,7 @@ static void a_wrong_place_is_named(void **state)
     assert_int_equal(data_dir_check_location(data_dir, scratch_path("%s/wal", root), false, detail, sizeof detail),
                      DATA_DIR_GOOD);
     assert_int_equal(data_dir_check_location("/proc", "", true, detail, sizeof detail),
-                     DATA_DIR_GOOD); /* a mount of its own */
+                     DATA_DIR_GOOD); /* a separate mount */
     assert_int_equal(data_dir_check_location("/proc", "/proc/wal", true, detail, sizeof detail), DATA_DIR_GOOD);
     assert_int_equal(data_dir_check_location("/proc", "/wal-of-another-container", true, detail, sizeof detail),
                      DATA_DIR_NOT_MOUNTED);
@@ -331,18 +331,18 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ROW(an_archive_is_one_rename),
         ROW(a_separate_wal_moves_inside_its_volume),
-        ROW(what_a_power_cut_left_half_done_is_gone_on_with),
+        ROW(an_interrupted_archive_is_completed),
         ROW(a_running_etcd_is_left_alone),
-        ROW(what_cannot_be_locked_is_not_touched),
+        ROW(data_that_cannot_be_locked_is_not_touched),
         ROW(an_archive_that_fails_leaves_nothing),
-        ROW(deleting_needs_that_no_wal_lies_there),
+        ROW(data_with_a_wal_is_deleted_only_with_a_permit),
         ROW(the_newest_archives_with_a_wal_stay),
-        ROW(a_clock_that_was_set_back_ages_nothing),
-        ROW(data_that_a_restore_replaced_is_neither_thinned_nor_counted),
+        ROW(pruning_keeps_the_new_archive_after_the_clock_was_set_back),
+        ROW(data_that_a_restore_replaced_is_neither_pruned_nor_counted),
         ROW(replaced_data_does_not_complete_an_unfinished_archive_of_another_kind),
         ROW(both_halves_of_an_archive_are_measured_and_deleted),
-        ROW(thinning_keeps_the_halves_together),
-        ROW(a_wrong_place_is_named),
+        ROW(pruning_keeps_the_halves_together),
+        ROW(a_bad_location_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

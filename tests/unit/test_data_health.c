@@ -1,4 +1,5 @@
-/* Data as etcd writes it, and what a bad disk, a power cut or a hand makes of it. */
+/* The integrity check of the database and WAL, on intact data and after disk faults, power cuts and manual changes.
+ * Also the facts read from the database. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -89,54 +90,54 @@ static void second_meta_lost(struct data *data) { memset(data->pages + BOLT_PAGE
 static void both_metas_lost(struct data *data) { memset(data->pages, 0xa5, 2 * BOLT_PAGE); }
 static void leaf_garbled(struct data *data) { memset(data->pages + 5 * BOLT_PAGE, 0xa5, BOLT_PAGE); }
 static void leaf_zeroed(struct data *data) { memset(data->pages + 4 * BOLT_PAGE, 0, BOLT_PAGE); }
-static void page_of_another_place(struct data *data)
+static void page_misplaced(struct data *data)
 {
     memcpy(data->pages + 4 * BOLT_PAGE, data->pages + 5 * BOLT_PAGE, BOLT_PAGE);
 }
-static void goes_round_in_circles(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, 3, 8); }
-static void leads_beyond(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, BOLT_PAGES, 8); }
+static void page_cycle(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, 3, 8); }
+static void reference_past_the_end(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, BOLT_PAGES, 8); }
 static void old_segment_garbled(struct data *data) { data->segments[0][data->ends[0][2] + 100] ^= 1; }
 static void last_segment_garbled(struct data *data) { memset(data->segments[1] + data->ends[1][1] + 50, 0xa5, 4000); }
-static void no_length(struct data *data) { memset(data->segments[1] + data->ends[1][2], 0xa5, 8); }
-static void segment_from_elsewhere(struct data *data) { data->segments[1][12] ^= 1; }
+static void length_garbled(struct data *data) { memset(data->segments[1] + data->ends[1][2], 0xa5, 8); }
+static void checksum_chain_broken(struct data *data) { data->segments[1][12] ^= 1; }
 static void torn_by_a_power_cut(struct data *data) { memset(data->segments[1] + 2048, 0, SEGMENT - 2048); }
 static void torn_in_an_old_segment(struct data *data) { memset(data->segments[0] + 2048, 0, 1024); }
-static void last_record_not_there(struct data *data)
+static void last_record_missing(struct data *data)
 {
     memset(data->segments[1] + data->ends[1][3], 0, SEGMENT - data->ends[1][3]);
 }
 
-static void lay(const struct data *data, const char *folder)
+static void write_data(const struct data *data, const char *folder)
 {
     scratch_write(scratch_path("%s/member/snap/db", folder), data->pages, sizeof data->pages);
     for (unsigned k = 0; k < 2; k++)
         scratch_write(scratch_path("%s/member/wal/%u.wal", folder, k), data->segments[k], SEGMENT);
 }
 
-static void each_damage_is_told(void **state)
+static void each_kind_of_damage_is_reported(void **state)
 {
     static const struct {
         const char *name;
-        void (*bend)(struct data *data);
+        void (*change)(struct data *data);
         enum data_health health;
-        const char *words;
+        const char *message;
     } rows[] = {
-        {"whole", nothing, DATA_INTACT, ""},
-        {"the newer meta is whole", first_meta_lost, DATA_INTACT, ""},
-        {"the older meta is whole", second_meta_lost, DATA_INTACT, ""},
+        {"intact", nothing, DATA_INTACT, ""},
+        {"the newer meta page is intact", first_meta_lost, DATA_INTACT, ""},
+        {"the older meta page is intact", second_meta_lost, DATA_INTACT, ""},
         {"no meta", both_metas_lost, DATA_DAMAGED, "meta page"},
         {"garbage for a leaf", leaf_garbled, DATA_DAMAGED, "page 5"},
         {"zeros for a leaf", leaf_zeroed, DATA_DAMAGED, "page 4"},
-        {"a page that is another", page_of_another_place, DATA_DAMAGED, "page 4"},
-        {"a circle", goes_round_in_circles, DATA_DAMAGED, "invalid reference"},
-        {"beyond the last page", leads_beyond, DATA_DAMAGED, "page 6"},
+        {"a misplaced page", page_misplaced, DATA_DAMAGED, "page 4"},
+        {"a cycle", page_cycle, DATA_DAMAGED, "invalid reference"},
+        {"beyond the last page", reference_past_the_end, DATA_DAMAGED, "page 6"},
         {"one bit in an old segment", old_segment_garbled, DATA_DAMAGED, "0.wal"},
         {"garbage in the last segment", last_segment_garbled, DATA_DAMAGED, "1.wal"},
-        {"garbage for a length", no_length, DATA_DAMAGED, "record length"},
-        {"a segment that does not go on", segment_from_elsewhere, DATA_DAMAGED, "1.wal"},
+        {"garbage for a length", length_garbled, DATA_DAMAGED, "record length"},
+        {"a segment that breaks the checksum chain", checksum_chain_broken, DATA_DAMAGED, "1.wal"},
         {"a record torn by a power cut", torn_by_a_power_cut, DATA_INTACT, ""},
         {"zeros in an old segment", torn_in_an_old_segment, DATA_DAMAGED, "0.wal"},
-        {"the last record is missing", last_record_not_there, DATA_INTACT, ""},
+        {"the last record is missing", last_record_missing, DATA_INTACT, ""},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -147,17 +148,18 @@ static void each_damage_is_told(void **state)
             abort();
         bolt_make(data->pages);
         make_wal(data);
-        rows[i].bend(data);
-        lay(data, scratch_path("%s/%zu", (char *)*state, i));
+        rows[i].change(data);
+        write_data(data, scratch_path("%s/%zu", (char *)*state, i));
         health = data_health_read(scratch_path("%s/%zu", (char *)*state, i), "", deadline_in_ms(60 * 1000), &err);
-        if (health != rows[i].health || strstr(err.text, rows[i].words) == NULL)
+        if (health != rows[i].health || strstr(err.text, rows[i].message) == NULL)
             fail_msg("%s: %d, %s", rows[i].name, (int)health, err.text);
         free(data);
     }
 }
 
-/* Not read is not damaged: while an etcd writes, without time, without the files. */
-static void what_cannot_be_read_is_unknown(void **state)
+/* Data that could not be read is not reported as damaged: etcd holds the lock, the deadline has passed, or files are
+ * missing. */
+static void unreadable_data_has_unknown_health(void **state)
 {
     const char *folder = *state;
     struct data *data = calloc(1, sizeof *data);
@@ -170,22 +172,22 @@ static void what_cannot_be_read_is_unknown(void **state)
     bolt_make(data->pages);
     make_wal(data);
     both_metas_lost(data);
-    lay(data, folder);
+    write_data(data, folder);
     fd = open(scratch_path("%s/member/snap/db", folder), O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
     assert_int_equal(data_health_read(folder, "", deadline_in_ms(60 * 1000), &err), DATA_HEALTH_UNKNOWN);
     close(fd);
     assert_int_equal(data_health_read(folder, "", deadline_in_ms(60 * 1000), &err), DATA_DAMAGED);
     bolt_make(data->pages);
-    lay(data, folder);
+    write_data(data, folder);
     assert_int_equal(data_health_read(folder, "", deadline_in_ms(0), &err), DATA_HEALTH_UNKNOWN);
     assert_int_equal(data_health_read(folder, folder, deadline_in_ms(60 * 1000), &err),
                      DATA_HEALTH_UNKNOWN); /* no WAL there */
     free(data);
 }
 
-/* What is left without a WAL: may it be thrown away? Only what no client ever wrote to. */
-static void whether_it_holds_keys(void **state)
+/* A database without a WAL may be discarded only if no client ever wrote to it. */
+static void keys_are_detected(void **state)
 {
     const char *folder = *state;
     struct data *data = calloc(1, sizeof *data);
@@ -194,24 +196,24 @@ static void whether_it_holds_keys(void **state)
         abort();
     assert_int_equal(data_holds_keys(folder), TRI_NO); /* there is no database */
     bolt_make(data->pages);
-    lay(data, folder);
-    assert_int_equal(data_holds_keys(folder), TRI_NO); /* nor a bucket of that name */
+    write_data(data, folder);
+    assert_int_equal(data_holds_keys(folder), TRI_NO); /* there is no bucket "key" */
     bolt_put(data->pages + 2 * BOLT_PAGE + 16 + 8, 3, 4);
     memcpy(data->pages + 2 * BOLT_PAGE + 32, "key", 3);
     bolt_put(data->pages + 2 * BOLT_PAGE + 35, 3, 8);
-    lay(data, folder);
+    write_data(data, folder);
     assert_int_equal(data_holds_keys(folder), TRI_YES);
     bolt_page(data->pages, 3, 2, 0);
-    lay(data, folder);
+    write_data(data, folder);
     assert_int_equal(data_holds_keys(folder), TRI_NO);
     bolt_put(data->pages + 2 * BOLT_PAGE + 35, BOLT_PAGES + 100, 8);
-    lay(data, folder);
+    write_data(data, folder);
     assert_int_equal(data_holds_keys(folder), TRI_UNKNOWN);
     free(data);
 }
 
-/* A cluster of users, leases or members, and no keys, was one all the same. */
-static void what_else_a_cluster_has(void **state)
+/* A database with users, leases or other members belonged to a real cluster, even if it has no keys. */
+static void other_cluster_state_counts_like_keys(void **state)
 {
     static const struct {
         const char *bucket;
@@ -232,50 +234,50 @@ static void what_else_a_cluster_has(void **state)
         memcpy(data->pages + 2 * BOLT_PAGE + 32, rows[i].bucket, length);
         bolt_put(data->pages + 2 * BOLT_PAGE + 32 + length, 3, 8);
         bolt_page(data->pages, 3, 2, rows[i].elements);
-        lay(data, folder);
+        write_data(data, folder);
         if (data_holds_keys(folder) != rows[i].holds)
             fail_msg("%u in %s", rows[i].elements, rows[i].bucket);
     }
     free(data);
 }
 
-static void what_it_knows_of_the_past(void **state)
+static void members_index_and_alarms_are_read(void **state)
 {
     const char *folder = *state;
     struct data *data = calloc(1, sizeof *data);
-    struct database_facts past;
+    struct database_facts facts;
 
     if (data == NULL)
         abort();
     bolt_give_bucket(data->pages, "members", "a0", 0);
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_true(past.member_count == 1 && past.known_count == 1 && past.known[0].value == 0xa0 &&
-                past.applied_index == 0);
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_true(facts.member_count == 1 && facts.known_count == 1 && facts.known[0].value == 0xa0 &&
+                facts.applied_index == 0);
     bolt_give_bucket(data->pages, "members_removed", "a0", 0);
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_true(past.member_count == 0 && past.known_count == 1);
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_true(facts.member_count == 0 && facts.known_count == 1);
     bolt_give_bucket(data->pages, "meta", "consistent_index", 0x1234);
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_true(past.known_count == 0 && past.applied_index == 0x1234);
-    bolt_give_bucket(data->pages, "alarm", "\x08\xa0\x01\x10\x02", 0); /* CORRUPT, about a0 */
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_int_equal(past.corrupt.value, 0xa0);
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_true(facts.known_count == 0 && facts.applied_index == 0x1234);
+    bolt_give_bucket(data->pages, "alarm", "\x08\xa0\x01\x10\x02", 0); /* CORRUPT, for member a0 */
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_int_equal(facts.corrupt.value, 0xa0);
     bolt_give_bucket(data->pages, "alarm", "\x08\xa0\x01\x10\x01", 0); /* NOSPACE */
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_int_equal(past.corrupt.value, 0);
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_int_equal(facts.corrupt.value, 0);
     bolt_give_bucket(data->pages, "members", "what?", 0);
-    lay(data, folder);
-    data_read_facts(folder, &past);
-    assert_true(past.known_count == 0);
+    write_data(data, folder);
+    data_read_facts(folder, &facts);
+    assert_true(facts.known_count == 0);
     free(data);
 }
 
-static void which_version_its_cluster_had(void **state)
+static void the_cluster_version_is_read(void **state)
 {
     static const struct {
         const char *bucket, *key, *text, *version;
@@ -289,11 +291,11 @@ static void which_version_its_cluster_had(void **state)
 
     if (data == NULL)
         abort();
-    data_cluster_version(path, version); /* there is none */
+    data_cluster_version(path, version); /* there is no database */
     assert_string_equal(version, "");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         bolt_give_text(data->pages, rows[i].bucket, rows[i].key, rows[i].text);
-        lay(data, *state);
+        write_data(data, *state);
         data_cluster_version(path, version);
         assert_string_equal(version, rows[i].version);
     }
@@ -317,14 +319,14 @@ static void revision_includes_compactions(void **state)
     assert_int_equal(data_file_revision(path), 0);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         bolt_give_bucket(data->pages, rows[i].bucket, rows[i].key, 77);
-        lay(data, *state);
+        write_data(data, *state);
         assert_int_equal(data_newest_revision(*state), rows[i].revision);
     }
     bolt_page(data->pages, 3, 2, 0);
-    lay(data, *state);
+    write_data(data, *state);
     assert_int_equal(data_newest_revision(*state), 1);
     memset(data->pages + 3 * BOLT_PAGE, 0, BOLT_PAGE);
-    lay(data, *state);
+    write_data(data, *state);
     assert_int_equal(data_newest_revision(*state), 0);
     free(data);
 }
@@ -344,11 +346,11 @@ static void authentication_is_read(void **state)
     assert_int_equal(data_file_has_auth(path), TRI_UNKNOWN);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         bolt_give_bucket(data->pages, "auth", rows[i].key, rows[i].first_byte << 56);
-        lay(data, *state);
+        write_data(data, *state);
         assert_int_equal(data_file_has_auth(path), rows[i].is_enabled);
     }
     memset(data->pages + 3 * BOLT_PAGE, 0, BOLT_PAGE);
-    lay(data, *state);
+    write_data(data, *state);
     assert_int_equal(data_file_has_auth(path), TRI_UNKNOWN);
     free(data);
 }
@@ -356,14 +358,14 @@ static void authentication_is_read(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(whether_it_holds_keys, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_else_a_cluster_has, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_it_knows_of_the_past, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(which_version_its_cluster_had, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(keys_are_detected, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(other_cluster_state_counts_like_keys, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(members_index_and_alarms_are_read, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_cluster_version_is_read, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(revision_includes_compactions, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(authentication_is_read, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(each_damage_is_told, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_cannot_be_read_is_unknown, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(each_kind_of_damage_is_reported, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(unreadable_data_has_unknown_health, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests_name("data_health", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* What keeps us out of an etcd that lives, and how a token is renewed: against a server that speaks as etcd does. */
+/* Why a running etcd denies the agent access, and how the auth token is renewed. The server is a fake etcd. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,11 +18,12 @@
 
 #define VOTER "{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a:2379\"]}"
 
-/* An etcd with authentication. Tokens are "t1", "t2" ...; only the newest is good. */
+/* An etcd with authentication. Its tokens are "t1", "t2" and so on; only the newest is valid. */
 struct fake_etcd {
     struct fake_server server;
-    bool has_auth, lists_to_all, is_learner; /* lists_to_all: as 3.4 tells the list and the status to everybody */
-    const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
+    bool has_auth, lists_to_all,
+        is_learner; /* lists_to_all: like 3.4, it serves the member list and status without a token */
+    const char *refuses_token_with, *roles, *members, *metrics; /* NULL: it is the only member; it has no metrics */
     int login_takes_ms, denial_takes_ms;
     bool has_no_quorum, hangs_up;
     bool uses_common_name; /* of a client certificate, for requests without a token; no such user exists */
@@ -92,7 +93,7 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
     return fake_reply(connection, 200, "{" HEADER "}");
 }
 
-static void be_etcd(struct fake_server *server, int connection)
+static void serve_as_etcd(struct fake_server *server, int connection)
 {
     struct fake_etcd *etcd = server->self;
     char *request = malloc(FAKE_REQUEST_BYTES);
@@ -119,7 +120,7 @@ static int set_up(void **state)
     bench->etcd.roles = ",\"roles\":[\"root\"]";
     snprintf(bench->settings.tls.user, NAME_BYTES, "root");
     snprintf(bench->settings.tls.password, NAME_BYTES, "secret");
-    fake_server_start(&bench->etcd.server, be_etcd, &bench->etcd);
+    fake_server_start(&bench->etcd.server, serve_as_etcd, &bench->etcd);
     assert_true(etcd_client_init(&bench->client, &bench->settings, -1, NULL));
     *state = bench;
     return 0;
@@ -135,7 +136,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static const struct endpoint_view *look(struct bench *bench, int limit_ms)
+static const struct endpoint_view *poll_etcd(struct bench *bench, int limit_ms)
 {
     struct poll_request request = {
         .address_count = 1, .addresses = {{.text = bench->etcd.server.url}}, .includes_own = true};
@@ -145,42 +146,42 @@ static const struct endpoint_view *look(struct bench *bench, int limit_ms)
     return &bench->view.endpoints[0];
 }
 
-static void use_up_the_pause(struct bench *bench) { bench->client.login.retry_at_ms = 0; }
+static void skip_retry_pause(struct bench *bench) { bench->client.login.retry_at_ms = 0; }
 
 static void a_token_is_renewed_wherever_it_is_refused(void **state)
 {
-    static const char *const words[] = {REFUSAL("invalid auth token"), REFUSAL("revision of auth store is old")};
+    static const char *const refusals[] = {REFUSAL("invalid auth token"), REFUSAL("revision of auth store is old")};
     struct bench *bench = *state;
     const char *address = bench->etcd.server.url;
 
-    assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
+    assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
     for (size_t i = 0; i < 2; i++) {
         struct etcd_status status;
         struct etcd_answer removal;
         bool is_known;
-        bench->etcd.refuses_token_with = words[i];
+        bench->etcd.refuses_token_with = refusals[i];
         atomic_fetch_add(&bench->etcd.good_token, 1);
-        use_up_the_pause(bench);
-        assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
+        skip_retry_pause(bench);
+        assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
         atomic_fetch_add(&bench->etcd.good_token, 1);
-        use_up_the_pause(bench);
+        skip_retry_pause(bench);
         etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
         assert_true(is_known);
         atomic_fetch_add(&bench->etcd.good_token, 1);
-        use_up_the_pause(bench);
+        skip_retry_pause(bench);
         etcd_client_call(&bench->client, address, "/v3/cluster/member/remove", "{}", REPLY_HEADER,
                          deadline_in_ms(LONG_MS), &removal);
         assert_int_equal(removal.outcome, CALL_OK);
-        assert_int_equal(atomic_load(&bench->etcd.writes), i + 1); /* what was refused was not done */
+        assert_int_equal(atomic_load(&bench->etcd.writes), i + 1); /* the refused attempt was not executed */
     }
     assert_int_equal(atomic_load(&bench->etcd.logins), 7);
     assert_in_range(atomic_load(&bench->etcd.server.requests), 20,
-                    60); /* who refuses the metrics, too, is not asked for them again and again */
+                    60); /* an etcd that also refuses /metrics is not asked for it repeatedly */
 }
 
-/* A learner logs nobody in, and refuses the token that it does not know: a voter helps. */
-static void a_learner_sends_us_to_a_voter(void **state)
+/* A learner cannot authenticate clients and rejects a token that it does not know, so the client logs in at a voter. */
+static void the_login_for_a_learner_goes_to_a_voter(void **state)
 {
     struct bench *bench = *state;
     struct fake_etcd *learner = calloc(1, sizeof *learner);
@@ -189,13 +190,13 @@ static void a_learner_sends_us_to_a_voter(void **state)
     bool is_known;
 
     assert_non_null(learner);
-    assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
+    assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
     *learner =
         (struct fake_etcd){.has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token")};
-    atomic_store(&learner->good_token, 2); /* it gets to know the second one, through raft */
-    fake_server_start(&learner->server, be_etcd, learner);
+    atomic_store(&learner->good_token, 2); /* it learns of the second token through Raft */
+    fake_server_start(&learner->server, serve_as_etcd, learner);
     address = learner->server.url;
-    use_up_the_pause(bench);
+    skip_retry_pause(bench);
     etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
     assert_true(is_known);
     assert_int_equal(atomic_load(&learner->logins), 0);
@@ -203,8 +204,8 @@ static void a_learner_sends_us_to_a_voter(void **state)
     free(learner);
 }
 
-/* 3.4 and 3.5 beside each other: each takes no token but its own. Both are logged in at, once. */
-static void each_is_shown_what_it_takes(void **state)
+/* In a mixed 3.4 and 3.5 cluster, each version accepts only its own tokens. The client logs in once at each member. */
+static void each_member_gets_its_own_token(void **state)
 {
     struct bench *bench = *state;
     struct fake_etcd *other = calloc(1, sizeof *other);
@@ -214,15 +215,16 @@ static void each_is_shown_what_it_takes(void **state)
     *other = (struct fake_etcd){
         .has_auth = true, .refuses_token_with = REFUSAL("invalid auth token"), .roles = bench->etcd.roles};
     atomic_store(&other->good_token, 100);
-    fake_server_start(&other->server, be_etcd, other);
+    fake_server_start(&other->server, serve_as_etcd, other);
     request.addresses[0].text = bench->etcd.server.url;
     request.addresses[1].text = other->server.url;
     for (int i = 0; i < 4; i++) {
         assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
-        assert_int_equal(bench->view.endpoints[1].state,
-                         ENDPOINT_SERVING); /* at once: the second login need not wait for its turn */
-        use_up_the_pause(bench);
+        assert_int_equal(
+            bench->view.endpoints[1].state,
+            ENDPOINT_SERVING); /* already in the first poll: the second login does not wait for the retry pause */
+        skip_retry_pause(bench);
     }
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
     assert_int_equal(atomic_load(&other->logins), 1);
@@ -230,8 +232,9 @@ static void each_is_shown_what_it_takes(void **state)
     free(other);
 }
 
-/* A 3.5 learner beside 3.4 members takes no token at all, and logs nobody in. */
-static void a_learner_that_takes_no_token_is_heard(void **state)
+/* A 3.5 learner among 3.4 members accepts no token and cannot authenticate clients. Its status is read from its
+ * metrics. */
+static void a_learner_that_accepts_no_token_is_read_from_its_metrics(void **state)
 {
     static const char metrics[] =
         "# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 1\netcd_server_id{server_id=\"ab\"} 1\n"
@@ -239,11 +242,11 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
         "etcd_server_proposals_committed_total 1.234568e+06\netcd_server_version{server_version=\"3.5.33\"} 1\n";
     static const struct {
         const char *what, *members;
-        bool is_heard;
+        bool has_status;
     } rows[] = {
         {"a learner", VOTER ",{\"ID\":\"171\",\"peerURLs\":[\"http://b:2380\"],\"isLearner\":true}", true},
-        {"a voter by now: it can log us in", VOTER ",{\"ID\":\"171\",\"peerURLs\":[\"http://b:2380\"]}", false},
-        {"of some other cluster", VOTER, false},
+        {"promoted: it can authenticate clients", VOTER ",{\"ID\":\"171\",\"peerURLs\":[\"http://b:2380\"]}", false},
+        {"a member of another cluster", VOTER, false},
     };
     struct bench *bench = *state;
     struct fake_etcd *learner = calloc(1, sizeof *learner);
@@ -254,7 +257,7 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
     *learner = (struct fake_etcd){
         .has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token"), .metrics = metrics};
     atomic_store(&learner->good_token, 1000);
-    fake_server_start(&learner->server, be_etcd, learner);
+    fake_server_start(&learner->server, serve_as_etcd, learner);
     address = learner->server.url;
     request.addresses[0].text = bench->etcd.server.url;
     request.addresses[1].text = address;
@@ -265,7 +268,7 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
         bench->etcd.members = rows[i].members;
         assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
-        if (is_known != rows[i].is_heard || member_id_is_known(seen->member) != rows[i].is_heard ||
+        if (is_known != rows[i].has_status || member_id_is_known(seen->member) != rows[i].has_status ||
             seen->state != ENDPOINT_LEARNER)
             fail_msg("%s: %d, state %d, %s", rows[i].what, is_known, (int)seen->state, seen->problem);
         if (!is_known)
@@ -279,37 +282,38 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
     free(learner);
 }
 
-/* It is waited for once and for a moment, is not begun a second time, and counts when it comes. */
-static void a_slow_login_succeeds_and_delays_nobody(void **state)
+/* The poll waits only once and briefly for a slow login. The login is not restarted, and its token is used when it
+ * arrives. */
+static void a_slow_login_succeeds_without_delaying_polls(void **state)
 {
     struct bench *bench = *state;
     int64_t began_ms = monotonic_ms();
-    int looks = 0;
+    int polls = 0;
 
     bench->etcd.login_takes_ms = 1500;
-    assert_int_equal(look(bench, 900)->state, ENDPOINT_REFUSES);
+    assert_int_equal(poll_etcd(bench, 900)->state, ENDPOINT_REFUSES);
     assert_true(bench->view.endpoints[0].has_quorum);
     assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
     for (; (bench->view.endpoints[0].state != ENDPOINT_SERVING || bench->view.access != REASON_UNKNOWN) &&
            monotonic_ms() - began_ms < SOON_MS;
-         looks++) {
+         polls++) {
         usleep(50 * 1000);
-        look(bench, 900);
+        poll_etcd(bench, 900);
     }
     assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
     assert_int_equal(bench->view.access, REASON_UNKNOWN);
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
-    assert_true(looks > 1);
+    assert_true(polls > 1);
 }
 
-static void what_keeps_us_out(void **state)
+static void each_access_problem_has_its_reason(void **state)
 {
     static const struct {
         const char *what, *user, *roles;
         bool lists_to_all;
         enum endpoint_state endpoint;
         enum reason access;
-        const char *says;
+        const char *text;
     } rows[] = {
         {"no user", "", ",\"roles\":[\"root\"]", false, ENDPOINT_REFUSES, REASON_ACCESS_NO_USER, "user name is empty"},
         {"no user, 3.4", "", ",\"roles\":[\"root\"]", true, ENDPOINT_SERVING, REASON_ACCESS_NO_USER, ""},
@@ -328,24 +332,24 @@ static void what_keeps_us_out(void **state)
         bench->etcd.roles = rows[i].roles;
         bench->etcd.lists_to_all = rows[i].lists_to_all;
         assert_true(etcd_client_init(&bench->client, &bench->settings, -1, NULL));
-        endpoint = look(bench, LONG_MS);
+        endpoint = poll_etcd(bench, LONG_MS);
         if (endpoint->state != rows[i].endpoint || bench->view.access != rows[i].access || !endpoint->has_quorum ||
-            strstr(endpoint->problem, rows[i].says) == NULL)
+            strstr(endpoint->problem, rows[i].text) == NULL)
             fail_msg("%s: state %d, %s, %d, %s", rows[i].what, (int)endpoint->state, reason_name(bench->view.access),
                      endpoint->has_quorum, endpoint->problem);
     }
 }
 
-static void a_denial_without_a_token_says_nothing_about_our_user(void **state)
+static void a_denial_without_a_token_is_not_blamed_on_the_user(void **state)
 {
     struct bench *bench = *state;
 
     bench->etcd.uses_common_name = bench->etcd.lists_to_all = bench->etcd.has_no_quorum = true;
-    look(bench, LONG_MS);
+    poll_etcd(bench, LONG_MS);
     assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
     bench->etcd.has_no_quorum = false;
-    use_up_the_pause(bench);
-    assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
+    skip_retry_pause(bench);
+    assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
     assert_int_equal(bench->view.access, REASON_UNKNOWN);
 }
 
@@ -356,7 +360,7 @@ static void a_denial_is_judged_by_the_token_that_was_sent(void **state)
     bench->etcd.uses_common_name = true;
     bench->etcd.login_takes_ms = 1300; /* the poll starts without a token after 1 s */
     bench->etcd.denial_takes_ms = 800;
-    look(bench, 30 * 1000);
+    poll_etcd(bench, 30 * 1000);
     assert_int_not_equal(bench->view.access, REASON_ACCESS_NOT_ROOT);
 }
 
@@ -366,7 +370,7 @@ static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
     const char *address = bench->etcd.server.url;
 
     bench->etcd.has_no_quorum = true;
-    bench->etcd.login_takes_ms = 900; /* ten times as much is more than the shortest pause */
+    bench->etcd.login_takes_ms = 900; /* ten times this exceeds the shortest pause */
     bench->client.login.is_wanted = true;
     assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
@@ -397,21 +401,22 @@ static void a_dead_machine_does_not_lengthen_the_pause(void **state)
         close(fillers[i]);
 }
 
-/* etcd's time is spared: who was refused does not ask again at once, and without authentication nobody asks twice. */
+/* Logins are expensive for etcd. A refused login is not retried at once, and none is repeated if authentication is
+ * disabled. */
 static void logins_are_rare(void **state)
 {
     struct bench *bench = *state;
 
     bench->etcd.roles = NULL;
     for (int i = 0; i < 5; i++)
-        look(bench, LONG_MS);
+        poll_etcd(bench, LONG_MS);
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
 }
 
-static void ports_that_speak_something_else(void **state)
+static void a_missing_gateway_is_recognized(void **state)
 {
     static const struct {
-        const char *what, *says;
+        const char *what, *text;
         enum reason access;
     } rows[] = {
         {"the gateway is off", "HTTP/1.1 404 Not Found\r\nContent-Length: 19\r\n\r\n404 page not found\n",
@@ -425,7 +430,7 @@ static void ports_that_speak_something_else(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct fake_server server;
         struct poll_request request = {.address_count = 1};
-        fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].says);
+        fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].text);
         request.addresses[0].text = server.url;
         bench->settings.tls.user[0] = '\0';
         assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
@@ -435,8 +440,8 @@ static void ports_that_speak_something_else(void **state)
     }
 }
 
-/* A dead machine costs one look its whole time, not each. */
-static void who_was_silent_is_not_waited_for_again(void **state)
+/* A dead machine makes only the first poll run to its deadline. */
+static void an_unresponsive_endpoint_is_not_waited_for_again(void **state)
 {
     struct bench *bench = *state;
     char hole_url[64];
@@ -459,11 +464,11 @@ static void who_was_silent_is_not_waited_for_again(void **state)
         close(fillers[i]);
 }
 
-/* A call that a server refused goes to it once more as gRPC; a write that may have arrived does not. */
-static void nothing_is_said_twice(void **state)
+/* A call that the server rejected is retried once over gRPC. A write that may have arrived is not retried. */
+static void a_write_is_never_sent_twice(void **state)
 {
     static const struct {
-        const char *what, *says;
+        const char *what, *text;
         int connections;
     } rows[] = {
         {"the gateway is off", "HTTP/1.1 404 Not Found\r\nContent-Length: 19\r\n\r\n404 page not found\n", 2},
@@ -476,7 +481,7 @@ static void nothing_is_said_twice(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct fake_server server;
         struct etcd_answer answer;
-        fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].says);
+        fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].text);
         etcd_client_call(&bench->client, server.url, "/v3/cluster/member/remove", "{\"ID\":\"1\"}", REPLY_HEADER,
                          deadline_in_ms(LONG_MS), &answer);
         if (atomic_load(&server.connections) != rows[i].connections || answer.outcome != CALL_UNKNOWN)
@@ -490,20 +495,20 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_token_is_renewed_wherever_it_is_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_learner_sends_us_to_a_voter, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(each_is_shown_what_it_takes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_learner_that_takes_no_token_is_heard, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_slow_login_succeeds_and_delays_nobody, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_denial_without_a_token_says_nothing_about_our_user, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_login_for_a_learner_goes_to_a_voter, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(each_member_gets_its_own_token, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_learner_that_accepts_no_token_is_read_from_its_metrics, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_slow_login_succeeds_without_delaying_polls, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_denial_without_a_token_is_not_blamed_on_the_user, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(each_access_problem_has_its_reason, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_denial_is_judged_by_the_token_that_was_sent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_member_that_shuts_down_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logins_are_rare, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(ports_that_speak_something_else, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_was_silent_is_not_waited_for_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nothing_is_said_twice, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_missing_gateway_is_recognized, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unresponsive_endpoint_is_not_waited_for_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_write_is_never_sent_twice, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* etcd's gRPC read as its gateway's JSON: real messages, and bytes that no etcd sends. */
+/* Conversion between etcd's gRPC messages and its gateway's JSON, for real messages and for malformed input. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 #include "usher/etcd/etcd_grpc.h"
 #include "usher/etcd/etcd_wire.h"
 
-enum { MOST_BYTES = 4096 };
+enum { MAX_BYTES = 4096 };
 
 #define LIST "/v3/cluster/member/list"
 #define SNAPSHOT "/v3/maintenance/snapshot"
@@ -28,7 +28,7 @@ struct bytes {
     }
 #define BYTES(text) ((struct bytes)ROW_BYTES(text))
 
-static void questions_become_messages(void **state)
+static void requests_are_encoded(void **state)
 {
     static const struct {
         const char *path, *json;
@@ -44,7 +44,7 @@ static void questions_become_messages(void **state)
          ROW_BYTES(FRAME("\x0b") "\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\1")},
         {"/v3/maintenance/alarm", "{\"action\":\"DEACTIVATE\"}", ROW_BYTES(FRAME("\2") "\x08\2")},
         {"/v3/lease/grant", "{\"TTL\":\"1\"}", ROW_BYTES(FRAME("\2") "\x08\1")},
-        {"/v3/kv/txn", /* messages in messages */
+        {"/v3/kv/txn", /* nested messages */
          "{\"compare\":[{\"target\":\"MOD\",\"key\":\"YQ==\",\"mod_revision\":\"5\"}],"
          "\"success\":[{\"request_put\":{\"key\":\"YQ==\",\"value\":\"\"}},{\"request_range\":{\"key\":\"Yg==\"}}]}",
          ROW_BYTES(FRAME("\x17") "\x0a\7\x10\2\x1a\1a\x30\5\x12\5\x12\3\x0a\1a\x12\5\x0a\3\x0a\1b")},
@@ -54,7 +54,7 @@ static void questions_become_messages(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bounded_text out;
-        bounded_text_init(&out, MOST_BYTES);
+        bounded_text_init(&out, MAX_BYTES);
         assert_true(grpc_write(etcd_grpc(rows[i].path), rows[i].json, &out));
         assert_int_equal(out.length_bytes, rows[i].message.count);
         assert_memory_equal(out.data, rows[i].message.data, rows[i].message.count);
@@ -62,9 +62,8 @@ static void questions_become_messages(void **state)
     }
 }
 
-/* The specification has "a positive integer as ASCII string of at most 8 digits", and etcd refuses the call for one
- * more. */
-static void no_time_has_nine_digits(void **state)
+/* The specification allows "a positive integer as ASCII string of at most 8 digits", and etcd rejects a call with 9. */
+static void a_timeout_has_at_most_eight_digits(void **state)
 {
     static const struct {
         int64_t left_ms;
@@ -81,7 +80,7 @@ static void no_time_has_nine_digits(void **state)
     }
 }
 
-static void what_a_call_does_not_ask_is_refused(void **state)
+static void invalid_requests_are_rejected(void **state)
 {
     static const char *const rows[][2] = {
         {LIST, "{\"linear\":true}"},
@@ -105,7 +104,7 @@ static void what_a_call_does_not_ask_is_refused(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bounded_text out;
-        bounded_text_init(&out, MOST_BYTES);
+        bounded_text_init(&out, MAX_BYTES);
         if (grpc_write(etcd_grpc(rows[i][0]), rows[i][1], &out))
             fail_msg("%s takes %s", rows[i][0], rows[i][1]);
         bounded_text_done(&out);
@@ -113,15 +112,15 @@ static void what_a_call_does_not_ask_is_refused(void **state)
     assert_null(etcd_grpc("/metrics"));
 }
 
-/* Cut into pieces of each length. NULL: it is no whole reply. */
+/* Feeds the reply in pieces of every length. NULL: the reply is incomplete or invalid. */
 static void assert_reads(const char *path, struct bytes reply, const char *expected_or_null)
 {
     for (size_t piece = 1; piece <= reply.count + 1; piece++) {
         struct grpc_reader reading;
         struct bounded_text text;
         bool is_read = true;
-        bounded_text_init(&text, MOST_BYTES);
-        grpc_reader_init(&reading, etcd_grpc(path), MOST_BYTES);
+        bounded_text_init(&text, MAX_BYTES);
+        grpc_reader_init(&reading, etcd_grpc(path), MAX_BYTES);
         for (size_t at = 0; is_read && at < reply.count; at += piece)
             is_read = grpc_read(&reading, reply.data + at, piece < reply.count - at ? piece : reply.count - at, &text);
         assert_int_equal(is_read && grpc_is_complete(&reading), expected_or_null != NULL);
@@ -132,14 +131,14 @@ static void assert_reads(const char *path, struct bytes reply, const char *expec
     }
 }
 
-static void replies_read_as_the_gateways(void **state)
+static void replies_decode_to_the_gateway_json(void **state)
 {
     (void)state;
     assert_reads("/v3/kv/range", BYTES(FRAME("\0")), "{}");
     assert_reads("/v3/kv/range", BYTES(FRAME("\6") "\x0a\4\x08\5\x10\7"),
                  "{\"header\":{\"cluster_id\":\"5\",\"member_id\":\"7\"}}");
     assert_reads("/v3/kv/txn", BYTES(FRAME("\x0f") "\x10\1\x1a\x0b\x0a\x09\x12\7\x0a\2ab\x18\5\x40"),
-                 NULL); /* torn, three parts deep */
+                 NULL); /* truncated, three levels deep */
     assert_reads("/v3/kv/txn", BYTES(FRAME("\x0e") "\x10\1\x1a\x0a\x0a\x08\x12\6\x0a\2ab\x18\5"),
                  "{\"succeeded\":true,\"responses\":[{\"response_range\":{\"kvs\":[{\"key\":\"YWI=\",\"mod_revision\":"
                  "\"5\"}]}}]}");
@@ -147,27 +146,28 @@ static void replies_read_as_the_gateways(void **state)
                  "{\"hash\":5,\"compact_revision\":\"-1\"}");
     assert_reads(
         LIST,
-        BYTES(FRAME("\x11") "\x12\x0f\x08\1\x12\1a\x1a\1b\x1a\1c\x28\1\x38\1"), /* the last field is of a later etcd */
+        BYTES(
+            FRAME("\x11") "\x12\x0f\x08\1\x12\1a\x1a\1b\x1a\1c\x28\1\x38\1"), /* the last field is from a newer etcd */
         "{\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"b\",\"c\"],\"isLearner\":true}]}");
     assert_reads(SNAPSHOT, BYTES(FRAME("\6") "\x10\3\x1a\2ab" FRAME("\3") "\x1a\1c"),
                  "{\"result\":{\"remaining_bytes\":\"3\",\"blob\":\"YWI=\"}}\n{\"result\":{\"blob\":\"Yw==\"}}\n");
 }
 
-static void what_is_no_reply_is_refused(void **state)
+static void malformed_replies_are_rejected(void **state)
 {
     (void)state;
     assert_reads(LIST, BYTES(""), NULL);
     assert_reads(LIST, BYTES("\0\0\0"), NULL);
-    assert_reads(LIST, BYTES(FRAME("\6") "\x0a\4\x08\5\x10"), NULL); /* torn */
+    assert_reads(LIST, BYTES(FRAME("\6") "\x0a\4\x08\5\x10"), NULL); /* truncated */
     assert_reads(LIST, BYTES("\1\0\0\0\0"), NULL);                   /* compressed */
     assert_reads(LIST,
                  BYTES("\0\xff\xff\xff\xff"
                        "abc"),
-                 NULL);                                              /* a length that lies */
+                 NULL);                                              /* a wrong length */
     assert_reads(LIST, BYTES("\0\0\0\x10\1"), NULL);                 /* one byte too long */
-    assert_reads(LIST, BYTES(FRAME("\0") FRAME("\0")), NULL);        /* two answers to one question */
-    assert_reads(LIST, BYTES(FRAME("\4") "\x0a\x7f\x08\5"), NULL);   /* a part longer than the whole */
-    assert_reads(LIST, BYTES(FRAME("\5") "\x12\3\x12\1\xff"), NULL); /* a name that is no text */
+    assert_reads(LIST, BYTES(FRAME("\0") FRAME("\0")), NULL);        /* two responses to a unary call */
+    assert_reads(LIST, BYTES(FRAME("\4") "\x0a\x7f\x08\5"), NULL);   /* a field longer than its message */
+    assert_reads(LIST, BYTES(FRAME("\5") "\x12\3\x12\1\xff"), NULL); /* a name that is not UTF-8 */
     assert_reads(LIST, BYTES("<html>"), NULL);
     assert_reads(SNAPSHOT,
                  BYTES(FRAME("\3") "\x1a\1c"
@@ -175,8 +175,8 @@ static void what_is_no_reply_is_refused(void **state)
                  NULL);
 }
 
-/* Parts in parts, and many of two bytes each: neither the stack nor the memory goes. */
-static void deep_and_many(void **state)
+/* Deep nesting and many two-byte fields exhaust neither the stack nor the memory. */
+static void nesting_and_field_count_are_bounded(void **state)
 {
     static char message[1024 * 1024];
     struct bounded_text text;
@@ -199,30 +199,32 @@ static void deep_and_many(void **state)
     bounded_text_done(&text);
 }
 
-static void refusals_are_the_gateways(void **state)
+static void errors_match_the_gateway_format(void **state)
 {
-    char words[PROBLEM_BYTES];
+    char error_text[PROBLEM_BYTES];
     struct bounded_text text;
 
     (void)state;
-    bounded_text_init(&text, MOST_BYTES);
+    bounded_text_init(&text, MAX_BYTES);
     (void)bounded_text_add_c(&text, "what came before");
     grpc_write_error(5, "etcdserver: member not found", &text);
     assert_string_equal(bounded_text_c(&text), "{\"code\":5,\"message\":\"etcdserver: member not found\"}");
-    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words),
+    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, error_text, sizeof error_text),
                      REFUSAL_MEMBER_NOT_FOUND);
     grpc_write_error(2, "100%25 \"%C3%A4\"%0A", &text);
-    (void)etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words);
-    assert_string_equal(words, "100% \"\xc3\xa4\" ");
+    (void)etcd_wire_read_refusal(text.data, text.length_bytes, error_text, sizeof error_text);
+    assert_string_equal(error_text, "100% \"\xc3\xa4\" ");
     grpc_write_error(14, "%ff", &text);
-    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words), REFUSAL_UNKNOWN);
+    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, error_text, sizeof error_text),
+                     REFUSAL_UNKNOWN);
     grpc_write_error(14, NULL, &text);
     assert_true(etcd_wire_is_object(text.data, text.length_bytes));
     bounded_text_done(&text);
 }
 
-/* With a certificate for servers alone it is, for ever; nobody can tell whether a write had gone out before. */
-static void a_gateway_that_its_own_etcd_refuses_is_passed_by(void **state)
+/* With a server-only certificate, etcd rejects its own gateway permanently. A write is not retried, because it may
+ * already have been sent. */
+static void a_gateway_that_etcd_rejects_is_bypassed(void **state)
 {
     static const char body[] = "{\"code\":14,\"message\":\"connection closed before server preface received\"}";
     const struct http_reply reply = {
@@ -236,14 +238,14 @@ static void a_gateway_that_its_own_etcd_refuses_is_passed_by(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(questions_become_messages),
-        cmocka_unit_test(no_time_has_nine_digits),
-        cmocka_unit_test(what_a_call_does_not_ask_is_refused),
-        cmocka_unit_test(replies_read_as_the_gateways),
-        cmocka_unit_test(what_is_no_reply_is_refused),
-        cmocka_unit_test(deep_and_many),
-        cmocka_unit_test(refusals_are_the_gateways),
-        cmocka_unit_test(a_gateway_that_its_own_etcd_refuses_is_passed_by),
+        cmocka_unit_test(requests_are_encoded),
+        cmocka_unit_test(a_timeout_has_at_most_eight_digits),
+        cmocka_unit_test(invalid_requests_are_rejected),
+        cmocka_unit_test(replies_decode_to_the_gateway_json),
+        cmocka_unit_test(malformed_replies_are_rejected),
+        cmocka_unit_test(nesting_and_field_count_are_bounded),
+        cmocka_unit_test(errors_match_the_gateway_format),
+        cmocka_unit_test(a_gateway_that_etcd_rejects_is_bypassed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 #include "../../agent/settings/settings_parse.h"
 #include "usher/command/commands.h"
 
-/* Of the overview if `command` is NULL. Valid until the next call. */
+/* The command's help, or the overview if `command` is NULL. Valid until the next call. */
 static const char *help_of(const struct command *command)
 {
     static char text[64 * 1024];
@@ -78,7 +78,7 @@ static void own_flags_come_first(void **state)
                 strstr(help_of(command_find("defrag")), "\nconnection flags:"));
 }
 
-/* With the variables that the agent's container has. */
+/* Parses the example with the environment variables that the agent's container has. */
 static void assert_parses(const struct command *command, char *example)
 {
     static char kubernetes[] = "KUBERNETES_SERVICE_HOST=localhost", record[] = "USHER_SET_RECORD=configmap:etcd",

@@ -1,4 +1,4 @@
-/* Many requests at once: who is waited for, until when, what is enough, and who has not even taken the connection. */
+/* Concurrent HTTP requests: interruption, deadlines, partial bodies, and connections that are never accepted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ static void wake_at_first(void *self, struct http_batch *batch, void *tag, const
         assert_int_equal(write(waking->fd, "x", 1), 1);
 }
 
-static void a_poke_ends_the_batch(void **state)
+static void a_wake_up_interrupts_the_batch(void **state)
 {
     struct fake_server good, silent;
     struct answer answered, unanswered;
@@ -49,7 +49,7 @@ static void a_poke_ends_the_batch(void **state)
     assert_int_equal(answered.outcome, HTTP_ANSWERED);
     assert_int_equal(unanswered.count, 1);
     assert_int_not_equal(unanswered.outcome, HTTP_ANSWERED);
-    /* The poke is still there: what cannot be interrupted runs to its deadline all the same. */
+    /* The wake-up is still pending, but a batch that is not interruptible runs to its deadline. */
     began_ms = monotonic_ms();
     batch = begin_batch(client, take_answer, NULL, SHORT_MS);
     add_request(batch, good.url, "{}", &answered);
@@ -65,8 +65,8 @@ static void a_poke_ends_the_batch(void **state)
     close(ends[1]);
 }
 
-/* Late enough for others to have taken their connections. */
-static void say_late(struct fake_server *server, int connection)
+/* Replies late enough for the other servers to have accepted their connections. */
+static void reply_late(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
@@ -82,8 +82,9 @@ static void end_when_answered(void *self, struct http_batch *batch, void *tag, c
         http_batch_end_by(batch, deadline_in_ms(50));
 }
 
-/* In parallel: one that answers is not behind twenty that do not, and may end the waiting for them. */
-static void silence_of_many(void **state)
+/* Requests run in parallel. A response does not queue behind 20 unanswered requests, and its callback can stop the wait
+ * for them. */
+static void unresponsive_servers_do_not_delay_a_response(void **state)
 {
     enum { SILENT = 20 };
     struct fake_server good, silent;
@@ -112,12 +113,12 @@ static void silence_of_many(void **state)
 
 static bool has_a_dot(const char *body, size_t bytes) { return memchr(body, '.', bytes) != NULL; }
 
-/* The rest of a body that nobody needs is not waited for; until then the cap holds, and an end that comes too early is
- * no answer. */
-static void enough_is_an_answer(void **state)
+/* The client does not wait for the unneeded rest of a body. Until it has enough, the size limit applies and a truncated
+ * body is a failure. */
+static void a_sufficient_partial_body_is_a_response(void **state)
 {
     static const struct {
-        const char *says;
+        const char *response;
         enum http_outcome outcome;
         const char *body;
     } rows[] = {
@@ -135,7 +136,7 @@ static void enough_is_an_answer(void **state)
         struct http_client *client = new_client(-1);
         struct http_batch *batch = begin_batch(client, take_answer, NULL, SHORT_MS);
         struct answer answer = {0};
-        fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].says);
+        fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].response);
         http_batch_add(batch, &(struct http_request){
                                   .url = server.url, .max_body_bytes = 64, .is_enough = has_a_dot, .tag = &answer});
         assert_true(http_batch_run(batch, true));
@@ -146,45 +147,45 @@ static void enough_is_an_answer(void **state)
     }
 }
 
-struct knocking {
+struct connect_states {
     struct answer good, silent, hole;
-    bool silent_knocks, hole_knocks, good_knocks;
+    bool silent_is_connecting, hole_is_connecting, good_is_connecting;
 };
 
-static void look_who_knocks(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void record_connect_states(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct knocking *knocking = self;
+    struct connect_states *connect_states = self;
 
     take_answer(NULL, batch, tag, reply);
-    if (tag != &knocking->good)
+    if (tag != &connect_states->good)
         return;
-    knocking->silent_knocks = http_batch_is_connecting(batch, &knocking->silent);
-    knocking->hole_knocks = http_batch_is_connecting(batch, &knocking->hole);
-    knocking->good_knocks = http_batch_is_connecting(batch, &knocking->good);
+    connect_states->silent_is_connecting = http_batch_is_connecting(batch, &connect_states->silent);
+    connect_states->hole_is_connecting = http_batch_is_connecting(batch, &connect_states->hole);
+    connect_states->good_is_connecting = http_batch_is_connecting(batch, &connect_states->good);
     http_batch_end_by(batch, deadline_in_ms(1));
 }
 
-/* Who has taken the connection and keeps silent is told from who has not. */
-static void only_a_black_hole_is_knocked_at(void **state)
+/* A server that accepted the connection and does not respond is distinguished from one that never accepted it. */
+static void only_a_black_hole_is_still_connecting(void **state)
 {
     struct fake_server good, silent;
-    struct knocking knocking = {0};
+    struct connect_states connect_states = {0};
     struct http_client *client = new_client(-1);
-    struct http_batch *batch = begin_batch(client, look_who_knocks, &knocking, LONG_MS);
+    struct http_batch *batch = begin_batch(client, record_connect_states, &connect_states, LONG_MS);
     int fillers[BLACK_HOLE_FILLERS], hole;
     char hole_url[64];
 
     (void)state;
     hole = fake_black_hole(hole_url, fillers);
-    fake_server_start(&good, say_late, NULL);
+    fake_server_start(&good, reply_late, NULL);
     fake_server_start(&silent, say_and_stay, "");
-    add_request(batch, hole_url, NULL, &knocking.hole);
-    add_request(batch, silent.url, NULL, &knocking.silent);
-    add_request(batch, good.url, NULL, &knocking.good);
+    add_request(batch, hole_url, NULL, &connect_states.hole);
+    add_request(batch, silent.url, NULL, &connect_states.silent);
+    add_request(batch, good.url, NULL, &connect_states.good);
     assert_true(http_batch_run(batch, true));
-    assert_int_equal(knocking.good.outcome, HTTP_ANSWERED);
-    assert_true(knocking.hole_knocks);
-    assert_false(knocking.silent_knocks || knocking.good_knocks);
+    assert_int_equal(connect_states.good.outcome, HTTP_ANSWERED);
+    assert_true(connect_states.hole_is_connecting);
+    assert_false(connect_states.silent_is_connecting || connect_states.good_is_connecting);
     http_client_free(client);
     fake_server_stop(&good);
     fake_server_stop(&silent);
@@ -193,8 +194,8 @@ static void only_a_black_hole_is_knocked_at(void **state)
         close(fillers[i]);
 }
 
-/* Nobody waits for a slow answer: it comes while others are asked. */
-static void a_slow_one_goes_on_beside_others(void **state)
+/* The caller does not block on a slow response, which arrives while other requests run. */
+static void a_slow_request_continues_in_the_background(void **state)
 {
     struct fake_server slow, good, silent;
     struct answer late = {0}, quick, never = {0};
@@ -204,7 +205,7 @@ static void a_slow_one_goes_on_beside_others(void **state)
     int64_t began_ms = monotonic_ms();
 
     (void)state;
-    fake_server_start(&slow, say_late, NULL);
+    fake_server_start(&slow, reply_late, NULL);
     fake_server_start(&good, answer_each, NULL);
     fake_server_start(&silent, say_and_stay, "");
     add_request(batch, slow.url, "{}", &late);
@@ -228,7 +229,7 @@ static void a_slow_one_goes_on_beside_others(void **state)
     fake_server_stop(&silent);
 }
 
-static void a_full_batch(void **state)
+static void a_full_batch_rejects_further_requests(void **state)
 {
     static struct answer answers[HTTP_BATCH_MAX + 1];
     struct http_client *client = new_client(-1);
@@ -239,7 +240,7 @@ static void a_full_batch(void **state)
     snprintf(url, sizeof url, "http://127.0.0.1:%d", fake_refusing_port());
     for (int i = 0; i <= HTTP_BATCH_MAX; i++)
         add_request(batch, url, NULL, &answers[i]);
-    assert_int_equal(answers[HTTP_BATCH_MAX].count, 1); /* at once */
+    assert_int_equal(answers[HTTP_BATCH_MAX].count, 1); /* fails at once */
     assert_true(http_batch_run(batch, true));
     for (int i = 0; i <= HTTP_BATCH_MAX; i++) {
         assert_int_equal(answers[i].count, 1);
@@ -251,9 +252,12 @@ static void a_full_batch(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_poke_ends_the_batch), cmocka_unit_test(silence_of_many),
-        cmocka_unit_test(a_full_batch),          cmocka_unit_test(a_slow_one_goes_on_beside_others),
-        cmocka_unit_test(enough_is_an_answer),   cmocka_unit_test(only_a_black_hole_is_knocked_at),
+        cmocka_unit_test(a_wake_up_interrupts_the_batch),
+        cmocka_unit_test(unresponsive_servers_do_not_delay_a_response),
+        cmocka_unit_test(a_full_batch_rejects_further_requests),
+        cmocka_unit_test(a_slow_request_continues_in_the_background),
+        cmocka_unit_test(a_sufficient_partial_body_is_a_response),
+        cmocka_unit_test(only_a_black_hole_is_still_connecting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* The HTTP client against servers that behave badly: what was not sent, what may have been, and that no deadline is
- * outlasted. */
+/* The HTTP client against misbehaving servers: whether a request was not sent or may have been sent, and that every
+ * deadline is met. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +35,7 @@ static void connections_are_kept(void **state)
     fake_server_stop(&server);
 }
 
-static void say_compressed(struct fake_server *server, int connection)
+static void reply_compressed(struct fake_server *server, int connection)
 {
     static const char body[] =
         "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xab\xac\x1c\x05\xa3\x60\x14\x8c\x82\x51\x30\x0a\x46\xc1"
@@ -48,14 +48,14 @@ static void say_compressed(struct fake_server *server, int connection)
             return;
 }
 
-/* The cap is for what comes out of it. */
+/* The size limit applies to the decompressed body. */
 static void a_body_may_come_compressed(void **state)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
 
     (void)state;
-    fake_server_start(&server, say_compressed, NULL);
+    fake_server_start(&server, reply_compressed, NULL);
     for (size_t cap = 1999; cap <= 2000; cap++) {
         struct answer answer = {0};
         struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS);
@@ -70,7 +70,7 @@ static void a_body_may_come_compressed(void **state)
     assert_non_null(strstr(server.last_request, "\r\nAccept-Encoding: gzip\r\n"));
 }
 
-static void what_a_post_carries(void **state)
+static void a_post_has_its_headers_and_body(void **state)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
@@ -95,12 +95,12 @@ static void what_a_post_carries(void **state)
     assert_non_null(strstr(server.last_request, "\r\n\r\n{\"a\":1}"));
     header = strstr(server.last_request, "\r\nGrpc-Timeout: ");
     assert_non_null(header);
-    assert_in_range(strtoul(header + 16, NULL, 10), 1, LONG_MS - 1); /* etcd gives up before we do */
+    assert_in_range(strtoul(header + 16, NULL, 10), 1, LONG_MS - 1); /* etcd times out before the client does */
     assert_int_equal(header[16 + strspn(header + 16, "0123456789")], 'm');
 }
 
-/* Says whether a keepalive runs on the client's end of the connection. */
-static void say_what_runs(struct fake_server *server, int connection)
+/* Replies whether a TCP keepalive timer runs on the client's end of the connection. */
+static void reply_keepalive_state(struct fake_server *server, int connection)
 {
     const char *port = strrchr(server->url, ':') + 1;
     char request[FAKE_REQUEST_BYTES], line[256], wanted[16], remote[64], timer[64];
@@ -126,14 +126,14 @@ static void a_long_call_is_kept_alive(void **state)
     struct http_client *client = new_client(-1);
 
     (void)state;
-    fake_server_start(&server, say_what_runs, NULL);
+    fake_server_start(&server, reply_keepalive_state, NULL);
     assert_string_equal(ask_one(client, server.url, "{}", 20 * LONG_MS).body, "keepalive");
     assert_string_equal(ask_one(client, server.url, "{}", LONG_MS / 3).body, "none");
     http_client_free(client);
     fake_server_stop(&server);
 }
 
-static void nobody_listens(void **state)
+static void a_refused_connection_means_not_sent(void **state)
 {
     struct http_client *client = new_client(-1);
     struct answer answer;
@@ -147,7 +147,7 @@ static void nobody_listens(void **state)
     http_client_free(client);
 }
 
-static void nobody_accepts(void **state)
+static void a_connect_timeout_means_not_sent(void **state)
 {
     struct http_client *client = new_client(-1);
     struct answer answer;
@@ -164,7 +164,7 @@ static void nobody_accepts(void **state)
     close(listener);
 }
 
-static void never_sent_at_all(void **state)
+static void an_invalid_url_means_not_sent(void **state)
 {
     static const char *const urls[] = {"file:///etc/passwd", "ftp://127.0.0.1/", "unix:///x", "",
                                        "http://127.0.0.1:99999"};
@@ -179,7 +179,7 @@ static void never_sent_at_all(void **state)
     http_client_free(client);
 }
 
-/* -- servers that do one bad thing to each request -- */
+/* -- Servers that misbehave in one way on every request -- */
 static void drip(struct fake_server *server, int connection)
 {
     say_after_request(server, connection);
@@ -199,60 +199,61 @@ static void pour(struct fake_server *server, int connection)
 static const struct bad {
     const char *what;
     fake_handler handler;
-    const char *says;
+    const char *response;
     int limit_ms;
 } bad[] = {
-    {"closes without a word", say_after_request, "", LONG_MS},
-    {"resets without a word", say_and_reset, "", LONG_MS},
+    {"closes without a response", say_after_request, "", LONG_MS},
+    {"resets without a response", say_and_reset, "", LONG_MS},
     {"resets in the body", say_and_reset, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", LONG_MS},
     {"ends early", say_after_request, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", LONG_MS},
     {"ends in a chunk", say_after_request, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n9\r\n{}", LONG_MS},
     {"ends before the last chunk", say_after_request,
      "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n", LONG_MS},
     {"is no HTTP server", say_after_request, "SSH-2.0-OpenSSH_9.2\r\n", LONG_MS},
-    {"promises too much", say_and_stay,
+    {"announces too large a body", say_and_stay,
      "HTTP/1.1 200 OK\r\nContent-Length: 104857600\r\n\r\n"
      "0123456789012345678901234567890123456789012345678901234567890123456789",
      LONG_MS},
-    {"pours without end", pour, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", LONG_MS},
-    {"is silent", say_and_stay, "", SHORT_MS},
+    {"sends an endless body", pour, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", LONG_MS},
+    {"does not respond", say_and_stay, "", SHORT_MS},
     {"stops in the body", say_and_stay, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", SHORT_MS},
-    {"says only to go on", say_and_stay, "HTTP/1.1 100 Continue\r\n\r\n", SHORT_MS},
+    {"sends only 100 Continue", say_and_stay, "HTTP/1.1 100 Continue\r\n\r\n", SHORT_MS},
     {"drips its head", drip, "HTTP/1.1 200 OK\r\nX: ", SHORT_MS},
     {"drips its body", drip, "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n", SHORT_MS},
 };
 
-/* One request to a server that does this bad thing. False: the time was over before the server had read it, as on a
- * machine with much to do. */
-static bool was_heard(const struct bad *one, int limit_ms)
+/* Sends one request to the misbehaving server. Returns false if it timed out before the server read it, as can happen
+ * on a busy machine. */
+static bool was_received(const struct bad *one, int limit_ms)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
     struct answer answer;
-    int heard;
+    int received;
 
-    fake_server_start(&server, one->handler, (void *)(uintptr_t)one->says);
+    fake_server_start(&server, one->handler, (void *)(uintptr_t)one->response);
     answer = ask_one(client, server.url, "{}", limit_ms);
-    heard = atomic_load(&server.requests);
+    received = atomic_load(&server.requests);
     http_client_free(client);
     fake_server_stop(&server);
-    if (heard > 1)
-        fail_msg("a server that %s was asked %d times", one->what, heard);
-    if (heard == 1 && (answer.outcome != HTTP_UNKNOWN || !answer.tcp_accepted))
+    if (received > 1)
+        fail_msg("a server that %s was asked %d times", one->what, received);
+    if (received == 1 && (answer.outcome != HTTP_UNKNOWN || !answer.tcp_accepted))
         fail_msg("a server that %s: outcome %d, %s", one->what, (int)answer.outcome, answer.problem);
-    return heard == 1;
+    return received == 1;
 }
 
-/* Sent, and no whole answer: it may have been done. By the deadline, or at once when the server has ended it. */
-static void outcome_unknown(void **state)
+/* A request that was sent and got no complete response may have been executed. The call returns at the deadline, or at
+ * once if the server closes the connection. */
+static void an_incomplete_response_means_outcome_unknown(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        if (!was_heard(&bad[i], bad[i].limit_ms) && !was_heard(&bad[i], 10 * SHORT_MS))
+        if (!was_received(&bad[i], bad[i].limit_ms) && !was_received(&bad[i], 10 * SHORT_MS))
             fail_msg("a server that %s never read the request", bad[i].what);
 }
 
-/* The first request of all is answered, the second ends its connection, on whichever it comes. */
+/* Answers the first request. Resets the connection on the second, whichever connection it arrives on. */
 static void answer_then_die(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
@@ -269,9 +270,9 @@ static void answer_then_die(struct fake_server *server, int connection)
     }
 }
 
-/* A kept connection that dies under a request: a write was sent, and is not sent again behind our back, whichever
- * connection it takes. */
-static void a_connection_dies_under_a_write(void **state)
+/* If the connection breaks during a write, the write counts as sent and is not silently repeated, on a reused
+ * connection or a new one. */
+static void a_write_is_not_repeated_when_its_connection_breaks(void **state)
 {
     (void)state;
     for (int round = 0; round < 4; round++) {
@@ -298,8 +299,8 @@ static void a_connection_dies_under_a_write(void **state)
     }
 }
 
-/* To a far region a new one costs a way there and back, with TLS two. */
-static void a_write_may_take_a_connection_that_just_answered(void **state)
+/* To a remote region, a new connection costs one round trip, or two with TLS. */
+static void a_write_reuses_a_connection_only_on_request(void **state)
 {
     (void)state;
     for (int reuses_connection = 0; reuses_connection < 2; reuses_connection++) {
@@ -334,8 +335,8 @@ static void answer_once(struct fake_server *server, int connection)
         fake_reply(connection, 200, "yes");
 }
 
-/* One that was closed meanwhile costs nothing. */
-static void a_kept_connection_was_closed(void **state)
+/* A kept connection that the server has closed does not make the next request fail. */
+static void a_closed_connection_is_replaced(void **state)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
@@ -344,7 +345,7 @@ static void a_kept_connection_was_closed(void **state)
     fake_server_start(&server, answer_once, NULL);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(ask_one(client, server.url, "{}", LONG_MS).outcome, HTTP_ANSWERED);
-        for (int waited = 0; waited < 50; waited++) /* let the end arrive */
+        for (int waited = 0; waited < 50; waited++) /* let the FIN arrive */
             usleep(1000);
     }
     assert_int_equal(atomic_load(&server.requests), 3);
@@ -357,12 +358,13 @@ static void redirects_are_not_followed(void **state)
     struct fake_server server, other;
     struct http_client *client = new_client(-1);
     struct answer answer;
-    char says[256];
+    char response[256];
 
     (void)state;
     fake_server_start(&other, answer_each, NULL);
-    snprintf(says, sizeof says, "HTTP/1.1 307 Elsewhere\r\nLocation: %s/\r\nContent-Length: 2\r\n\r\ngo", other.url);
-    fake_server_start(&server, say_and_stay, says);
+    snprintf(response, sizeof response, "HTTP/1.1 307 Elsewhere\r\nLocation: %s/\r\nContent-Length: 2\r\n\r\ngo",
+             other.url);
+    fake_server_start(&server, say_and_stay, response);
     answer = ask_one(client, server.url, "{}", LONG_MS);
     assert_int_equal(answer.outcome, HTTP_ANSWERED);
     assert_int_equal(answer.status, 307);
@@ -372,18 +374,18 @@ static void redirects_are_not_followed(void **state)
     fake_server_stop(&other);
 }
 
-/* The cap is exact: 64 bytes are an answer, 65 are none. */
-static void a_body_has_its_cap(void **state)
+/* The limit is exact: 64 bytes are accepted and 65 are not. */
+static void the_body_size_limit_is_exact(void **state)
 {
-    char says[256];
+    char response[256];
 
     (void)state;
     for (int bytes = 63; bytes <= 65; bytes++) {
         struct fake_server server;
         struct http_client *client = new_client(-1);
         struct answer answer;
-        snprintf(says, sizeof says, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%0*d", bytes, bytes, 7);
-        fake_server_start(&server, say_and_stay, says);
+        snprintf(response, sizeof response, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%0*d", bytes, bytes, 7);
+        fake_server_start(&server, say_and_stay, response);
         answer = ask_one(client, server.url, "{}", LONG_MS);
         assert_int_equal(answer.outcome, bytes <= 64 ? HTTP_ANSWERED : HTTP_UNKNOWN);
         http_client_free(client);
@@ -391,11 +393,11 @@ static void a_body_has_its_cap(void **state)
     }
 }
 
-/* When to ask again, as servers say it. */
-static void retry_after(void **state)
+/* Retry-After, in the forms that servers send. */
+static void retry_after_is_parsed(void **state)
 {
     static const struct {
-        const char *says;
+        const char *response;
         int64_t least_ms, most_ms;
     } rows[] = {
         {"HTTP/1.1 429 Too Many Requests\r\nRetry-After: 2\r\nContent-Length: 0\r\n\r\n", 2000, 2000},
@@ -414,17 +416,17 @@ static void retry_after(void **state)
         struct fake_server server;
         struct http_client *client = new_client(-1);
         struct answer answer;
-        fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].says);
+        fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].response);
         answer = ask_one(client, server.url, NULL, LONG_MS);
         if (answer.outcome != HTTP_ANSWERED || answer.retry_after_ms < rows[i].least_ms ||
             answer.retry_after_ms > rows[i].most_ms)
-            fail_msg("%s: %lld ms", rows[i].says, (long long)answer.retry_after_ms);
+            fail_msg("%s: %lld ms", rows[i].response, (long long)answer.retry_after_ms);
         http_client_free(client);
         fake_server_stop(&server);
     }
 }
 
-static void tls_to_a_plain_server(void **state)
+static void tls_to_a_plain_server_means_not_sent(void **state)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
@@ -435,13 +437,13 @@ static void tls_to_a_plain_server(void **state)
     fake_server_start(&server, say_after_request, "HTTP/1.1 400 Bad Request\r\n\r\n");
     snprintf(url, sizeof url, "https%.60s", server.url + 4);
     answer = ask_one(client, url, "{}", SHORT_MS);
-    assert_int_equal(answer.outcome, HTTP_NOT_SENT); /* no byte of the request */
-    assert_true(answer.tcp_accepted);                /* but somebody lives there */
+    assert_int_equal(answer.outcome, HTTP_NOT_SENT); /* no byte of the request was sent */
+    assert_true(answer.tcp_accepted);                /* but a server is listening */
     http_client_free(client);
     fake_server_stop(&server);
 }
 
-/* New files behind one set cost all connections, once; that there are two sets costs none. */
+/* Changing the files of one set closes all connections, once. Alternating between two sets closes none. */
 static void each_set_of_certificates_keeps_its_connections(void **state)
 {
     static const struct fake_tls_reply yes = {.status = 200, .body = "yes"};
@@ -457,11 +459,11 @@ static void each_set_of_certificates_keeps_its_connections(void **state)
         fake_tls_start(&servers[i], ca_files[i], "127.0.0.1", &yes, 1);
         snprintf(urls[i], sizeof urls[i], "https://127.0.0.1:%u", fake_tls_port(&servers[i]));
     }
-    for (int turn = 0; turn < 5; turn++) {
+    for (int pass = 0; pass < 5; pass++) {
         struct answer answers[2] = {{0}, {0}};
         struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS);
         for (int i = 0; i < 2; i++) {
-            int which = (turn + i) % 2;
+            int which = (pass + i) % 2;
             struct http_tls tls = {.ca_file = ca_files[which]};
             http_batch_add(batch, &(struct http_request){
                                       .url = urls[which], .tls = &tls, .max_body_bytes = 64, .tag = &answers[which]});
@@ -469,10 +471,10 @@ static void each_set_of_certificates_keeps_its_connections(void **state)
         assert_true(http_batch_run(batch, true));
         for (int i = 0; i < 2; i++) {
             assert_int_equal(answers[i].outcome, HTTP_ANSWERED);
-            assert_int_equal(atomic_load(&servers[i].server.connections), expected[turn]);
+            assert_int_equal(atomic_load(&servers[i].server.connections), expected[pass]);
         }
-        if (turn == 2)
-            assert_int_equal(utimes(ca_files[0], long_ago), 0); /* the next batch begins with the other one */
+        if (pass == 2)
+            assert_int_equal(utimes(ca_files[0], long_ago), 0); /* the next batch starts with the other set */
     }
     http_client_free(client);
     for (int i = 0; i < 2; i++)
@@ -483,20 +485,20 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(connections_are_kept),
-        cmocka_unit_test(what_a_post_carries),
+        cmocka_unit_test(a_post_has_its_headers_and_body),
         cmocka_unit_test(a_body_may_come_compressed),
         cmocka_unit_test(a_long_call_is_kept_alive),
-        cmocka_unit_test(nobody_listens),
-        cmocka_unit_test(nobody_accepts),
-        cmocka_unit_test(never_sent_at_all),
-        cmocka_unit_test(outcome_unknown),
-        cmocka_unit_test(a_connection_dies_under_a_write),
-        cmocka_unit_test(a_write_may_take_a_connection_that_just_answered),
-        cmocka_unit_test(a_kept_connection_was_closed),
+        cmocka_unit_test(a_refused_connection_means_not_sent),
+        cmocka_unit_test(a_connect_timeout_means_not_sent),
+        cmocka_unit_test(an_invalid_url_means_not_sent),
+        cmocka_unit_test(an_incomplete_response_means_outcome_unknown),
+        cmocka_unit_test(a_write_is_not_repeated_when_its_connection_breaks),
+        cmocka_unit_test(a_write_reuses_a_connection_only_on_request),
+        cmocka_unit_test(a_closed_connection_is_replaced),
         cmocka_unit_test(redirects_are_not_followed),
-        cmocka_unit_test(a_body_has_its_cap),
-        cmocka_unit_test(retry_after),
-        cmocka_unit_test(tls_to_a_plain_server),
+        cmocka_unit_test(the_body_size_limit_is_exact),
+        cmocka_unit_test(retry_after_is_parsed),
+        cmocka_unit_test(tls_to_a_plain_server_means_not_sent),
         cmocka_unit_test_setup_teardown(each_set_of_certificates_keeps_its_connections, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

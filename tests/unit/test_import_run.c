@@ -1,5 +1,5 @@
-/* `etcd-usher import-v2` as a whole, beside a small etcd of this file's own: it is killed at each call, and the answer
- * of each call is lost. */
+/* `etcd-usher import-v2` end to end, against a small fake etcd. The import is killed at each call, and the response to
+ * each call is lost once. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <setjmp.h>
@@ -17,14 +17,14 @@
 #include "usher/operate/admin.h"
 #include "usher/util/base64.h"
 
-enum { VOTERS = 3, KEYS_MAX = 512, TEXT_BYTES = 96, BROUGHT = 130 /* three batches */ };
+enum { VOTERS = 3, KEYS_MAX = 512, TEXT_BYTES = 96, V2_KEY_COUNT = 130 /* three batches */ };
 
 struct pair {
     char key[TEXT_BYTES], value[TEXT_BYTES];
     uint64_t revision;
 };
 
-struct store { /* in the order of the keys */
+struct store { /* sorted by key */
     struct pair pairs[KEYS_MAX];
     size_t count;
     uint64_t revision;
@@ -32,18 +32,16 @@ struct store { /* in the order of the keys */
 
 static struct fake_world fake;
 static struct store v2, v3;
-static unsigned calls, fails_at; /* the call, from 1; 0 = none */
-static bool takes_over;          /* another run begins right after this one */
-static bool kills;               /* there: nothing comes after it. Else its answer alone is lost */
+static unsigned calls, fails_at; /* the number of the call that fails, from 1; 0 = none */
+static bool takes_over;          /* another run starts right after this one */
+static bool kills;               /* the run is killed at that call; otherwise only the response is lost */
 static bool was_killed;
-static void (*in_between)(void); /* each time that it waits */
+static void (*on_wait)(void); /* called each time the import waits */
 static unsigned waits;
 static struct usher_error err;
-static char said[8192];
+static char output[8192];
 
-/* --- the stores
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* -- The v2 and v3 stores -- */
 static struct pair *find(struct store *store, const char *key)
 {
     for (size_t i = 0; i < store->count; i++)
@@ -71,7 +69,7 @@ static void put(struct store *store, const char *key, const char *value)
     qsort(store->pairs, store->count, sizeof store->pairs[0], compare);
 }
 
-/* `end` "" = this key alone. */
+/* An empty `end` deletes only `key`. */
 static void drop(struct store *store, const char *key, const char *end)
 {
     size_t kept = 0;
@@ -96,9 +94,7 @@ static void write_v3(const char *key, const char *value)
     put(&v3, key, value);
 }
 
-/* --- etcd's words
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* -- The fake etcd API -- */
 static const char *decoded(const json_t *object, const char *name, char out[TEXT_BYTES])
 {
     const json_t *value = json_object_get(object, name);
@@ -129,15 +125,15 @@ static json_t *pair_to_json(const struct pair *pair)
                      json_sprintf("%" PRIu64, pair->revision));
 }
 
-static json_t *range(const json_t *question)
+static json_t *range(const json_t *request)
 {
     char key[TEXT_BYTES], end[TEXT_BYTES];
-    const char *limit = json_string_value(json_object_get(question, "limit"));
+    const char *limit = json_string_value(json_object_get(request, "limit"));
     size_t most = limit != NULL ? strtoul(limit, NULL, 10) : KEYS_MAX;
     json_t *found = json_array();
 
-    (void)decoded(question, "key", key);
-    (void)decoded(question, "range_end", end);
+    (void)decoded(request, "key", key);
+    (void)decoded(request, "range_end", end);
     for (size_t i = 0; i < v3.count; i++) {
         const char *at = v3.pairs[i].key;
         if ((end[0] == '\0' ? strcmp(at, key) == 0 : strcmp(at, key) >= 0 && strcmp(at, end) < 0) &&
@@ -160,26 +156,26 @@ static bool holds(const json_t *condition)
 
 static json_t *take_step(const json_t *step)
 {
-    const json_t *question = json_object_get(step, "request_put");
+    const json_t *request = json_object_get(step, "request_put");
     char key[TEXT_BYTES], other[TEXT_BYTES];
 
-    if (question != NULL)
-        put(&v3, decoded(question, "key", key), decoded(question, "value", other));
-    else if ((question = json_object_get(step, "request_delete_range")) != NULL)
-        drop(&v3, decoded(question, "key", key), decoded(question, "range_end", other));
+    if (request != NULL)
+        put(&v3, decoded(request, "key", key), decoded(request, "value", other));
+    else if ((request = json_object_get(step, "request_delete_range")) != NULL)
+        drop(&v3, decoded(request, "key", key), decoded(request, "range_end", other));
     else
         return json_pack("{s:o}", "response_range", range(json_object_get(step, "request_range")));
     return json_object();
 }
 
-static json_t *transaction(const json_t *question)
+static json_t *transaction(const json_t *request)
 {
-    const json_t *part, *steps = json_object_get(question, "success");
+    const json_t *part, *steps = json_object_get(request, "success");
     json_t *responses = json_array();
     bool is_done = true;
     size_t i;
 
-    json_array_foreach(json_object_get(question, "compare"), i, part) is_done &= holds(part);
+    json_array_foreach(json_object_get(request, "compare"), i, part) is_done &= holds(part);
     assert_true(i <= 128 && json_array_size(steps) <= 128); /* etcd's --max-txn-ops */
     v3.revision += is_done && json_array_size(steps) > 0 ? 1 : 0;
     if (is_done)
@@ -200,7 +196,7 @@ static json_t *tree(void)
 
 static json_t *answer_to(const char *path, const char *body, long *status)
 {
-    json_t *question = body == NULL ? NULL : json_loads(body, 0, NULL), *answer = NULL;
+    json_t *request = body == NULL ? NULL : json_loads(body, 0, NULL), *answer = NULL;
 
     *status = 200;
     if (strncmp(path, "/v2/keys/_", 10) == 0) {
@@ -210,17 +206,17 @@ static json_t *answer_to(const char *path, const char *body, long *status)
     } else if (strncmp(path, "/v2/keys/?", 10) == 0) {
         answer = tree();
     } else if (strcmp(path, "/v3/kv/range") == 0) {
-        answer = range(question);
+        answer = range(request);
     } else if (strcmp(path, "/v3/kv/txn") == 0) {
-        answer = transaction(question);
+        answer = transaction(request);
     }
-    json_decref(question);
+    json_decref(request);
     assert_non_null(answer);
     return answer;
 }
 
-static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
-                struct plain_response *out)
+static void handle_request(void *self, const char *address, const char *path, const char *body,
+                           struct deadline deadline, struct plain_response *out)
 {
     bool is_lost = ++calls == fails_at;
     json_t *answer;
@@ -253,15 +249,13 @@ static void ask(void *self, const char *address, const char *path, const char *b
     json_decref(answer);
 }
 
-/* --- a run
- * ---------------------------------------------------------------------------------------------------------------------------------
- */
-static void say(void *self, const char *line)
+/* -- Running the import -- */
+static void print_line(void *self, const char *line)
 {
-    size_t length = strlen(said);
+    size_t length = strlen(output);
 
     (void)self;
-    snprintf(said + length, sizeof said - length, "%s\n", line);
+    snprintf(output + length, sizeof output - length, "%s\n", line);
 }
 
 static bool wait_for(void *self, struct deadline deadline)
@@ -269,8 +263,8 @@ static bool wait_for(void *self, struct deadline deadline)
     (void)self;
     waits++;
     fake_world_let_pass(deadline_left_ms(deadline));
-    if (in_between != NULL)
-        in_between();
+    if (on_wait != NULL)
+        on_wait();
     return false;
 }
 
@@ -282,43 +276,43 @@ static bool is_stopping(void *self)
 
 static enum usher_exit run(bool writers_moved)
 {
-    struct admin_command *order = calloc(1, sizeof *order);
+    struct admin_command *command = calloc(1, sizeof *command);
     enum usher_exit result;
 
-    assert_non_null(order);
-    said[0] = '\0';
+    assert_non_null(command);
+    output[0] = '\0';
     calls = waits = 0;
     was_killed = false;
     err = (struct usher_error){0};
     fake.settings.writers_moved = writers_moved;
-    admin_init(order, &fake.settings, &fake.world, &fake.store);
-    order->print = say;
-    result = admin_run(order, &admin_import_v2_ops, &err);
-    free(order);
+    admin_init(command, &fake.settings, &fake.world, &fake.store);
+    command->print = print_line;
+    result = admin_run(command, &admin_import_v2_ops, &err);
+    free(command);
     return result;
 }
 
-static int begin(void **state)
+static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return 1;
     fake_world_init(&fake, *state, VOTERS);
     fake.world.clock.wait = wait_for;
     fake.world.clock.is_stopping = is_stopping;
-    fake.world.maintenance.raw_request = ask;
+    fake.world.maintenance.raw_request = handle_request;
     for (size_t i = 0; i < VOTERS; i++)
         fake.view.endpoints[i].raft_index = 70;
     fails_at = 0;
     kills = takes_over = false;
-    in_between = NULL;
+    on_wait = NULL;
     return 0;
 }
 
-/* v2 has many keys, v3 a few of its own. */
+/* Fills v2 with many keys, and v3 with two. */
 static void fill(void)
 {
     v2 = v3 = (struct store){.revision = 1};
-    for (int i = 0; i < BROUGHT; i++) {
+    for (int i = 0; i < V2_KEY_COUNT; i++) {
         char key[TEXT_BYTES];
         snprintf(key, sizeof key, "/%03d", i);
         write_v2(key, key + 1);
@@ -327,31 +321,31 @@ static void fill(void)
     write_v3("of v3", "stays");
 }
 
-static void assert_brought(const char *when)
+static void assert_imported(const char *when)
 {
     size_t records = 0;
 
     for (size_t i = 0; i < v3.count; i++)
         records += strncmp(v3.pairs[i].key, "etcd-usher/imported-v2/", 23) == 0 ? 1 : 0;
     if (v3.count - records != v2.count + 1 || find(&v3, "of v3") == NULL)
-        fail_msg("%s: v3 has %zu keys, v2 %zu: %s%s", when, v3.count, v2.count, said, err.text);
+        fail_msg("%s: v3 has %zu keys, v2 %zu: %s%s", when, v3.count, v2.count, output, err.text);
     for (size_t i = 0; i < v2.count; i++) {
         const struct pair *pair = find(&v3, v2.pairs[i].key);
         if (pair == NULL || strcmp(pair->value, v2.pairs[i].value) != 0)
-            fail_msg("%s: %s is %s: %s%s", when, v2.pairs[i].key, pair == NULL ? "missing" : pair->value, said,
+            fail_msg("%s: %s is %s: %s%s", when, v2.pairs[i].key, pair == NULL ? "missing" : pair->value, output,
                      err.text);
     }
 }
 
-static void killed_at_each_call(void **state)
+static void a_run_killed_at_any_call_can_be_resumed(void **state)
 {
     unsigned last;
 
     (void)state;
     fill();
     assert_int_equal(run(true), USHER_EXIT_DONE);
-    assert_brought("undisturbed");
-    assert_non_null(strstr(said, "130 are identical in v3"));
+    assert_imported("undisturbed");
+    assert_non_null(strstr(output, "130 are identical in v3"));
     last = calls;
     assert_true(last > 10);
     for (unsigned at = 1; at < last; at++) {
@@ -367,11 +361,11 @@ static void killed_at_each_call(void **state)
         drop(&v2, "/002", "");
         if (run(true) != USHER_EXIT_DONE)
             fail_msg("%s: %s", when, err.text);
-        assert_brought(when);
+        assert_imported(when);
     }
 }
 
-static void each_answer_is_lost_once(void **state)
+static void any_response_may_be_lost_once(void **state)
 {
     (void)state;
     for (unsigned at = 1; at < 40; at++) {
@@ -381,11 +375,11 @@ static void each_answer_is_lost_once(void **state)
         fails_at = at;
         if (run(true) != USHER_EXIT_DONE)
             fail_msg("%s: %s", when, err.text);
-        assert_brought(when);
+        assert_imported(when);
     }
 }
 
-/* Each second something else changes, in v2 and in v3. */
+/* Makes another change in v2 or v3 every second. */
 static void change(void)
 {
     switch (waits) {
@@ -402,7 +396,7 @@ static void change(void)
         assert_null(find(&v3, "/002"));
         assert_string_equal(find(&v3, "/001")->value, "changed");
         assert_string_equal(find(&v3, "/003")->value, "v3 has it now");
-        drop(&v2, "/0", "/1"); /* somebody cleans up */
+        drop(&v2, "/0", "/1"); /* a client deletes most keys */
         v2.revision++;
         break;
     default: break;
@@ -413,23 +407,23 @@ static void changes_are_followed(void **state)
 {
     (void)state;
     fill();
-    in_between = change;
+    on_wait = change;
     assert_int_equal(run(false), USHER_EXIT_REFUSED);
     assert_non_null(strstr(err.text, reason_sentence(REASON_IMPORT_MOST_GONE)));
     assert_non_null(find(&v3, "/050"));
-    in_between = NULL;
+    on_wait = NULL;
     assert_int_equal(run(true), USHER_EXIT_DONE);
     assert_non_null(find(&v3, "/050"));
     assert_null(find(&v3, "etcd-usher/import-v2"));
 }
 
-/* Few enough at a time to be a client's deletions. */
+/* Deletes few enough keys at a time to look like a client's ordinary deletions. */
 static void clean_up_slowly(void)
 {
     for (int i = 0; i < 5 && v2.count > 0; i++)
         drop(&v2, v2.pairs[0].key, "");
     v2.revision++;
-    was_killed = v2.count == 0 && waits > 2 * BROUGHT / 5;
+    was_killed = v2.count == 0 && waits > 2 * V2_KEY_COUNT / 5;
 }
 
 static void a_completed_import_is_not_repeated(void **state)
@@ -445,7 +439,7 @@ static void a_completed_import_is_not_repeated(void **state)
     revision = v3.revision;
     for (int writers_moved = 0; writers_moved < 2; writers_moved++) {
         assert_int_equal(run(writers_moved), USHER_EXIT_DONE);
-        assert_non_null(strstr(said, "already complete"));
+        assert_non_null(strstr(output, "already complete"));
     }
     write_v2("/late", "write");
     assert_int_equal(run(true), USHER_EXIT_REFUSED);
@@ -454,7 +448,7 @@ static void a_completed_import_is_not_repeated(void **state)
 }
 
 /* Older releases left no record of completion. The import is started again, and then the keys in v2 are deleted. */
-static void begun_again_after_its_end(void **state)
+static void a_restarted_import_keeps_keys_that_v3_clients_own(void **state)
 {
     size_t before;
 
@@ -463,15 +457,15 @@ static void begun_again_after_its_end(void **state)
     assert_int_equal(run(true), USHER_EXIT_DONE);
     drop(&v3, "etcd-usher/imported-v2/", "etcd-usher/imported-v20");
     before = v3.count;
-    in_between = clean_up_slowly;
+    on_wait = clean_up_slowly;
     assert_int_equal(run(false), USHER_EXIT_TIMEOUT);
     assert_int_equal(v2.count, 0);
-    assert_non_null(strstr(said, "keys that v3 clients wrote were kept"));
+    assert_non_null(strstr(output, "keys that v3 clients wrote were kept"));
     drop(&v3, "etcd-usher/import-v2", "etcd-usher/import-v20");
     assert_int_equal(v3.count, before);
 }
 
-static void nothing_is_written_where_one_key_is_in_the_way(void **state)
+static void nothing_is_written_if_one_key_conflicts(void **state)
 {
     size_t before;
 
@@ -484,7 +478,7 @@ static void nothing_is_written_where_one_key_is_in_the_way(void **state)
     assert_int_equal(v3.count, before);
 }
 
-/* Another run begins, and this one has read the keys before. */
+/* Another run starts after this one has read the keys. */
 static void take_over(void)
 {
     if (waits == 1)
@@ -492,37 +486,37 @@ static void take_over(void)
     write_v2("/001", "later");
 }
 
-static void an_older_run_writes_no_more(void **state)
+static void a_superseded_run_stops_writing(void **state)
 {
     (void)state;
     fill();
-    in_between = take_over;
+    on_wait = take_over;
     assert_int_equal(run(false), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "has taken over this import"));
+    assert_non_null(strstr(output, "has taken over this import"));
     assert_string_equal(find(&v3, "/001")->value, "001");
 }
 
-static void taken_over_at_once(void **state)
+static void a_run_can_be_superseded_before_its_first_write(void **state)
 {
     (void)state;
     fill();
     takes_over = true;
     assert_int_equal(run(false), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "has taken over this import"));
-    assert_non_null(strstr(said, "found 130 v2 keys"));
+    assert_non_null(strstr(output, "has taken over this import"));
+    assert_non_null(strstr(output, "found 130 v2 keys"));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(killed_at_each_call, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(each_answer_is_lost_once, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(changes_are_followed, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_completed_import_is_not_repeated, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(begun_again_after_its_end, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(nothing_is_written_where_one_key_is_in_the_way, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(an_older_run_writes_no_more, begin, scratch_remove),
-        cmocka_unit_test_setup_teardown(taken_over_at_once, begin, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_run_killed_at_any_call_can_be_resumed, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(any_response_may_be_lost_once, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(changes_are_followed, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_completed_import_is_not_repeated, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_restarted_import_keeps_keys_that_v3_clients_own, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(nothing_is_written_if_one_key_conflicts, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_superseded_run_stops_writing, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_run_can_be_superseded_before_its_first_write, set_up, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

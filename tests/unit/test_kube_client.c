@@ -1,4 +1,4 @@
-/* The client of the Kubernetes API against a real TLS server that behaves well, badly, or as somebody else. */
+/* The Kubernetes API client against a real TLS server that behaves well, misbehaves, or has the wrong identity. */
 #include <openssl/pem.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -16,7 +16,7 @@
 #include "kube_bench.h"
 #include "usher/kube/kube_objects.h"
 
-static void a_get(void **state)
+static void a_get_sends_the_token(void **state)
 {
     BEGIN(SAY(200, "{\"kind\":\"Pod\"}"));
     struct asked asked = get();
@@ -28,8 +28,8 @@ static void a_get(void **state)
     end();
 }
 
-/* As the kubelet renews it: the folder behind a symbolic link changes. */
-static void the_token_is_read_anew(void **state)
+/* The kubelet renews the token by replacing the directory behind a symbolic link. */
+static void the_token_is_read_for_every_request(void **state)
 {
     BEGIN(SAY(200, "{\"kind\":\"Pod\"}"));
     assert_true(get().is_good);
@@ -45,7 +45,7 @@ static void renew(void *self)
     write_token("eyJ-renewed.token");
 }
 
-static void a_401_is_asked_once_more(void **state)
+static void a_401_is_retried_once(void **state)
 {
     BEGIN(SAY_AND(401, "{}", .first = renew), SAY(200, "{\"kind\":\"Pod\"}"));
     assert_true(get().is_good);
@@ -54,7 +54,7 @@ static void a_401_is_asked_once_more(void **state)
     end();
 }
 
-static void but_not_twice(void **state)
+static void a_second_401_is_not_retried(void **state)
 {
     BEGIN(SAY(401, "{\"kind\":\"Status\",\"message\":\"Unauthorized\"}"));
     assert_int_equal(get().status, 401);
@@ -62,21 +62,21 @@ static void but_not_twice(void **state)
     end();
 }
 
-static void take_token_away(void *self)
+static void delete_token(void *self)
 {
     (void)self;
     unlink(scratch_path("%s/token", folder));
 }
 
-static void a_token_that_vanishes_in_between(void **state)
+static void there_is_no_retry_if_the_token_is_gone(void **state)
 {
-    BEGIN(SAY_AND(401, "{}", .first = take_token_away));
+    BEGIN(SAY_AND(401, "{}", .first = delete_token));
     struct asked asked = get();
     assert_true(!asked.is_good && asked.status == 0 && requests() == 1);
     end();
 }
 
-static void refusals_are_told_apart(void **state)
+static void error_statuses_are_reported(void **state)
 {
     static const int statuses[] = {400, 403, 404, 409, 410, 422, 429, 500, 503};
 
@@ -95,7 +95,7 @@ static void refusals_are_told_apart(void **state)
     }
 }
 
-/* Only the API server's own word about this very object means that it is gone. */
+/* An object counts as deleted only if the API server's own Status names exactly this object. */
 static void only_a_404_about_the_object_means_missing(void **state)
 {
     static const struct {
@@ -132,7 +132,7 @@ static void only_a_404_about_the_object_means_missing(void **state)
     }
 }
 
-static void what_is_no_object_is_no_answer(void **state)
+static void a_body_that_is_not_an_object_fails(void **state)
 {
     static const char *const bodies[] = {"",
                                          "<html>Log in</html>",
@@ -154,7 +154,7 @@ static void what_is_no_object_is_no_answer(void **state)
     }
 }
 
-static void a_body_without_end_is_cut(void **state)
+static void an_oversized_body_fails(void **state)
 {
     static char kilobyte[1025];
 
@@ -165,7 +165,7 @@ static void a_body_without_end_is_cut(void **state)
     end();
 }
 
-static void half_a_body_is_none(void **state)
+static void a_truncated_body_fails(void **state)
 {
     BEGIN(SAY_AND(200, "{\"kind\":\"Pod\"}", .claims = 1000));
     struct asked asked = get();
@@ -173,7 +173,7 @@ static void half_a_body_is_none(void **state)
     end();
 }
 
-static void silence_ends_at_the_deadline(void **state)
+static void a_call_times_out_at_the_deadline(void **state)
 {
     BEGIN(SAY(0, ""));
     struct asked asked = ask("GET", PATH, NULL, 300);
@@ -182,7 +182,7 @@ static void silence_ends_at_the_deadline(void **state)
     end();
 }
 
-static void and_after_three_seconds_anyway(void **state)
+static void a_call_times_out_after_three_seconds_at_most(void **state)
 {
     BEGIN(SAY(0, ""));
     struct asked asked = get();
@@ -191,8 +191,8 @@ static void and_after_three_seconds_anyway(void **state)
     end();
 }
 
-/* Somebody asks us to leave: what may give way ends at once, and what may not takes its time. */
-static void a_call_that_gives_way(void **state)
+/* When a leave request arrives, an interruptible call returns at once, and any other call runs to its deadline. */
+static void only_an_interruptible_call_is_interrupted(void **state)
 {
     int ends[2];
     struct asked asked;
@@ -215,7 +215,7 @@ static void a_call_that_gives_way(void **state)
 
 static void hold(struct fake_server *server, int connection) { fake_stay_silent(server, connection); }
 
-static void a_server_that_never_greets(void **state)
+static void a_stalled_handshake_times_out(void **state)
 {
     struct fake_server silent;
     BEGIN(SAY(0, ""));
@@ -261,7 +261,7 @@ static void redirects_are_not_followed(void **state)
     end();
 }
 
-static void another_authority_is_refused(void **state)
+static void another_ca_is_refused(void **state)
 {
     struct fake_tls other;
     const struct fake_tls_reply reply = SAY(200, "{\"kind\":\"Pod\"}");
@@ -275,30 +275,30 @@ static void another_authority_is_refused(void **state)
     end();
 }
 
-enum { NO_RIGHT_TO_MOUNT = 2 };
+enum { MOUNT_NOT_PERMITTED = 2 };
 
-/* In a thread whose /etc/ssl/certs holds the server's authority, as it would hold a public one. */
-static void *ask_with_a_system_authority(void *ca_file)
+/* Runs in a thread whose /etc/ssl/certs contains the server's CA, as if it were a public CA. */
+static void *request_with_a_system_ca(void *ca_file)
 {
     const char *certificates = scratch_path("%s/certs", folder);
     FILE *file = fopen(ca_file, "re");
-    X509 *authority = file == NULL ? NULL : PEM_read_X509(file, NULL, NULL, NULL);
+    X509 *ca = file == NULL ? NULL : PEM_read_X509(file, NULL, NULL, NULL);
     struct kube_reply reply = {0};
     char pem[4096];
     size_t length = scratch_read(ca_file, pem, sizeof pem);
-    intptr_t result = NO_RIGHT_TO_MOUNT;
+    intptr_t result = MOUNT_NOT_PERMITTED;
 
-    scratch_write(scratch_path("%s/%08lx.0", certificates, X509_subject_name_hash(authority)), pem, length);
+    scratch_write(scratch_path("%s/%08lx.0", certificates, X509_subject_name_hash(ca)), pem, length);
     if (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", "none", MS_REC | MS_PRIVATE, NULL) == 0 &&
         mount(certificates, "/etc/ssl/certs", "none", MS_BIND, NULL) == 0)
         result = kube_call(&client, "GET", PATH, NULL, deadline_in_ms(LONG_MS), &reply, NULL) ? 1 : 0;
     json_decref(reply.body);
-    X509_free(authority);
+    X509_free(ca);
     fclose(file);
     return (void *)result;
 }
 
-static void the_systems_authorities_do_not_count(void **state)
+static void system_cas_are_not_trusted(void **state)
 {
     struct fake_tls other;
     const struct fake_tls_reply reply = SAY(200, "{\"kind\":\"Pod\"}");
@@ -310,11 +310,11 @@ static void the_systems_authorities_do_not_count(void **state)
     snprintf(ca_file, sizeof ca_file, "%s/other.crt", folder);
     fake_tls_start(&other, ca_file, "127.0.0.1", &reply, 1);
     snprintf(client.base, sizeof client.base, "https://127.0.0.1:%u", fake_tls_port(&other));
-    assert_int_equal(pthread_create(&thread, NULL, ask_with_a_system_authority, ca_file), 0);
+    assert_int_equal(pthread_create(&thread, NULL, request_with_a_system_ca, ca_file), 0);
     pthread_join(thread, &result);
     fake_tls_stop(&other);
     end();
-    if ((intptr_t)result == NO_RIGHT_TO_MOUNT)
+    if ((intptr_t)result == MOUNT_NOT_PERMITTED)
         skip();
     assert_int_equal((intptr_t)result, 0);
 }
@@ -330,7 +330,7 @@ static void another_host_is_refused(void **state)
     end();
 }
 
-static void an_authority_that_was_replaced(void **state)
+static void a_replaced_ca_file_is_reloaded(void **state)
 {
     struct fake_tls other;
     const struct fake_tls_reply reply = SAY(200, "{\"kind\":\"Pod\"}");
@@ -355,7 +355,7 @@ static void without_a_token_nothing_is_sent(void **state)
     memset(long_token, 'a', sizeof long_token - 1);
     write_token(long_token);
     assert_false(get().is_good);
-    take_token_away(NULL);
+    delete_token(NULL);
     assert_non_null(strstr(get().problem, "automountServiceAccountToken"));
     assert_int_equal(requests(), 0);
     write_token("eyJ-a\r\nX-Injected: yes");
@@ -364,7 +364,7 @@ static void without_a_token_nothing_is_sent(void **state)
     end();
 }
 
-static void a_token_of_seven_kilobytes(void **state)
+static void a_7_kib_token_is_sent(void **state)
 {
     static char token[7 * 1024];
 
@@ -376,7 +376,7 @@ static void a_token_of_seven_kilobytes(void **state)
     end();
 }
 
-static void without_the_authority_nothing_is_sent(void **state)
+static void without_the_ca_nothing_is_sent(void **state)
 {
     BEGIN(SAY(200, "{\"kind\":\"Pod\"}"));
     unlink(client.ca_file);
@@ -385,7 +385,7 @@ static void without_the_authority_nothing_is_sent(void **state)
     end();
 }
 
-static void nobody_listens(void **state)
+static void a_refused_connection_fails_quickly(void **state)
 {
     BEGIN(SAY(0, ""));
     snprintf(client.base, sizeof client.base, "https://127.0.0.1:%d", fake_refusing_port());
@@ -393,7 +393,7 @@ static void nobody_listens(void **state)
     end();
 }
 
-static void where_the_api_is(void **state)
+static void the_api_address_comes_from_the_environment(void **state)
 {
     struct usher_error err = {0};
 
@@ -415,7 +415,7 @@ static void where_the_api_is(void **state)
     kube_client_done(&client);
 }
 
-static void names_are_names(void **state)
+static void invalid_object_names_are_rejected(void **state)
 {
     static const char *const bad[] = {"", "a/b", "../secrets/x", "..", ".", "a?b", "a#b", "a%2fb", "a b", "A", "a\n"};
     char path[HTTP_URL_BYTES] = "untouched";
@@ -433,8 +433,8 @@ static void names_are_names(void **state)
     assert_false(kube_path(path, "/api/v1", "ns", "pods", long_name, &err));
 }
 
-/* Without POD_NAME nobody asks for the list of all pods. */
-static void a_pod_without_a_name(void **state)
+/* Without POD_NAME no request is sent, because it would list all pods. */
+static void a_pod_without_a_name_is_not_requested(void **state)
 {
     struct pod_facts facts;
     struct usher_error err = {0};
@@ -450,33 +450,33 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, kube_bench_set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_get),
-        TEST(the_token_is_read_anew),
-        TEST(a_401_is_asked_once_more),
-        TEST(but_not_twice),
-        TEST(a_token_that_vanishes_in_between),
-        TEST(refusals_are_told_apart),
+        TEST(a_get_sends_the_token),
+        TEST(the_token_is_read_for_every_request),
+        TEST(a_401_is_retried_once),
+        TEST(a_second_401_is_not_retried),
+        TEST(there_is_no_retry_if_the_token_is_gone),
+        TEST(error_statuses_are_reported),
         TEST(only_a_404_about_the_object_means_missing),
-        TEST(what_is_no_object_is_no_answer),
-        TEST(a_body_without_end_is_cut),
-        TEST(half_a_body_is_none),
-        TEST(silence_ends_at_the_deadline),
-        TEST(a_call_that_gives_way),
-        TEST(and_after_three_seconds_anyway),
-        TEST(a_server_that_never_greets),
+        TEST(a_body_that_is_not_an_object_fails),
+        TEST(an_oversized_body_fails),
+        TEST(a_truncated_body_fails),
+        TEST(a_call_times_out_at_the_deadline),
+        TEST(only_an_interruptible_call_is_interrupted),
+        TEST(a_call_times_out_after_three_seconds_at_most),
+        TEST(a_stalled_handshake_times_out),
         TEST(a_server_without_tls_gets_no_token),
         TEST(redirects_are_not_followed),
-        TEST(another_authority_is_refused),
-        TEST(the_systems_authorities_do_not_count),
+        TEST(another_ca_is_refused),
+        TEST(system_cas_are_not_trusted),
         TEST(another_host_is_refused),
-        TEST(an_authority_that_was_replaced),
+        TEST(a_replaced_ca_file_is_reloaded),
         TEST(without_a_token_nothing_is_sent),
-        TEST(a_token_of_seven_kilobytes),
-        TEST(without_the_authority_nothing_is_sent),
-        TEST(nobody_listens),
-        TEST(where_the_api_is),
-        TEST(names_are_names),
-        TEST(a_pod_without_a_name),
+        TEST(a_7_kib_token_is_sent),
+        TEST(without_the_ca_nothing_is_sent),
+        TEST(a_refused_connection_fails_quickly),
+        TEST(the_api_address_comes_from_the_environment),
+        TEST(invalid_object_names_are_rejected),
+        TEST(a_pod_without_a_name_is_not_requested),
     };
     return cmocka_run_group_tests_name("kube_client", tests, NULL, NULL);
 }

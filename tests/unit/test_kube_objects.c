@@ -1,4 +1,4 @@
-/* Pods, StatefulSets and ConfigMaps as the API server writes them, and as it must never be believed. */
+/* Parsing Pods, StatefulSets and ConfigMaps, both as the API server writes them and in forms that must be rejected. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -48,7 +48,7 @@ static struct pod_facts pod(const char *text, const char *data_dir, const char *
     return facts;
 }
 
-static void a_pod_that_lives(void **state)
+static void a_running_pod_is_parsed(void **state)
 {
     struct pod_facts facts = pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "");
 
@@ -65,7 +65,7 @@ static void a_pod_that_lives(void **state)
     assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
 }
 
-static void a_pod_that_ends(void **state)
+static void a_terminating_pod_is_parsed(void **state)
 {
     struct pod_facts facts = pod(POD_HEAD DELETED SPEC(CLAIM), "/var/lib/etcd/data", "");
 
@@ -75,7 +75,7 @@ static void a_pod_that_ends(void **state)
     assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
 }
 
-static void volumes(void **state)
+static void volumes_are_classified(void **state)
 {
     (void)state;
     assert_int_equal(pod(POD_HEAD SPEC("\"emptyDir\":{\"medium\":\"Memory\"}"), "/var/lib/etcd", "").data_volume,
@@ -94,8 +94,8 @@ static void volumes(void **state)
     POD_HEAD "},\"spec\":{\"containers\":[" one "],\"initContainers\":[" other                                         \
              "],\"volumes\":[{\"name\":\"data\"," CLAIM "},{\"name\":\"tmp\",\"emptyDir\":{}}]}}"
 
-/* One container's scratch folder is no word about another's claim. */
-static void containers_that_disagree(void **state)
+/* One container's emptyDir says nothing about another container's claim at the same path. */
+static void conflicting_mounts_make_the_volume_unknown(void **state)
 {
     (void)state;
     assert_int_equal(pod(TWO(MOUNT("data", "/d"), MOUNT("tmp", "/d")), "/d", "").data_volume, VOLUME_UNKNOWN);
@@ -112,8 +112,9 @@ static void containers_that_disagree(void **state)
     "\"kind\":\"StatefulSet\",\"name\":\"etcd\",\"uid\":\"s1\",\"controller\":true}]},\"spec\":{}}"
 #define LABEL(index) "\"labels\":{\"apps.kubernetes.io/pod-index\":\"" index "\"},"
 
-/* The controller goes by the name. A person can write a label, and must not give a seat up by that. */
-static void ordinals(void **state)
+/* The StatefulSet controller uses the pod's name. A user can edit the label, and that must not make the member look
+ * scaled down. */
+static void the_ordinal_comes_from_the_name(void **state)
 {
     (void)state;
     assert_int_equal(pod(NAMED("etcd-2", LABEL("2")), "/d", "").ordinal, 2);
@@ -123,8 +124,9 @@ static void ordinals(void **state)
     assert_int_equal(pod(NAMED("other-2", LABEL("2")), "/d", "").ordinal, -1);
 }
 
-/* Half a deletion is none, and a clock or a grace period that is off bounds nothing away. */
-static void deletions(void **state)
+/* A null or empty deletionTimestamp is not a deletion. A skewed clock or an absurd grace period does not shorten the
+ * time left. */
+static void odd_deletion_fields_are_tolerated(void **state)
 {
     struct pod_facts facts = pod(POD_HEAD ",\"deletionTimestamp\":null" SPEC(CLAIM), "/var/lib/etcd", "");
 
@@ -147,7 +149,7 @@ static void deletions(void **state)
     assert_true(facts.is_deleted && facts.grace_left_ms == -1);
 }
 
-static void what_is_no_pod(void **state)
+static void an_invalid_pod_is_unknown(void **state)
 {
     (void)state;
     assert_int_equal(pod("{}", "/d", "").answer, API_UNKNOWN);
@@ -168,7 +170,7 @@ static struct stateful_set_facts set(const char *text)
     return facts;
 }
 
-static void stateful_sets(void **state)
+static void stateful_sets_are_parsed(void **state)
 {
     struct stateful_set_facts facts =
         set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\"},\"spec\":{\"replicas\":3,"
@@ -215,7 +217,7 @@ static bool record(const char *text, struct set_record *out)
     "{\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"r\",\"resourceVersion\":\"7\"" annotations "}" data "}"
 #define ANNOTATED ",\"annotations\":{\"etcd-usher.io/cluster-id\":\"c1\"}"
 
-static void records(void **state)
+static void set_records_are_parsed(void **state)
 {
     struct set_record out;
 
@@ -241,10 +243,11 @@ static void records(void **state)
     assert_false(record(MAP(",\"annotations\":{\"etcd-usher.io/cluster-id\":null}", ""), &out));
     assert_false(record(MAP(",\"annotations\":[\"etcd-usher.io/cluster-id\"]", ""), &out));
     assert_true(record(MAP(",\"annotations\":null", ""), &out) && out.state == RECORD_EMPTY);
-    assert_false(record("{\"kind\":\"ConfigMap\",\"metadata\":{}}", &out)); /* nothing to compare with */
+    assert_false(
+        record("{\"kind\":\"ConfigMap\",\"metadata\":{}}", &out)); /* no resourceVersion for the compare-and-swap */
 }
 
-static void a_record_goes_there_and_back(void **state)
+static void a_record_survives_a_round_trip(void **state)
 {
     json_t *map = parse(MAP("", ",\"data\":{\"note\":\"of a person\"}"));
     struct set_record out, back;
@@ -263,7 +266,7 @@ static void a_record_goes_there_and_back(void **state)
                                           "etcd-usher.io/cluster-id")),
         "c1");
     assert_string_equal(json_string_value(json_object_get(json_object_get(map, "data"), "note")), "of a person");
-    json_object_clear(json_object_get(map, "data")); /* somebody emptied it */
+    json_object_clear(json_object_get(map, "data")); /* a user emptied it */
     assert_true(kube_record_from_json(map, &out, &err) && out.state == RECORD_CLUSTER && out.cluster.value == 0xc1);
     assert_true(set_record_forget(&out));
     assert_true(kube_record_onto_json(&out, map, &err) && kube_record_from_json(map, &back, &err));
@@ -287,7 +290,7 @@ static struct etcd_flags flags_of(const char *containers)
 
 #define LAUNCHED "\"command\": [\"/run/etcd-usher/etcd-usher-exec\", \"--leave-first\", \"--\", "
 
-static void flags_of_etcd(void **state)
+static void etcd_flags_are_read_from_the_pod_spec(void **state)
 {
     struct etcd_flags flags =
         flags_of("{" LAUNCHED "\"/usr/local/bin/etcd\", \"--name=a\"], \"args\": [\"--quota-backend-bytes\", \"5\"]}");
@@ -307,20 +310,25 @@ static void flags_of_etcd(void **state)
     assert_int_equal(etcd_flags_quota(&flags), 0);
     flags =
         flags_of("{" LAUNCHED "\"/opt/bitnami/scripts/etcd/entrypoint.sh\", \"/opt/bitnami/scripts/etcd/run.sh\"]}");
-    assert_int_equal(etcd_flags_quota(&flags), 0);                              /* its scripts may say more */
-    flags = flags_of("{\"command\": [\"etcd\", \"--quota-backend-bytes=7\"]}"); /* not ours */
+    assert_int_equal(etcd_flags_quota(&flags), 0);                              /* its scripts may add flags */
+    flags = flags_of("{\"command\": [\"etcd\", \"--quota-backend-bytes=7\"]}"); /* not started by the launcher */
     assert_int_equal(etcd_flags_quota(&flags), 0);
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pod_that_lives), cmocka_unit_test(a_pod_that_ends),
-        cmocka_unit_test(volumes),          cmocka_unit_test(containers_that_disagree),
-        cmocka_unit_test(ordinals),         cmocka_unit_test(deletions),
-        cmocka_unit_test(what_is_no_pod),   cmocka_unit_test(stateful_sets),
-        cmocka_unit_test(records),          cmocka_unit_test(a_record_goes_there_and_back),
-        cmocka_unit_test(flags_of_etcd),
+        cmocka_unit_test(a_running_pod_is_parsed),
+        cmocka_unit_test(a_terminating_pod_is_parsed),
+        cmocka_unit_test(volumes_are_classified),
+        cmocka_unit_test(conflicting_mounts_make_the_volume_unknown),
+        cmocka_unit_test(the_ordinal_comes_from_the_name),
+        cmocka_unit_test(odd_deletion_fields_are_tolerated),
+        cmocka_unit_test(an_invalid_pod_is_unknown),
+        cmocka_unit_test(stateful_sets_are_parsed),
+        cmocka_unit_test(set_records_are_parsed),
+        cmocka_unit_test(a_record_survives_a_round_trip),
+        cmocka_unit_test(etcd_flags_are_read_from_the_pod_spec),
     };
     return cmocka_run_group_tests_name("kube_objects", tests, NULL, NULL);
 }

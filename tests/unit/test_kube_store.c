@@ -1,4 +1,5 @@
-/* What is kept at the Kubernetes API, over the same real TLS server: the set record in its ConfigMap, and events. */
+/* What the agent stores through the Kubernetes API: the set record in its ConfigMap, and events. The API is a real TLS
+ * server. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,8 +37,8 @@ static void a_record_is_read_and_swapped(void **state)
     assert_memory_equal(tls.requests[1], "PUT /api/v1/namespaces/ns/configmaps/r ", 39);
     assert_non_null(strstr(tls.requests[1], "\"resourceVersion\":\"7\""));
     assert_non_null(strstr(tls.requests[1], "nonce"));
-    assert_false(
-        kube_record_swap(&store, &record, deadline_in_ms(LONG_MS), &is_conflict, &err)); /* not without reading again */
+    assert_false(kube_record_swap(&store, &record, deadline_in_ms(LONG_MS), &is_conflict,
+                                  &err)); /* a second swap needs a new read */
     assert_true(is_conflict && requests() == 2);
     kube_record_done(&store);
     end();
@@ -62,7 +63,7 @@ static void failed_swap(int status, bool wants_conflict)
     end();
 }
 
-static void a_swap_that_fails(void **state)
+static void only_a_409_is_a_conflict(void **state)
 {
     (void)state;
     failed_swap(409, true);
@@ -71,8 +72,8 @@ static void a_swap_that_fails(void **state)
     failed_swap(500, false);
 }
 
-/* What is not one ConfigMap that was read whole is never an empty record. */
-static void what_is_no_record_is_unreadable(void **state)
+/* A response that is not one complete, valid ConfigMap is never treated as an empty record. */
+static void an_invalid_record_is_unreadable(void **state)
 {
     static const struct fake_tls_reply rows[] = {
         SAY(404, STATUS_OF("NotFound", "configmaps", "r")),
@@ -109,7 +110,7 @@ static void what_is_no_record_is_unreadable(void **state)
     }
 }
 
-/* -- events -- */
+/* -- Events -- */
 
 static void events_stop_after_a_failure(void **state)
 {
@@ -125,7 +126,7 @@ static void events_stop_after_a_failure(void **state)
     end();
 }
 
-static void events_are_few(void **state)
+static void events_are_rate_limited(void **state)
 {
     struct kube_events events = {.client = &client, .settings = &settings};
 
@@ -151,8 +152,8 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, kube_bench_set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_record_is_read_and_swapped), TEST(a_swap_that_fails), TEST(what_is_no_record_is_unreadable),
-        TEST(events_stop_after_a_failure),  TEST(events_are_few),    TEST(an_event_waits_for_a_second_at_most),
+        TEST(a_record_is_read_and_swapped), TEST(only_a_409_is_a_conflict), TEST(an_invalid_record_is_unreadable),
+        TEST(events_stop_after_a_failure),  TEST(events_are_rate_limited),  TEST(an_event_waits_for_a_second_at_most),
     };
     return cmocka_run_group_tests_name("kube_store", tests, NULL, NULL);
 }

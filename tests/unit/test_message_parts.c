@@ -25,7 +25,7 @@ static void assert_part(const struct message_part *part, const char *wanted)
         fail_msg("\"%.*s\" is not \"%s\"", (int)part->bytes, part->at, wanted);
 }
 
-static void a_text_is_taken_apart(void **state)
+static void a_line_is_split_into_parts(void **state)
 {
     static const struct {
         const char *text, *headline, *seen, *next;
@@ -55,8 +55,8 @@ static void a_text_is_taken_apart(void **state)
     }
 }
 
-/* An event of Kubernetes has 1024 bytes, and the command stands at the end. */
-static void what_was_seen_makes_room(void **state)
+/* A Kubernetes event holds 1024 bytes, and the command is at the end of the message. */
+static void the_evidence_is_truncated_first(void **state)
 {
     static const struct {
         const char *text;
@@ -211,8 +211,8 @@ static void quoted_text_cannot_pose_as_advice(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_text_is_taken_apart),
-        cmocka_unit_test(what_was_seen_makes_room),
+        cmocka_unit_test(a_line_is_split_into_parts),
+        cmocka_unit_test(the_evidence_is_truncated_first),
         cmocka_unit_test(a_terminal_gets_paragraphs_and_whole_commands),
         cmocka_unit_test(a_file_gets_one_line),
         cmocka_unit_test(each_reason_is_one_short_sentence),

@@ -1,6 +1,5 @@
-/* The page for people: what it says in each phase of a cluster's life, and that nothing from outside becomes markup.
- *
- * `test_page_html FOLDER` writes the pages there instead, to be looked at: FOLDER/PHASE.html. */
+/* The HTML status page: its content in each phase of a cluster's life, and the escaping of external text.
+ * `test_page_html FOLDER` instead writes the pages to FOLDER/PHASE.html for inspection. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,114 +15,114 @@
 
 enum { PAGE_BYTES = 256 * 1024 };
 
-static void tell(struct published_status *snapshot)
+static void add_details(struct published_status *published)
 {
     static const uint64_t connections[] = {15, 4, 1, 0, 2, 0};
 
-    scene_connect(snapshot);
-    for (size_t i = 0; i < snapshot->member_count; i++) {
-        struct published_member *member = &snapshot->members[i];
+    scene_connect(published);
+    for (size_t i = 0; i < published->member_count; i++) {
+        struct published_member *member = &published->members[i];
         member->has_connections = member->is_healthy == TRI_YES;
         member->connections = connections[i];
         member->lag = i == 2 ? 17 : 0;
         snprintf(member->peer_url, URL_BYTES, "http://etcd-%zu.etcd.%s.example:2380", i % 3, i < 3 ? "west" : "east");
     }
-    snapshot->clients = (struct tcp_clients){.was_read = true, .connections = 15};
+    published->clients = (struct tcp_clients){.was_read = true, .connections = 15};
 }
 
 static struct published_status *bootstrap(void)
 {
-    struct published_status *snapshot = scene_nothing();
+    struct published_status *published = scene_nothing();
 
-    snprintf(snapshot->name, NAME_BYTES, "etcd-1");
-    snapshot->plan = PLAN_HOLD;
-    snapshot->waiting_for = snapshot->last_reason = REASON_CLAIMED_BY_OTHER;
-    snapshot->waiting_since_ms = SCENE_NOW_MS - 7000;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text, "%s. Next: %s", reason_sentence(REASON_CLAIMED_BY_OTHER),
-             reason_remedy(REASON_CLAIMED_BY_OTHER));
-    return snapshot;
+    snprintf(published->name, NAME_BYTES, "etcd-1");
+    published->plan = PLAN_HOLD;
+    published->waiting_for = published->last_reason = REASON_CLAIMED_BY_OTHER;
+    published->waiting_since_ms = SCENE_NOW_MS - 7000;
+    snprintf(published->last_text, sizeof published->last_text, "%s. Next: %s",
+             reason_sentence(REASON_CLAIMED_BY_OTHER), reason_remedy(REASON_CLAIMED_BY_OTHER));
+    return published;
 }
 
 static struct published_status *healthy(void)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
-    tell(snapshot);
-    return snapshot;
+    add_details(published);
+    return published;
 }
 
 static struct published_status *learner(void)
 {
-    struct published_status *snapshot = scene_well();
-    struct published_member *joiner = scene_add(snapshot, "etcd-0", TRI_YES);
+    struct published_status *published = scene_well();
+    struct published_member *joiner = scene_add(published, "etcd-0", TRI_YES);
 
     joiner->is_learner = true;
     joiner->slot[0] = '\0';
-    tell(snapshot);
+    add_details(published);
     joiner->lag = 60000;
     joiner->learner = (struct published_learner){
         .is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
-    return snapshot;
+    return published;
 }
 
-static struct published_status *two_sides(void)
+static struct published_status *two_sites(void)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     for (int i = 0; i < 3; i++)
-        scene_add(snapshot, (const char *const[]){"etcd-0", "etcd-1", "etcd-2"}[i], TRI_YES)->slot[0] = '\0';
-    tell(snapshot);
-    return snapshot;
+        scene_add(published, (const char *const[]){"etcd-0", "etcd-1", "etcd-2"}[i], TRI_YES)->slot[0] = '\0';
+    add_details(published);
+    return published;
 }
 
 static struct published_status *one_down(void)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
-    snapshot->members[2].is_healthy = TRI_NO;
-    snapshot->members[2].has_lag = false;
-    tell(snapshot);
-    return snapshot;
+    published->members[2].is_healthy = TRI_NO;
+    published->members[2].has_lag = false;
+    add_details(published);
+    return published;
 }
 
 static struct published_status *cut_off(void)
 {
-    struct published_status *snapshot = two_sides();
+    struct published_status *published = two_sites();
 
     for (size_t i = 0; i < 3; i++)
-        snapshot->members[i].reaches[5] = TRI_NO;
-    return snapshot;
+        published->members[i].reaches[5] = TRI_NO;
+    return published;
 }
 
 static struct published_status *no_space(void)
 {
-    struct published_status *snapshot = healthy();
+    struct published_status *published = healthy();
 
-    snapshot->members[1].has_no_space = true;
+    published->members[1].has_no_space = true;
     published_status_add_warning(
-        snapshot,
+        published,
         &(struct message){
             .text =
                 "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)"});
-    return snapshot;
+    return published;
 }
 
 static struct published_status *refused(void)
 {
-    struct published_status *snapshot = scene_nothing();
+    struct published_status *published = scene_nothing();
 
-    snprintf(snapshot->name, NAME_BYTES, "etcd-2");
-    snapshot->plan = PLAN_REFUSED;
-    snapshot->last_reason = REASON_COPY_LIVES;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text, "%s. Next: %s", reason_sentence(REASON_COPY_LIVES),
+    snprintf(published->name, NAME_BYTES, "etcd-2");
+    published->plan = PLAN_REFUSED;
+    published->last_reason = REASON_COPY_LIVES;
+    snprintf(published->last_text, sizeof published->last_text, "%s. Next: %s", reason_sentence(REASON_COPY_LIVES),
              reason_remedy(REASON_COPY_LIVES));
-    return snapshot;
+    return published;
 }
 
 static const struct phase {
     const char *name;
     struct published_status *(*make)(void);
-    const char *says[4];
+    const char *expected[4];
 } phases[] = {
     {"founding",
      bootstrap,
@@ -137,7 +136,7 @@ static const struct phase {
      {"etcd-0 (east): 40 % of the leader's log applied, 60000 entries to go, about 12 s",
       "<progress max=\"100\" value=\"40\"></progress> 40 %", "<h2>east</h2>", "<h2>west</h2>"}},
     {"two-sides",
-     two_sides,
+     two_sites,
      {"east has 3 voters, west has 3 voters: quorum survives the loss of neither site",
       "6 voters, 6 healthy: 2 may fail"}},
     {"one-down", one_down, {"no member can reach etcd-2", "none may fail", "<span class=\"bad\">no answer</span>"}},
@@ -147,62 +146,62 @@ static const struct phase {
 };
 enum { PHASES = sizeof phases / sizeof phases[0] };
 
-/* Both are given back. */
-static void write_page(struct published_status *snapshot, struct bounded_text *out)
+/* Frees `published`. The caller frees `out`. */
+static void write_page(struct published_status *published, struct bounded_text *out)
 {
-    json_t *status = status_json_new(snapshot, "1.2.3", SCENE_NOW_MS);
+    json_t *status = status_json_new(published, "1.2.3", SCENE_NOW_MS);
 
     bounded_text_init(out, PAGE_BYTES);
     if (status == NULL || !page_html_write(status, out))
         abort();
     json_decref(status);
-    free(snapshot);
+    free(published);
 }
 
-static void each_phase_is_told(void **state)
+static void each_phase_is_shown(void **state)
 {
     (void)state;
     for (size_t i = 0; i < PHASES; i++) {
         struct bounded_text page;
         write_page(phases[i].make(), &page);
-        for (size_t k = 0; k < 4 && phases[i].says[k] != NULL; k++)
-            if (strstr(bounded_text_c(&page), phases[i].says[k]) == NULL)
-                fail_msg("%s: \"%s\" is missing:\n%s", phases[i].name, phases[i].says[k], bounded_text_c(&page));
+        for (size_t k = 0; k < 4 && phases[i].expected[k] != NULL; k++)
+            if (strstr(bounded_text_c(&page), phases[i].expected[k]) == NULL)
+                fail_msg("%s: \"%s\" is missing:\n%s", phases[i].name, phases[i].expected[k], bounded_text_c(&page));
         if (strstr(bounded_text_c(&page), "://") != NULL)
-            fail_msg("%s: something from elsewhere", phases[i].name);
+            fail_msg("%s: the page has an external URL", phases[i].name);
         bounded_text_done(&page);
     }
 }
 
-static void names_are_no_markup(void **state)
+static void names_are_escaped(void **state)
 {
     static const char odd[] = "<script>&\"</main>";
-    struct published_status *snapshot = healthy();
+    struct published_status *published = healthy();
     struct bounded_text page;
     const char *at;
     size_t scripts = 0;
 
     (void)state;
     for (size_t i = 0; i < 3; i++) {
-        snprintf(snapshot->members[i].name, NAME_BYTES, "%s", odd);
-        snprintf(snapshot->members[i].version, VERSION_BYTES, "%s", odd);
+        snprintf(published->members[i].name, NAME_BYTES, "%s", odd);
+        snprintf(published->members[i].version, VERSION_BYTES, "%s", odd);
     }
-    snprintf(snapshot->members[1].peer_url, URL_BYTES, "http://%s-1:2380", odd);
-    snapshot->members[1].slot[0] = '\0';
-    snprintf(snapshot->name, NAME_BYTES, "%s", odd);
-    snprintf(snapshot->warnings[snapshot->warning_count++], PUBLISHED_TEXT_BYTES, "%s", odd);
-    write_page(snapshot, &page);
+    snprintf(published->members[1].peer_url, URL_BYTES, "http://%s-1:2380", odd);
+    published->members[1].slot[0] = '\0';
+    snprintf(published->name, NAME_BYTES, "%s", odd);
+    snprintf(published->warnings[published->warning_count++], PUBLISHED_TEXT_BYTES, "%s", odd);
+    write_page(published, &page);
     for (at = bounded_text_c(&page); (at = strstr(at, "<script")) != NULL; at++)
         scripts++;
-    assert_int_equal(scripts, 1); /* ours */
+    assert_int_equal(scripts, 1); /* the page's own script */
     assert_non_null(strstr(bounded_text_c(&page), "&#60;script&#62;&#38;&#34;"));
     bounded_text_done(&page);
 }
 
-static void too_little_room_is_seen(void **state)
+static void a_small_buffer_fails(void **state)
 {
-    struct published_status *snapshot = healthy();
-    json_t *status = status_json_new(snapshot, "1.2.3", SCENE_NOW_MS);
+    struct published_status *published = healthy();
+    json_t *status = status_json_new(published, "1.2.3", SCENE_NOW_MS);
     struct bounded_text small;
 
     (void)state;
@@ -210,7 +209,7 @@ static void too_little_room_is_seen(void **state)
     assert_false(page_html_write(status, &small));
     bounded_text_done(&small);
     json_decref(status);
-    free(snapshot);
+    free(published);
 }
 
 static int write_pages(const char *folder)
@@ -233,9 +232,9 @@ static int write_pages(const char *folder)
 
 int main(int argc, char *argv[])
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_phase_is_told),
-                                              cmocka_unit_test(names_are_no_markup),
-                                              cmocka_unit_test(too_little_room_is_seen)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_phase_is_shown),
+                                              cmocka_unit_test(names_are_escaped),
+                                              cmocka_unit_test(a_small_buffer_fails)};
 
     return argc > 1 ? write_pages(argv[1]) : cmocka_run_group_tests_name("page_html", tests, NULL, NULL);
 }

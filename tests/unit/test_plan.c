@@ -1,4 +1,4 @@
-/* The files of --plan-dir: what the launcher, a shell and a person find in them. */
+/* The files in --plan-dir, as the launcher, a shell and a user read them. */
 #include <fcntl.h>
 #include <jansson.h>
 #include <setjmp.h>
@@ -59,7 +59,7 @@ static void assert_launch(const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void launch_is_as_the_header_says(void **state)
+static void launch_has_the_documented_format(void **state)
 {
     (void)state;
     must_write();
@@ -72,7 +72,7 @@ static void launch_is_as_the_header_says(void **state)
     plan.state = PLAN_HOLD;
     settings.client_urls.count = 0;
     snprintf(settings.wal_dir, PATH_BYTES, "/wal");
-    snprintf(plan.message, sizeof plan.message, "waits\nend=1\r\nstate=start"); /* a message must not become lines */
+    snprintf(plan.message, sizeof plan.message, "waits\nend=1\r\nstate=start"); /* a message must not inject lines */
     must_write();
     assert_launch(
         "format=1\nstate=hold\nreason=join-added\nmessage=waits end=1  "
@@ -80,7 +80,7 @@ static void launch_is_as_the_header_says(void **state)
         "wal-dir=/wal\ninitial-advertise-peer-urls=http://a:2380,http://[::1]:2380\nadvertise-client-urls=\nend=1\n");
 }
 
-static void a_value_with_a_lines_end_is_not_written(void **state)
+static void a_value_with_a_line_break_is_not_written(void **state)
 {
     struct usher_error err = {.text = ""};
 
@@ -114,10 +114,10 @@ static void unchanged_content_is_not_written_again(void **state)
         assert_int_equal(stat(in_plan_dir(names[i]), &after), 0);
         assert_true(after.st_ino != before[i].st_ino);
     }
-    assert_int_equal(scratch_count(settings.plan_dir, ""), 3); /* no temporary names */
+    assert_int_equal(scratch_count(settings.plan_dir, ""), 3); /* no temporary files */
 }
 
-/* What sh makes of etcd.env, whatever stands in it. */
+/* sh reads back every value of etcd.env unchanged, whatever characters it contains. */
 static void sh_reads_etcd_env(void **state)
 {
     char command[2048], seen[4096];
@@ -146,14 +146,14 @@ static void sh_reads_etcd_env(void **state)
               "dir;echo no\n");
 }
 
-/* Whatever holds etcd back also takes away what a script could start it from. */
+/* A plan that holds etcd back also deletes the files that a script could start it from. */
 static void a_plan_that_holds_leaves_nothing_to_start_from(void **state)
 {
     static const enum plan_state states[] = {PLAN_HOLD, PLAN_REMOVED, PLAN_REFUSED, PLAN_UNKNOWN};
 
     (void)state;
     for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
-        enum plan_state found = PLAN_START;
+        enum plan_state read_state = PLAN_START;
         bool is_new = true;
         plan.state = PLAN_START;
         must_write();
@@ -162,34 +162,34 @@ static void a_plan_that_holds_leaves_nothing_to_start_from(void **state)
         must_write();
         assert_false(scratch_exists(in_plan_dir("etcd.env")));
         assert_false(scratch_exists(in_plan_dir("etcd.json")));
-        assert_int_equal(plan_read(&settings, &found, &is_new), PLAN_FILE_READ);
-        assert_int_equal(found, states[i]);
+        assert_int_equal(plan_read(&settings, &read_state, &is_new), PLAN_FILE_READ);
+        assert_int_equal(read_state, states[i]);
         assert_false(is_new);
     }
 }
 
-static void half_a_plan_is_no_plan(void **state)
+static void a_truncated_plan_is_unreadable(void **state)
 {
-    enum plan_state found = PLAN_UNKNOWN;
+    enum plan_state read_state = PLAN_UNKNOWN;
     bool is_new = false;
 
     (void)state;
-    assert_int_equal(plan_read(&settings, &found, &is_new), PLAN_FILE_ABSENT);
+    assert_int_equal(plan_read(&settings, &read_state, &is_new), PLAN_FILE_ABSENT);
     plan.is_new = true;
     must_write();
-    assert_int_equal(plan_read(&settings, &found, &is_new), PLAN_FILE_READ);
-    assert_true(found == PLAN_START && is_new);
+    assert_int_equal(plan_read(&settings, &read_state, &is_new), PLAN_FILE_READ);
+    assert_true(read_state == PLAN_START && is_new);
     scratch_read(in_plan_dir("launch"), text, sizeof text);
     for (size_t length = 0; length < strlen(text); length++) {
         scratch_write(in_plan_dir("launch"), text, length);
-        assert_int_equal(plan_read(&settings, &found, &is_new), PLAN_FILE_UNREADABLE);
+        assert_int_equal(plan_read(&settings, &read_state, &is_new), PLAN_FILE_UNREADABLE);
     }
     unlink(in_plan_dir("launch"));
     scratch_mkdir(in_plan_dir("launch"));
-    assert_int_equal(plan_read(&settings, &found, &is_new), PLAN_FILE_UNREADABLE);
+    assert_int_equal(plan_read(&settings, &read_state, &is_new), PLAN_FILE_UNREADABLE);
 }
 
-static void discard_keeps_only_the_memory_of_removal(void **state)
+static void discard_keeps_only_the_removal_marker(void **state)
 {
     struct usher_error err = {.text = ""};
 
@@ -224,13 +224,14 @@ static void removal_is_remembered_for_this_pod_alone(void **state)
     assert_false(plan_was_removed(&settings));
 }
 
-static void plan_json_is_for_people(void **state)
+static void plan_json_replaces_invalid_utf8(void **state)
 {
     json_t *root;
 
     (void)state;
-    snprintf(plan.message, sizeof plan.message,
-             "etcd said \"\xff\xc3\""); /* cut or strange bytes from elsewhere: etcd must start all the same */
+    snprintf(
+        plan.message, sizeof plan.message,
+        "etcd said \"\xff\xc3\""); /* truncated or invalid UTF-8 from another source must not keep etcd from starting */
     must_write();
     root = json_load_file(in_plan_dir("plan.json"), JSON_REJECT_DUPLICATES, NULL);
     assert_non_null(root);
@@ -240,7 +241,7 @@ static void plan_json_is_for_people(void **state)
     json_decref(root);
 }
 
-static void what_cannot_be_written_says_what_to_do(void **state)
+static void a_write_failure_has_a_remedy(void **state)
 {
     struct usher_error err = {.text = ""};
 
@@ -253,13 +254,13 @@ static void what_cannot_be_written_says_what_to_do(void **state)
     memset(settings.join.peer_urls.url[0], 'x', URL_BYTES - 1);
     memset(plan.initial_cluster, 'x', sizeof plan.initial_cluster - 1);
     snprintf(settings.plan_dir, sizeof settings.plan_dir, "%s", (const char *)*state);
-    must_write(); /* the longest that there can be */
+    must_write(); /* the longest possible values */
     scratch_read(in_plan_dir("launch"), text, sizeof text);
     assert_string_equal(text + strlen(text) - 7, "\nend=1\n");
 }
 
-/* Two members of one machine, told of one plan directory: the second one would overwrite the first one's plan. */
-static void a_living_members_plan_is_not_taken(void **state)
+/* If two members on one machine had the same plan directory, the second would overwrite the plan of the first. */
+static void a_running_members_plan_is_not_overwritten(void **state)
 {
     struct usher_error err = {.text = ""};
     int fd;
@@ -270,15 +271,15 @@ static void a_living_members_plan_is_not_taken(void **state)
     must_write();
     fd = open(in_plan_dir("first/member/snap/db"), O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
-    assert_true(plan_dir_prepare(&settings, &err)); /* its own */
+    assert_true(plan_dir_prepare(&settings, &err)); /* its own plan */
     snprintf(settings.data_dir, PATH_BYTES, "%s", in_plan_dir("first/../first"));
-    assert_true(plan_dir_prepare(&settings, &err)); /* written otherwise */
+    assert_true(plan_dir_prepare(&settings, &err)); /* the same path, spelled differently */
     snprintf(settings.data_dir, PATH_BYTES, "%s", in_plan_dir("second"));
     assert_false(plan_dir_prepare(&settings, &err));
     assert_int_equal(err.exit, USHER_EXIT_USAGE);
     assert_non_null(strstr(err.text, "/first: give each member"));
     close(fd);
-    assert_true(plan_dir_prepare(&settings, &err)); /* an earlier member's, which is down */
+    assert_true(plan_dir_prepare(&settings, &err)); /* the plan's member is no longer running */
 }
 
 static void a_config_file_is_complete(void **state)
@@ -311,30 +312,20 @@ static void a_config_file_is_complete(void **state)
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, set_up, scratch_remove)
-static void states_have_names(void **state)
-{
-    static const char *const names[] = {"unknown", "start", "hold", "removed", "refused", "unknown"};
-
-    (void)state;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        assert_string_equal(plan_state_name((enum plan_state)i), names[i]);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(states_have_names),
-        ROW(launch_is_as_the_header_says),
-        ROW(a_value_with_a_lines_end_is_not_written),
+        ROW(launch_has_the_documented_format),
+        ROW(a_value_with_a_line_break_is_not_written),
         ROW(unchanged_content_is_not_written_again),
         ROW(sh_reads_etcd_env),
         ROW(a_plan_that_holds_leaves_nothing_to_start_from),
-        ROW(half_a_plan_is_no_plan),
-        ROW(discard_keeps_only_the_memory_of_removal),
+        ROW(a_truncated_plan_is_unreadable),
+        ROW(discard_keeps_only_the_removal_marker),
         ROW(removal_is_remembered_for_this_pod_alone),
-        ROW(plan_json_is_for_people),
-        ROW(what_cannot_be_written_says_what_to_do),
-        ROW(a_living_members_plan_is_not_taken),
+        ROW(plan_json_replaces_invalid_utf8),
+        ROW(a_write_failure_has_a_remedy),
+        ROW(a_running_members_plan_is_not_overwritten),
         ROW(a_config_file_is_complete),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

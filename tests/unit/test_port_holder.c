@@ -1,4 +1,4 @@
-/* Who connects to the port of an etcd that does not run yet? */
+/* Detecting a connection to the port of an etcd that is not running yet. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,8 +17,8 @@
 
 enum { GENEROUS_MS = 30 * 1000 };
 
-/* Its own process: until somebody listens there. */
-static pid_t call_at(uint16_t port)
+/* Forks a process that retries until it can connect to the port. */
+static pid_t connect_in_child(uint16_t port)
 {
     struct sockaddr_in where = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -34,10 +34,10 @@ static pid_t call_at(uint16_t port)
     return child;
 }
 
-static void a_call_is_heard(void **state)
+static void an_incoming_connection_is_detected(void **state)
 {
     struct listen_address any = {.host = "127.0.0.1"};
-    struct resolved_url place = {.count = 1};
+    struct resolved_url resolved = {.count = 1};
     struct usher_error err;
     char url[URL_BYTES];
     uint16_t port;
@@ -46,21 +46,21 @@ static void a_call_is_heard(void **state)
 
     (void)state;
     assert_true(listen_address_open(&any, &fd, &port, &err));
-    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%u", (unsigned)port);
-    snprintf(url, sizeof url, "http://%s", place.address[0]);
-    assert_int_equal(port_holder_await_connection(url, &place, 10), TRI_UNKNOWN); /* something else has it */
+    snprintf(resolved.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%u", (unsigned)port);
+    snprintf(url, sizeof url, "http://%s", resolved.address[0]);
+    assert_int_equal(port_holder_await_connection(url, &resolved, 10), TRI_UNKNOWN); /* the port is in use */
     close(fd);
-    assert_int_equal(port_holder_await_connection(url, &place, 10), TRI_NO);
-    caller = call_at(port);
-    assert_int_equal(port_holder_await_connection(url, &place, GENEROUS_MS), TRI_YES);
+    assert_int_equal(port_holder_await_connection(url, &resolved, 10), TRI_NO);
+    caller = connect_in_child(port);
+    assert_int_equal(port_holder_await_connection(url, &resolved, GENEROUS_MS), TRI_YES);
     assert_int_equal(waitpid(caller, NULL, 0), caller);
     assert_true(listen_address_open(&(struct listen_address){.host = "127.0.0.1", .port = port}, &fd, &port,
-                                    &err)); /* free for etcd */
+                                    &err)); /* free again for etcd */
     close(fd);
 }
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(a_call_is_heard)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(an_incoming_connection_is_detected)};
     return cmocka_run_group_tests_name("port_holder", tests, NULL, NULL);
 }

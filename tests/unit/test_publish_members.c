@@ -1,4 +1,4 @@
-/* What the snapshot shows of the other members: a settled voter looks at its own etcd alone. */
+/* What the published status shows about the other members. A voter in steady state polls only its local etcd. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static struct fake_world fake;
 static struct sidecar sidecar;
 static struct published_status last;
 
-/* Three voters of which the look asked the first, ours. */
+/* Three voters. The poll queried only the first, which is the local member. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -41,7 +41,7 @@ static void assert_health(enum tri first, enum tri second, enum tri third)
     assert_int_equal(last.members[2].is_healthy, third);
 }
 
-static void what_they_said_stays_for_a_while(void **state)
+static void a_reported_status_is_kept_until_it_expires(void **state)
 {
     const struct etcd_status status = {
         .member = {2}, .leader = {1}, .version = "3.6.17", .db_size_bytes = 7, .db_in_use_bytes = 5};
@@ -60,8 +60,8 @@ static void what_they_said_stays_for_a_while(void **state)
     assert_string_equal(last.members[1].version, "3.6.17");
 }
 
-/* All advertise one load balancer, and the look met the second behind it: the third may be dead. */
-static void a_shared_url_speaks_for_who_answers_alone(void **state)
+/* All members advertise the same load balancer, and the poll reached the second through it. The third may be down. */
+static void a_shared_url_counts_only_for_the_member_that_responds(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 3; i++)
@@ -88,7 +88,7 @@ static void the_last_list_stays_without_a_quorum(void **state)
     assert_health(TRI_NO, TRI_NO, TRI_NO);
 }
 
-static void who_is_off_the_list_is_off_the_snapshot(void **state)
+static void a_removed_member_is_not_published(void **state)
 {
     (void)state;
     sidecar.usher.view.list.count = 2;
@@ -96,7 +96,7 @@ static void who_is_off_the_list_is_off_the_snapshot(void **state)
     assert_int_equal(last.member_count, 2);
 }
 
-static void alarms_are_given_to_whom_they_are_about(void **state)
+static void alarms_are_attributed_to_their_members(void **state)
 {
     (void)state;
     sidecar.report.alarms = (struct alarm_list){true, 2, {{ALARM_NO_SPACE, {2}}, {ALARM_CORRUPT, {3}}}};
@@ -111,7 +111,7 @@ static void alarms_are_given_to_whom_they_are_about(void **state)
     assert_true(!last.members[1].has_no_space && last.warning_count == 0);
 }
 
-static void one_sentence_about_room_is_enough(void **state)
+static void only_one_space_warning_is_published(void **state)
 {
     (void)state;
     sidecar.report.quota_is_near = &(struct message){.text = "nearly full"};
@@ -134,13 +134,13 @@ static void an_etcd_that_does_not_run_is_not_a_lost_quorum(void **state)
     sidecar.usher.facts.etcd_runs_here = TRI_NO;
     publish_fill(&sidecar, &last);
     assert_int_equal(last.health.no_quorum_for, REASON_UNREADY_DOWN);
-    sidecar.usher.facts.etcd_runs_here = TRI_YES; /* it reads its log */
+    sidecar.usher.facts.etcd_runs_here = TRI_YES; /* it is replaying its WAL */
     publish_fill(&sidecar, &last);
     assert_int_equal(last.health.no_quorum_for, REASON_UNKNOWN);
 }
 
-/* Its clients would write to a cluster whose data is moved aside. */
-static void who_was_given_up_is_not_ready(void **state)
+/* Otherwise its clients would write to a cluster whose data is about to be archived. */
+static void a_member_of_a_replaced_cluster_is_not_ready(void **state)
 {
     (void)state;
     assert_int_equal(last.health.held_for, REASON_UNKNOWN);
@@ -152,13 +152,13 @@ static void who_was_given_up_is_not_ready(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
-    static const struct CMUnitTest tests[] = {TEST(what_they_said_stays_for_a_while),
-                                              TEST(a_shared_url_speaks_for_who_answers_alone),
+    static const struct CMUnitTest tests[] = {TEST(a_reported_status_is_kept_until_it_expires),
+                                              TEST(a_shared_url_counts_only_for_the_member_that_responds),
                                               TEST(the_last_list_stays_without_a_quorum),
-                                              TEST(who_is_off_the_list_is_off_the_snapshot),
-                                              TEST(alarms_are_given_to_whom_they_are_about),
-                                              TEST(one_sentence_about_room_is_enough),
+                                              TEST(a_removed_member_is_not_published),
+                                              TEST(alarms_are_attributed_to_their_members),
+                                              TEST(only_one_space_warning_is_published),
                                               TEST(an_etcd_that_does_not_run_is_not_a_lost_quorum),
-                                              TEST(who_was_given_up_is_not_ready)};
+                                              TEST(a_member_of_a_replaced_cluster_is_not_ready)};
     return cmocka_run_group_tests_name("publish_members", tests, NULL, NULL);
 }

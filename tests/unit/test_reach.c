@@ -1,5 +1,5 @@
-/* How far URLs can be reached: one word for all addresses of a name, no word where nothing is known, and never longer
- * than allowed. */
+/* Reachability of URLs: one result for all addresses of a name, REACH_UNKNOWN if nothing is known, and no overrun of
+ * the deadline. */
 #include <dlfcn.h>
 #include <netdb.h>
 #include <setjmp.h>
@@ -22,7 +22,7 @@
 #include "scratch.h"
 #include "usher/etcd/reach.h"
 
-/* The names of this test; the rest is for the real resolver. */
+/* Resolves this test's host names. Numeric addresses go to the real resolver. */
 int getaddrinfo(const char *node, const char *service, const struct addrinfo *hints, struct addrinfo **out)
 {
     int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
@@ -47,7 +47,7 @@ static enum reach reach_one(const char *url, int limit_ms)
     return reach;
 }
 
-static void words_of_the_network(void **state)
+static void accepted_refused_and_timed_out_are_distinguished(void **state)
 {
     struct fake_server server;
     char refusing[64], hole_url[64], slash[80];
@@ -67,8 +67,8 @@ static void words_of_the_network(void **state)
         close(fillers[i]);
 }
 
-/* One living address is enough; and a name server that fails, or keeps silent, says nothing. */
-static void names(void **state)
+/* One reachable address is enough. If the name server fails or does not respond, the result is unknown. */
+static void host_names_are_resolved(void **state)
 {
     struct fake_server server;
     char url[64];
@@ -87,8 +87,9 @@ static void names(void **state)
     assert_true(monotonic_ms() - began_ms < 1400);
 }
 
-/* A peer port that wants a client's certificate is as reachable as any: nothing is shaken, and nothing sent. */
-static void a_port_with_tls(void **state)
+/* A peer port that requires a client certificate counts as reachable: the probe makes no handshake and sends nothing.
+ */
+static void a_tls_port_is_reachable_without_a_handshake(void **state)
 {
     static const struct fake_tls_reply never = {.status = 200, .body = "no"};
     struct fake_tls tls;
@@ -102,7 +103,7 @@ static void a_port_with_tls(void **state)
     assert_int_equal(atomic_load(&tls.server.requests), 0);
 }
 
-static void an_address_of_version_6(void **state)
+static void ipv6_addresses_are_probed(void **state)
 {
     struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
     socklen_t length = sizeof address;
@@ -123,7 +124,7 @@ static void an_address_of_version_6(void **state)
     close(listener);
 }
 
-static void what_is_no_url(void **state)
+static void an_invalid_url_is_unknown(void **state)
 {
     static const char *const urls[] = {
         "", "http://", "http://a", "a:2380", "http://a:", "http://:123456", "http://127.0.0.1:99999", "unix:///x:1"};
@@ -134,8 +135,8 @@ static void what_is_no_url(void **state)
             fail_msg("'%s' is known to be %d", urls[i], (int)reach_one(urls[i], SHORT_MS));
 }
 
-/* One that keeps silent costs the others nothing, and what is beyond the limit is not known. */
-static void many_at_once(void **state)
+/* An unresponsive URL does not delay the others. URLs beyond the limit are unknown. */
+static void urls_are_probed_in_parallel(void **state)
 {
     static const char *urls[REACH_URLS_MAX + 1];
     static enum reach reach[REACH_URLS_MAX + 1];
@@ -157,8 +158,8 @@ static void many_at_once(void **state)
         close(fillers[i]);
 }
 
-/* A proxy's word about a peer would be the proxy's. */
-static void no_proxy_is_asked(void **state)
+/* Through a proxy, the result would describe the proxy and not the peer. */
+static void no_proxy_is_used(void **state)
 {
     struct fake_server proxy;
     char refusing[64];
@@ -178,13 +179,13 @@ static void no_proxy_is_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_of_the_network),
-        cmocka_unit_test(names),
-        cmocka_unit_test_setup_teardown(a_port_with_tls, scratch_make, scratch_remove),
-        cmocka_unit_test(an_address_of_version_6),
-        cmocka_unit_test(what_is_no_url),
-        cmocka_unit_test(many_at_once),
-        cmocka_unit_test(no_proxy_is_asked),
+        cmocka_unit_test(accepted_refused_and_timed_out_are_distinguished),
+        cmocka_unit_test(host_names_are_resolved),
+        cmocka_unit_test_setup_teardown(a_tls_port_is_reachable_without_a_handshake, scratch_make, scratch_remove),
+        cmocka_unit_test(ipv6_addresses_are_probed),
+        cmocka_unit_test(an_invalid_url_is_unknown),
+        cmocka_unit_test(urls_are_probed_in_parallel),
+        cmocka_unit_test(no_proxy_is_used),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The real world of this machine: what a failure of its own says about others, which is nothing. */
+/* The real I/O interface: a local failure must not be taken as evidence about other members. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,8 +32,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* From now on no file can be opened; returns what was allowed. */
-static rlim_t take_sockets_away(void)
+/* Makes every further open() or socket() fail. Returns the previous limit. */
+static rlim_t exhaust_descriptors(void)
 {
     struct rlimit limit;
     rlim_t before;
@@ -47,7 +47,7 @@ static rlim_t take_sockets_away(void)
     return before;
 }
 
-static void give_sockets_back(rlim_t before)
+static void restore_descriptor_limit(rlim_t before)
 {
     struct rlimit limit;
 
@@ -56,7 +56,7 @@ static void give_sockets_back(rlim_t before)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
 }
 
-static void look_at(const char *url)
+static void poll_url(const char *url)
 {
     struct poll_request request = {.address_count = 1, .addresses = {{.text = url}}};
 
@@ -64,8 +64,8 @@ static void look_at(const char *url)
     assert_int_equal(view.endpoint_count, 1);
 }
 
-/* A pod that took its own lack of sockets for an empty network would found a second cluster. */
-static void without_a_socket_nobody_is_unreachable(void **state)
+/* A pod that mistook its own lack of sockets for unreachable peers would bootstrap a second cluster. */
+static void without_a_socket_reachability_is_unknown(void **state)
 {
     char url[64];
     rlim_t before;
@@ -73,21 +73,21 @@ static void without_a_socket_nobody_is_unreachable(void **state)
 
     (void)state;
     snprintf(url, sizeof url, "http://127.0.0.1:%d", fake_refusing_port());
-    look_at(url);
+    poll_url(url);
     assert_int_equal(view.endpoints[0].state, ENDPOINT_UNREACHABLE);
     assert_int_equal(view.live, LIVE_UNREACHABLE);
     assert_int_equal(real.world.network.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS)), TRI_NO);
-    before = take_sockets_away();
-    look_at(url);
+    before = exhaust_descriptors();
+    poll_url(url);
     port = real.world.network.port_accepts(real.world.self, url, deadline_in_ms(LONG_MS));
-    give_sockets_back(before);
+    restore_descriptor_limit(before);
     assert_int_equal(view.endpoints[0].state, ENDPOINT_UNKNOWN);
     assert_int_equal(view.live, LIVE_NO_QUORUM);
     assert_int_equal(port, TRI_UNKNOWN);
 }
 
-/* Founding rests on "refused": silence and a name that nobody knows are other things. */
-static void who_refuses_and_who_keeps_silent(void **state)
+/* The bootstrap decision relies on "connection refused". A timeout and an unknown host name are different results. */
+static void refused_and_unresponsive_are_distinguished(void **state)
 {
     struct fake_server silent;
     char refusing[64], hole_url[64];
@@ -111,8 +111,8 @@ static void who_refuses_and_who_keeps_silent(void **state)
         close(fillers[i]);
 }
 
-/* A pod without a token has no API to ask: waiting for its word would forbid founding for ever. */
-static void no_token_is_no_api(void **state)
+/* A pod without a token cannot use the Kubernetes API. Waiting for the API would block the bootstrap forever. */
+static void without_a_token_there_is_no_kubernetes_api(void **state)
 {
     (void)state;
     setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1", 1);
@@ -132,9 +132,9 @@ static void no_token_is_no_api(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(without_a_socket_nobody_is_unreachable, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_refuses_and_who_keeps_silent, set_up, tear_down),
-        cmocka_unit_test(no_token_is_no_api),
+        cmocka_unit_test_setup_teardown(without_a_socket_reachability_is_unknown, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(refused_and_unresponsive_are_distinguished, set_up, tear_down),
+        cmocka_unit_test(without_a_token_there_is_no_kubernetes_api),
     };
     return cmocka_run_group_tests_name("real_world", tests, NULL, NULL);
 }

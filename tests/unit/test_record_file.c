@@ -1,5 +1,5 @@
-/* The set record as JSON and in a shared file: unreadable is never empty, one writer wins, nothing of others is lost.
- */
+/* The set record as JSON and in a shared file. An unreadable record is never treated as empty, only one concurrent
+ * writer wins, and other writers' data is kept. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ static bool read_text(const char *text, struct usher_error *err)
     return record_json_read(text, strlen(text), &record, err);
 }
 
-static void full_records_come_back(void **state)
+static void a_full_record_survives_a_round_trip(void **state)
 {
     struct usher_error err = {0};
     struct bounded_text text;
@@ -57,7 +57,7 @@ static void full_records_come_back(void **state)
     bounded_text_done(&text);
 }
 
-static void damaged_records_are_refused_whole(void **state)
+static void a_damaged_record_is_rejected_entirely(void **state)
 {
     static const struct {
         const char *text, *message;
@@ -105,8 +105,8 @@ static void the_state_follows_from_the_contents(void **state)
     assert_true(read_text("{\"permit\": \"nonsense\"}", &err) && record.permits.has_bad_entry);
 }
 
-/* A claim that got lost on the way to the file would let a second founder in. */
-static void nothing_is_left_out_in_silence(void **state)
+/* If the claim were dropped while writing, a second member could bootstrap a cluster. */
+static void no_field_is_silently_dropped(void **state)
 {
     struct bounded_text text;
 
@@ -145,7 +145,7 @@ static void unreadable_is_never_empty(void **state)
     assert_true(record_file_read(path, soon, &record, &err));
     assert_int_equal(record.state, RECORD_EMPTY);
     assert_false(record_file_read(path, deadline_in_ms(-1), &record, &err));
-    scratch_write(path, "", 0); /* cut short, not absent */
+    scratch_write(path, "", 0); /* truncated, not absent */
     assert_false(record_file_read(path, soon, &record, &err));
     assert_non_null(strstr(err.text, "is empty"));
     scratch_write(path, "{}", 1);
@@ -162,7 +162,7 @@ static void unreadable_is_never_empty(void **state)
     assert_false(record_file_read(scratch_path("%s/below", path), soon, &record, NULL) && record.state != RECORD_EMPTY);
 }
 
-static void a_swap_needs_what_was_read(void **state)
+static void a_swap_fails_if_the_file_has_changed(void **state)
 {
     const char *path = scratch_path("%s/record", (const char *)*state);
     struct deadline soon = deadline_in_ms(GENEROUS_MS);
@@ -184,18 +184,18 @@ static void a_swap_needs_what_was_read(void **state)
     assert_true(record_file_read(path, soon, stale, &err));
     assert_string_equal(stale->claim.slot, "etcd-0");
     assert_int_equal(stale->state, RECORD_CLAIMED);
-    /* A file that appeared, or was cut, since we read: never written over. */
+    /* A file that appeared or was truncated since the read is never overwritten. */
     scratch_write(path, "", 0);
     assert_false(record_file_swap(path, stale, soon, &is_conflict, &err));
     stale->version[0] = '\0';
     assert_false(record_file_swap(path, stale, soon, &is_conflict, &err));
     unlink(path);
-    assert_false(record_file_swap(path, stale, soon, &is_conflict, &err)); /* gone since */
+    assert_false(record_file_swap(path, stale, soon, &is_conflict, &err)); /* deleted since the read */
     assert_true(is_conflict);
     free(stale);
 }
 
-static void keys_of_others_are_kept(void **state)
+static void unknown_keys_are_kept(void **state)
 {
     static const char text[] =
         "{\"note\": \"from ops\", \"later\": {\"x\": [1, 2]}, \"slots\": {\"old\": \"1\"}, \"permit\": \"start=a\"}";
@@ -219,7 +219,7 @@ static void keys_of_others_are_kept(void **state)
     assert_null(strstr(after, "permit"));
 }
 
-static void a_held_lock_ends_at_the_deadline(void **state)
+static void waiting_for_the_lock_ends_at_the_deadline(void **state)
 {
     const char *path = scratch_path("%s/record", (const char *)*state);
     int lock = open(scratch_path("%s.lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -238,7 +238,7 @@ static void a_held_lock_ends_at_the_deadline(void **state)
     assert_true(record_file_swap(path, &record, deadline_in_ms(GENEROUS_MS), &is_conflict, &err));
 }
 
-static void who_reads_the_file_signs_in_its_lock(void **state)
+static void readers_register_in_the_lock_file(void **state)
 {
     const char *path = scratch_path("%s/record", (const char *)*state);
     struct deadline soon = deadline_in_ms(GENEROUS_MS);
@@ -252,7 +252,7 @@ static void who_reads_the_file_signs_in_its_lock(void **state)
     assert_string_equal(ids, "00000000000000aa\n00000000000000bb\n");
     assert_true(record_file_read(path, soon, &record, &err));
     assert_int_equal(record.state, RECORD_EMPTY);
-    for (int i = 0; i < 1000; i++) { /* machines that start again and again */
+    for (int i = 0; i < 1000; i++) { /* machines that restart repeatedly */
         snprintf(id, sizeof id, "%016d", i);
         assert_true(record_file_readers(path, id, soon, ids, &err));
         assert_non_null(strstr(ids, id));
@@ -265,7 +265,7 @@ static void who_reads_the_file_signs_in_its_lock(void **state)
 
 enum { WRITERS = 4, ROUNDS = 12 };
 
-/* Adds ROUNDS slots of its own by read, edit, swap. Its own process: locks are between processes. */
+/* Adds ROUNDS slots by read, modify and swap. Runs in its own process, because the locks are between processes. */
 static int write_slots(const char *path, int writer)
 {
     struct deadline soon = deadline_in_ms(GENEROUS_MS);
@@ -285,7 +285,7 @@ static int write_slots(const char *path, int writer)
     return 0;
 }
 
-static void writers_at_once_lose_nothing(void **state)
+static void concurrent_writers_lose_nothing(void **state)
 {
     const char *path = scratch_path("%s/record", (const char *)*state);
     pid_t children[WRITERS];
@@ -310,16 +310,16 @@ static void writers_at_once_lose_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(full_records_come_back),
-        cmocka_unit_test(damaged_records_are_refused_whole),
+        cmocka_unit_test(a_full_record_survives_a_round_trip),
+        cmocka_unit_test(a_damaged_record_is_rejected_entirely),
         cmocka_unit_test(the_state_follows_from_the_contents),
-        cmocka_unit_test(nothing_is_left_out_in_silence),
+        cmocka_unit_test(no_field_is_silently_dropped),
         ROW(unreadable_is_never_empty),
-        ROW(a_swap_needs_what_was_read),
-        ROW(keys_of_others_are_kept),
-        ROW(a_held_lock_ends_at_the_deadline),
-        ROW(who_reads_the_file_signs_in_its_lock),
-        ROW(writers_at_once_lose_nothing),
+        ROW(a_swap_fails_if_the_file_has_changed),
+        ROW(unknown_keys_are_kept),
+        ROW(waiting_for_the_lock_ends_at_the_deadline),
+        ROW(readers_register_in_the_lock_file),
+        ROW(concurrent_writers_lose_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* The address of a bucket, and the keys for it, as people set them: what works, or a message that names the cause and
- * never the secret. */
+/* A bucket's address and credentials, as users configure them. Each input either works or gives an error that names the
+ * cause and never the secret. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,10 +31,10 @@ static bool read_access(const char *bucket, const struct s3_settings *settings, 
     return s3_access_read(bucket, settings, environment, &access, &err);
 }
 
-/* `expected`: the bucket's address, or a part of what is said. */
+/* `expected` is the bucket's address, or a part of the error. */
 static const struct {
     const char *bucket, *endpoint, *region;
-    bool is_fine;
+    bool is_valid;
     const char *expected;
 } servers[] = {
     {"backups", "", "", true, "https://backups.s3.us-east-1.amazonaws.com"},
@@ -62,21 +62,21 @@ static const struct {
     {"backups", "", "eu:s3", false, "region is invalid"},
 };
 
-static void where_a_bucket_is(void **state)
+static void the_bucket_address_is_derived(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++) {
         struct s3_settings settings = {0};
-        bool is_fine;
+        bool is_valid;
 
         snprintf(settings.endpoint, sizeof settings.endpoint, "%s", servers[i].endpoint);
         snprintf(settings.region, sizeof settings.region, "%s", servers[i].region);
-        is_fine = read_access(servers[i].bucket, &settings, "key", "secret", "");
-        if (is_fine != servers[i].is_fine ||
-            (is_fine ? strcmp(access.base, servers[i].expected) != 0 : strstr(err.text, servers[i].expected) == NULL))
+        is_valid = read_access(servers[i].bucket, &settings, "key", "secret", "");
+        if (is_valid != servers[i].is_valid ||
+            (is_valid ? strcmp(access.base, servers[i].expected) != 0 : strstr(err.text, servers[i].expected) == NULL))
             fail_msg("%s %s %s: %s%s", servers[i].bucket, servers[i].endpoint, servers[i].region, access.base,
                      err.text);
-        if (!is_fine && (err.exit != USHER_EXIT_USAGE || strstr(err.text, "secret") != NULL))
+        if (!is_valid && (err.exit != USHER_EXIT_USAGE || strstr(err.text, "secret") != NULL))
             fail_msg("%s", err.text);
     }
 }
@@ -105,7 +105,7 @@ static void addressing_styles(void **state)
     }
 }
 
-static void from_the_home_directory(void **state)
+static void credentials_are_read_from_the_home_directory(void **state)
 {
     static const char text[] = "[default]\naws_access_key_id = AKIA\naws_secret_access_key = wJalr\n";
     const struct s3_settings settings = {0};
@@ -119,7 +119,7 @@ static void from_the_home_directory(void **state)
     assert_string_equal(access.secret, "wJalr");
 }
 
-static void as_a_secret_of_kubernetes_has_them(void **state)
+static void whitespace_from_a_kubernetes_secret_is_trimmed(void **state)
 {
     const struct s3_settings settings = {0};
 
@@ -132,7 +132,7 @@ static void as_a_secret_of_kubernetes_has_them(void **state)
     assert_string_equal(access.secret, "");
 }
 
-static void what_is_wrong_with_keys(void **state)
+static void invalid_credentials_are_explained(void **state)
 {
     static const struct {
         const char *key, *secret, *more, *expected;
@@ -156,13 +156,13 @@ static void what_is_wrong_with_keys(void **state)
             fail_msg("%s", err.text);
 }
 
-static void from_a_file(void **state)
+static void credentials_are_read_from_a_file(void **state)
 {
     static const char text[] =
         "# comment\n[other]\naws_access_key_id = no\n[default]\r\naws_access_key_id = "
         "AKIA\r\nAWS_SECRET_ACCESS_KEY=wJalr/X=\n\n"
         "[west]\naws_access_key_id=WEST\naws_secret_access_key=west\naws_session_token = token\n";
-    static const char of_windows[] =
+    static const char windows_text[] =
         "\xef\xbb\xbf[default]\r\n  aws_access_key_id = AKIA\r\n  aws_secret_access_key = wJalr/X=\r\n";
     struct s3_settings settings = {0};
 
@@ -180,14 +180,14 @@ static void from_a_file(void **state)
     assert_string_equal(access.token, "token");
     assert_false(read_access("b", &settings, "", "", "AWS_PROFILE=wes"));
     assert_non_null(strstr(err.text, "/credentials has no credentials for the profile wes. Next: "));
-    assert_true(read_access("b", &settings, "AKIA2", "x", "")); /* variables go before the file */
+    assert_true(read_access("b", &settings, "AKIA2", "x", "")); /* variables take precedence over the file */
     assert_string_equal(access.key, "AKIA2");
-    scratch_write(settings.credentials_file, of_windows, strlen(of_windows));
+    scratch_write(settings.credentials_file, windows_text, strlen(windows_text));
     assert_true(read_access("b", &settings, "", "", ""));
     assert_string_equal(access.secret, "wJalr/X=");
 }
 
-static void elements_of_an_answer(void **state)
+static void xml_elements_are_extracted(void **state)
 {
     static const char text[] =
         "<Error><Code>A&amp;B &lt;x&gt; &unknown; &</Code><Code>second</Code><Message></Message><Open>";
@@ -211,13 +211,13 @@ static void elements_of_an_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(where_a_bucket_is),
-        cmocka_unit_test(as_a_secret_of_kubernetes_has_them),
-        cmocka_unit_test(what_is_wrong_with_keys),
-        cmocka_unit_test_setup_teardown(from_a_file, scratch_make, scratch_remove),
-        cmocka_unit_test(elements_of_an_answer),
+        cmocka_unit_test(the_bucket_address_is_derived),
+        cmocka_unit_test(whitespace_from_a_kubernetes_secret_is_trimmed),
+        cmocka_unit_test(invalid_credentials_are_explained),
+        cmocka_unit_test_setup_teardown(credentials_are_read_from_a_file, scratch_make, scratch_remove),
+        cmocka_unit_test(xml_elements_are_extracted),
         cmocka_unit_test(addressing_styles),
-        cmocka_unit_test_setup_teardown(from_the_home_directory, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(credentials_are_read_from_the_home_directory, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The control socket, both ends: ours against ours, and each against a stranger. */
+/* Both ends of the control socket: the agent's client against its server, and each against a misbehaving peer. */
 #include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -18,8 +18,8 @@
 #include "scratch.h"
 #include "serve_bench.h"
 
-/* One call of control_ask on a thread of its own. */
-struct asking {
+/* One call of control_ask, in its own thread. */
+struct call {
     const char *plan_dir, *line;
     int64_t limit_ms;
     bool is_answered;
@@ -33,54 +33,54 @@ struct asking {
 
 static void on_progress(void *self, const char *text)
 {
-    struct asking *asking = self;
-    asking->progress_lines++;
-    snprintf(asking->progress, sizeof asking->progress, "%s", text);
+    struct call *call = self;
+    call->progress_lines++;
+    snprintf(call->progress, sizeof call->progress, "%s", text);
 }
 
-static void *ask(void *self)
+static void *run_call(void *self)
 {
-    struct asking *asking = self;
-    asking->is_answered = control_ask(asking->plan_dir, asking->line, deadline_in_ms(asking->limit_ms), on_progress,
-                                      asking, &asking->verdict, &asking->text, &asking->err);
+    struct call *call = self;
+    call->is_answered = control_ask(call->plan_dir, call->line, deadline_in_ms(call->limit_ms), on_progress, call,
+                                    &call->verdict, &call->text, &call->err);
     return NULL;
 }
 
-static void start_asking(struct asking *asking, const char *plan_dir, const char *line, int64_t limit_ms)
+static void start_call(struct call *call, const char *plan_dir, const char *line, int64_t limit_ms)
 {
-    memset(asking, 0, sizeof *asking);
-    asking->plan_dir = plan_dir;
-    asking->line = line;
-    asking->limit_ms = limit_ms;
-    bounded_text_init(&asking->text, CONTROL_ANSWER_BYTES);
-    assert_int_equal(pthread_create(&asking->thread, NULL, ask, asking), 0);
+    memset(call, 0, sizeof *call);
+    call->plan_dir = plan_dir;
+    call->line = line;
+    call->limit_ms = limit_ms;
+    bounded_text_init(&call->text, CONTROL_ANSWER_BYTES);
+    assert_int_equal(pthread_create(&call->thread, NULL, run_call, call), 0);
 }
 
-static void end_asking(struct asking *asking) { assert_int_equal(pthread_join(asking->thread, NULL), 0); }
+static void finish_call(struct call *call) { assert_int_equal(pthread_join(call->thread, NULL), 0); }
 
-static void ask_now(struct asking *asking, const char *plan_dir, const char *line)
+static void call_now(struct call *call, const char *plan_dir, const char *line)
 {
-    start_asking(asking, plan_dir, line, GENEROUS_MS);
-    end_asking(asking);
+    start_call(call, plan_dir, line, GENEROUS_MS);
+    finish_call(call);
 }
 
-static void status_is_told(void **state)
+static void status_is_returned(void **state)
 {
     struct serve_bench *bench = *state;
-    struct asking asking;
+    struct call call;
 
     assert_int_equal(scratch_mode(scratch_path("%s/" CONTROL_SOCKET_NAME, bench->plan_dir)), 0660);
     serve_bench_publish_well(bench);
-    ask_now(&asking, bench->plan_dir, CONTROL_STATUS);
-    assert_true(asking.is_answered);
-    assert_int_equal(asking.verdict.exit, USHER_EXIT_DONE);
-    assert_string_equal(asking.verdict.reason, "status");
-    assert_non_null(strstr(bounded_text_c(&asking.text), "\"name\":\"etcd-0\""));
-    assert_int_equal(bounded_text_c(&asking.text)[0], '{');
-    bounded_text_done(&asking.text);
+    call_now(&call, bench->plan_dir, CONTROL_STATUS);
+    assert_true(call.is_answered);
+    assert_int_equal(call.verdict.exit, USHER_EXIT_DONE);
+    assert_string_equal(call.verdict.reason, "status");
+    assert_non_null(strstr(bounded_text_c(&call.text), "\"name\":\"etcd-0\""));
+    assert_int_equal(bounded_text_c(&call.text)[0], '{');
+    bounded_text_done(&call.text);
 }
 
-static void an_order_is_followed_to_its_verdict(void **state)
+static void a_leave_request_gets_its_verdict(void **state)
 {
     static const struct {
         const char *line;
@@ -91,79 +91,80 @@ static void an_order_is_followed_to_its_verdict(void **state)
     struct serve_bench *bench = *state;
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct asking asking;
-        start_asking(&asking, bench->plan_dir, rows[i].line, GENEROUS_MS);
+        struct call call;
+        start_call(&call, bench->plan_dir, rows[i].line, GENEROUS_MS);
         assert_int_equal(serve_bench_await_asked(bench), rows[i].how);
         leave_request_report(bench->leave, "moving\nthe leader");
         http_get_well(bench, "/version", &(struct http_reply){0});
         leave_request_done(bench->leave, rows[i].exit, REASON_STAY_UNPROVEN, "it stays\r\ndone 0 forged", false);
-        end_asking(&asking);
-        assert_true(asking.is_answered);
-        assert_int_equal(asking.verdict.exit, rows[i].exit);
-        assert_string_equal(asking.verdict.reason, reason_name(REASON_STAY_UNPROVEN));
-        assert_string_equal(bounded_text_c(&asking.text), "it stays  done 0 forged"); /* one line: nothing to forge */
-        assert_true(asking.progress_lines <= 1); /* it may be overtaken by the verdict */
-        if (asking.progress_lines == 1)
-            assert_string_equal(asking.progress, "moving the leader");
-        bounded_text_done(&asking.text);
+        finish_call(&call);
+        assert_true(call.is_answered);
+        assert_int_equal(call.verdict.exit, rows[i].exit);
+        assert_string_equal(call.verdict.reason, reason_name(REASON_STAY_UNPROVEN));
+        assert_string_equal(bounded_text_c(&call.text),
+                            "it stays  done 0 forged"); /* one line, so no verdict can be injected */
+        assert_true(call.progress_lines <= 1);          /* the verdict may arrive first */
+        if (call.progress_lines == 1)
+            assert_string_equal(call.progress, "moving the leader");
+        bounded_text_done(&call.text);
     }
 }
 
-static void what_is_not_understood_is_said_so(void **state)
+static void an_unknown_request_is_a_usage_error(void **state)
 {
     static const char *const lines[] = {"", "leave", "leave asked ", "LEAVE ASKED", "status please", "leave evaluate"};
     struct serve_bench *bench = *state;
     enum leave_asked how;
 
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-        struct asking asking;
-        ask_now(&asking, bench->plan_dir, lines[i]);
-        assert_true(asking.is_answered);
-        assert_int_equal(asking.verdict.exit, USHER_EXIT_USAGE);
-        assert_string_equal(asking.verdict.reason, "unknown");
-        assert_non_null(strstr(bounded_text_c(&asking.text), "leave asked, leave evaluate exec-hook, status"));
-        bounded_text_done(&asking.text);
+        struct call call;
+        call_now(&call, bench->plan_dir, lines[i]);
+        assert_true(call.is_answered);
+        assert_int_equal(call.verdict.exit, USHER_EXIT_USAGE);
+        assert_string_equal(call.verdict.reason, "unknown");
+        assert_non_null(strstr(bounded_text_c(&call.text), "leave asked, leave evaluate exec-hook, status"));
+        bounded_text_done(&call.text);
     }
     assert_false(leave_request_pending(bench->leave, &how));
 }
 
-static void the_end_of_the_sidecar_is_told(void **state)
+static void a_sidecar_exit_is_reported(void **state)
 {
     struct serve_bench *bench = *state;
-    struct asking asking;
+    struct call call;
 
-    start_asking(&asking, bench->plan_dir, CONTROL_LEAVE_ADMIN, GENEROUS_MS);
+    start_call(&call, bench->plan_dir, CONTROL_LEAVE_ADMIN, GENEROUS_MS);
     (void)serve_bench_await_asked(bench);
     serve_bench_restart(bench, 200);
-    end_asking(&asking);
-    assert_true(asking.is_answered);
-    assert_int_equal(asking.verdict.exit, USHER_EXIT_FAILED);
-    assert_non_null(strstr(bounded_text_c(&asking.text), "the sidecar is exiting"));
-    bounded_text_done(&asking.text);
-    ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_ADMIN); /* nobody gives a verdict within 200 ms */
-    assert_true(asking.is_answered);
-    assert_int_equal(asking.verdict.exit, USHER_EXIT_TIMEOUT);
-    assert_non_null(strstr(bounded_text_c(&asking.text), "timed out"));
-    bounded_text_done(&asking.text);
+    finish_call(&call);
+    assert_true(call.is_answered);
+    assert_int_equal(call.verdict.exit, USHER_EXIT_FAILED);
+    assert_non_null(strstr(bounded_text_c(&call.text), "the sidecar is exiting"));
+    bounded_text_done(&call.text);
+    call_now(&call, bench->plan_dir, CONTROL_LEAVE_ADMIN); /* no verdict arrives within 200 ms */
+    assert_true(call.is_answered);
+    assert_int_equal(call.verdict.exit, USHER_EXIT_TIMEOUT);
+    assert_non_null(strstr(bounded_text_c(&call.text), "timed out"));
+    bounded_text_done(&call.text);
 }
 
-/* A second one with the same plan directory would be asked to leave in the first one's place. */
-static void a_living_sidecars_socket_is_not_taken(void **state)
+/* Otherwise a second sidecar with the same plan directory would receive leave requests meant for the first. */
+static void a_running_sidecars_socket_is_not_taken(void **state)
 {
     struct serve_bench *bench = *state;
     struct usher_error err = {0};
     struct control *second = NULL;
-    struct asking asking;
+    struct call call;
 
     assert_false(control_new(&(struct serve_parts){.version = "second", .plan_dir = bench->plan_dir}, &second, &err));
     assert_non_null(strstr(err.text, "another etcd-usher is using this --plan-dir"));
     serve_bench_publish_well(bench);
-    ask_now(&asking, bench->plan_dir, CONTROL_STATUS);
-    assert_true(asking.is_answered);
-    bounded_text_done(&asking.text);
+    call_now(&call, bench->plan_dir, CONTROL_STATUS);
+    assert_true(call.is_answered);
+    bounded_text_done(&call.text);
 }
 
-/* -- a strange client -- */
+/* -- A misbehaving client -- */
 
 static int connect_to(const char *plan_dir)
 {
@@ -176,17 +177,17 @@ static int connect_to(const char *plan_dir)
     return fd;
 }
 
-static void strange_clients_do_no_harm(void **state)
+static void misbehaving_clients_do_no_harm(void **state)
 {
     struct serve_bench *bench = *state;
-    struct asking asking;
+    struct call call;
     char text[4096], longest[CONTROL_REQUEST_BYTES + 1];
     int held[CONTROL_CLIENTS_MAX], fd;
 
     memset(longest, 'x', sizeof longest - 1);
     longest[sizeof longest - 1] = '\0';
     fd = connect_to(bench->plan_dir);
-    raw_send(fd, longest); /* no end of line, and no room for one */
+    raw_send(fd, longest); /* no newline, and no space left for one */
     assert_true(raw_read(fd, text, sizeof text, NULL));
     assert_string_equal(text, "");
     close(fd);
@@ -205,33 +206,33 @@ static void strange_clients_do_no_harm(void **state)
     close(fd);
     for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++)
         close(held[i]);
-    /* The places are free again: an accepted connection may find them taken for a moment. */
+    /* The connections are released, but a new client may still find the server full for a moment. */
     struct deadline deadline = deadline_in_ms(GENEROUS_MS);
     do {
-        ask_now(&asking, bench->plan_dir, CONTROL_STATUS);
-        bounded_text_done(&asking.text);
+        call_now(&call, bench->plan_dir, CONTROL_STATUS);
+        bounded_text_done(&call.text);
         assert_false(deadline_is_over(deadline));
-    } while (!asking.is_answered);
+    } while (!call.is_answered);
 }
 
-/* One that went away does not take its order back, and whoever else waits is answered. */
-static void a_client_that_goes_away_leaves_its_order(void **state)
+/* A client that disconnects does not cancel its request, and other waiting clients still get the verdict. */
+static void a_disconnect_does_not_cancel_the_request(void **state)
 {
     struct serve_bench *bench = *state;
-    struct asking asking;
+    struct call call;
     int fd = connect_to(bench->plan_dir);
 
     raw_send(fd, CONTROL_LEAVE_ADMIN "\n");
     assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_ADMIN);
     close(fd);
     leave_request_done(bench->leave, USHER_EXIT_DONE, REASON_LEFT, "it has left", true);
-    ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_HOOK);
-    assert_true(asking.is_answered);
-    assert_string_equal(bounded_text_c(&asking.text), "it has left");
-    bounded_text_done(&asking.text);
+    call_now(&call, bench->plan_dir, CONTROL_LEAVE_HOOK);
+    assert_true(call.is_answered);
+    assert_string_equal(bounded_text_c(&call.text), "it has left");
+    bounded_text_done(&call.text);
 }
 
-/* -- a strange sidecar -- */
+/* -- A misbehaving sidecar -- */
 
 static int listen_in(const char *plan_dir)
 {
@@ -245,14 +246,14 @@ static int listen_in(const char *plan_dir)
     return fd;
 }
 
-static void strange_answers_are_no_verdict(void **state)
+static void a_malformed_response_is_not_a_verdict(void **state)
 {
     static const struct {
         const char *answer, *message;
     } rows[] = {
         {"", "check the member list"},
         {"progress it goes on\n", "closed the connection"},
-        {"done 0 left it has left", "closed the connection"}, /* not a whole line */
+        {"done 0 left it has left", "closed the connection"}, /* an incomplete line */
         {"done\n", "closed the connection"},
         {"done 7 left text\n", "has no exit code: '7 left text'"},
         {"done x\n", "has no exit code: 'x'"},
@@ -262,63 +263,64 @@ static void strange_answers_are_no_verdict(void **state)
     int listening = listen_in(*state);
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct asking asking;
+        struct call call;
         char line[64];
         int fd;
-        start_asking(&asking, *state, CONTROL_STATUS, GENEROUS_MS);
+        start_call(&call, *state, CONTROL_STATUS, GENEROUS_MS);
         fd = accept(listening, NULL, NULL);
         assert_true(fd >= 0);
         assert_false(raw_read(fd, line, sizeof line, "status\n"));
         raw_send(fd, rows[i].answer);
         close(fd);
-        end_asking(&asking);
-        if (asking.is_answered || strstr(asking.err.text, rows[i].message) == NULL)
-            fail_msg("'%s': %s", rows[i].answer, asking.err.text);
-        assert_int_equal(asking.err.exit, USHER_EXIT_FAILED);
-        bounded_text_done(&asking.text);
+        finish_call(&call);
+        if (call.is_answered || strstr(call.err.text, rows[i].message) == NULL)
+            fail_msg("'%s': %s", rows[i].answer, call.err.text);
+        assert_int_equal(call.err.exit, USHER_EXIT_FAILED);
+        bounded_text_done(&call.text);
     }
     close(listening);
 }
 
-static void silence_ends_at_the_deadline(void **state)
+static void an_unanswered_call_times_out(void **state)
 {
-    struct asking asking;
+    struct call call;
     int listening = listen_in(*state);
 
-    start_asking(&asking, *state, CONTROL_LEAVE_ADMIN, 100); /* taken by the kernel, answered by nobody */
-    end_asking(&asking);
-    assert_false(asking.is_answered);
-    assert_int_equal(asking.err.exit, USHER_EXIT_TIMEOUT);
-    assert_non_null(strstr(asking.err.text, "may still carry out the request"));
-    bounded_text_done(&asking.text);
+    start_call(&call, *state, CONTROL_LEAVE_ADMIN,
+               100); /* the kernel queues the connection, but it is never accepted */
+    finish_call(&call);
+    assert_false(call.is_answered);
+    assert_int_equal(call.err.exit, USHER_EXIT_TIMEOUT);
+    assert_non_null(strstr(call.err.text, "may still carry out the request"));
+    bounded_text_done(&call.text);
     close(listening);
-    ask_now(&asking, *state, CONTROL_STATUS); /* the socket's file is left, nobody listens */
-    assert_false(asking.is_answered);
-    assert_non_null(strstr(asking.err.text, "cannot connect to the sidecar at "));
-    assert_non_null(strstr(asking.err.text, "Connection refused"));
-    bounded_text_done(&asking.text);
-    ask_now(&asking, scratch_path("%s/absent", (const char *)*state), CONTROL_STATUS);
-    assert_non_null(strstr(asking.err.text, "Seen: No such file or directory. Next: start the sidecar"));
-    assert_int_equal(asking.err.exit, USHER_EXIT_FAILED);
-    bounded_text_done(&asking.text);
+    call_now(&call, *state, CONTROL_STATUS); /* the socket file remains, but has no listener */
+    assert_false(call.is_answered);
+    assert_non_null(strstr(call.err.text, "cannot connect to the sidecar at "));
+    assert_non_null(strstr(call.err.text, "Connection refused"));
+    bounded_text_done(&call.text);
+    call_now(&call, scratch_path("%s/absent", (const char *)*state), CONTROL_STATUS);
+    assert_non_null(strstr(call.err.text, "Seen: No such file or directory. Next: start the sidecar"));
+    assert_int_equal(call.err.exit, USHER_EXIT_FAILED);
+    bounded_text_done(&call.text);
 }
 
-/* A person without the right must not go and restart what runs. */
-static void who_may_not_ask_is_told_so(void **state)
+/* The message must not lead a user who only lacks permission to restart a running sidecar. */
+static void a_permission_error_has_its_own_remedy(void **state)
 {
-    struct asking asking;
+    struct call call;
     bool is_root = geteuid() == 0;
 
     assert_int_equal(chmod(*state, 0), 0);
     assert_true(!is_root || seteuid(65534) == 0);
-    ask_now(&asking, *state, CONTROL_STATUS);
+    call_now(&call, *state, CONTROL_STATUS);
     assert_true(!is_root || seteuid(0) == 0);
     assert_int_equal(chmod(*state, 0700), 0);
-    assert_non_null(strstr(asking.err.text, ". Next: run the command as root"));
-    bounded_text_done(&asking.text);
+    assert_non_null(strstr(call.err.text, ". Next: run the command as root"));
+    bounded_text_done(&call.text);
 }
 
-static void a_socket_of_an_earlier_life_is_replaced(void **state)
+static void a_stale_socket_is_replaced(void **state)
 {
     struct serve_bench *bench = *state;
     struct status_board *board = bench->board;
@@ -353,17 +355,17 @@ static void a_socket_of_an_earlier_life_is_replaced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(status_is_told),
-        ROW(an_order_is_followed_to_its_verdict),
-        ROW(what_is_not_understood_is_said_so),
-        ROW(the_end_of_the_sidecar_is_told),
-        ROW(a_living_sidecars_socket_is_not_taken),
-        ROW(strange_clients_do_no_harm),
-        ROW(a_client_that_goes_away_leaves_its_order),
-        ALONE(strange_answers_are_no_verdict),
-        ALONE(silence_ends_at_the_deadline),
-        ALONE(who_may_not_ask_is_told_so),
-        ROW(a_socket_of_an_earlier_life_is_replaced),
+        ROW(status_is_returned),
+        ROW(a_leave_request_gets_its_verdict),
+        ROW(an_unknown_request_is_a_usage_error),
+        ROW(a_sidecar_exit_is_reported),
+        ROW(a_running_sidecars_socket_is_not_taken),
+        ROW(misbehaving_clients_do_no_harm),
+        ROW(a_disconnect_does_not_cancel_the_request),
+        ALONE(a_malformed_response_is_not_a_verdict),
+        ALONE(an_unanswered_call_times_out),
+        ALONE(a_permission_error_has_its_own_remedy),
+        ROW(a_stale_socket_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

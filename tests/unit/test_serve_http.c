@@ -1,4 +1,4 @@
-/* Probes, status and metrics over real sockets, with a real client; and what no well-meaning client would do. */
+/* Probes, status and metrics over real sockets, with a real client and with misbehaving ones. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,9 +19,9 @@
 
 static struct http_reply reply;
 
-static void assert_reply(const char *path, long status, const char *type, const char *words)
+static void assert_reply(const char *path, long status, const char *type, const char *content)
 {
-    if (reply.status != status || strcmp(reply.type, type) != 0 || strstr(reply.body, words) == NULL)
+    if (reply.status != status || strcmp(reply.type, type) != 0 || strstr(reply.body, content) == NULL)
         fail_msg("%s: %ld (%s)\n%s", path, reply.status, reply.type, reply.body);
 }
 
@@ -29,11 +29,11 @@ static void assert_reply(const char *path, long status, const char *type, const 
 #define JSON "application/json"
 #define METRICS "text/plain; version=0.0.4; charset=utf-8"
 
-static void a_well_member_answers_everywhere(void **state)
+static void a_healthy_member_serves_every_path(void **state)
 {
     static const struct {
-        const char *path, *type, *words;
-        bool is_whole;
+        const char *path, *type, *content;
+        bool is_exact;
     } rows[] = {
         {"/livez", TEXT, "ok\n", true},
         {"/readyz", TEXT, "ok\n", true},
@@ -54,9 +54,9 @@ static void a_well_member_answers_everywhere(void **state)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         http_get_well(bench, rows[i].path, &reply);
-        assert_reply(rows[i].path, 200, rows[i].type, rows[i].words);
-        if (rows[i].is_whole)
-            assert_string_equal(reply.body, rows[i].words);
+        assert_reply(rows[i].path, 200, rows[i].type, rows[i].content);
+        if (rows[i].is_exact)
+            assert_string_equal(reply.body, rows[i].content);
     }
     http_get(bench, "/status", &reply);
     json_t *status = json_loads(reply.body, JSON_REJECT_DUPLICATES, NULL);
@@ -64,15 +64,15 @@ static void a_well_member_answers_everywhere(void **state)
     json_decref(status);
 }
 
-static bool is_look_wanted(const struct serve_bench *bench)
+static bool is_poll_requested(const struct serve_bench *bench)
 {
     struct pollfd poll_fd = {.fd = status_board_round_fd(bench->board), .events = POLLIN};
     return poll(&poll_fd, 1, 0) == 1;
 }
 
-/* The other members are asked for people, and for scripts that want the whole; never for a probe, Prometheus, or a
- * sidecar that asks us. */
-static void only_who_looks_costs_a_round(void **state)
+/* The other members are polled for users and for scripts that request the full status, but never for a probe,
+ * Prometheus or another sidecar. */
+static void only_a_full_status_request_triggers_a_poll(void **state)
 {
     static const char *const cheap[] = {"/readyz", "/readyz?verbose", "/metrics", "/version", "/status?own", "/"};
     struct serve_bench *bench = *state;
@@ -81,21 +81,21 @@ static void only_who_looks_costs_a_round(void **state)
 
     for (size_t i = 0; i < sizeof cheap / sizeof cheap[0]; i++) {
         http_get_well(bench, cheap[i], &reply);
-        if (is_look_wanted(bench))
-            fail_msg("%s costs a round", cheap[i]);
+        if (is_poll_requested(bench))
+            fail_msg("%s triggers a poll", cheap[i]);
     }
     browser = raw_connect(bench, 1);
     raw_send(browser, "GET / HTTP/1.1\r\nHost: x\r\nAccept: text/html,*/*\r\n\r\n");
     assert_false(raw_read(browser, page, sizeof page, "</html>"));
     assert_non_null(strstr(page, "etcd-0 is ready"));
     close(browser);
-    assert_true(is_look_wanted(bench));
+    assert_true(is_poll_requested(bench));
     serve_bench_restart(bench, GENEROUS_MS);
     http_get_well(bench, "/status", &reply);
-    assert_true(is_look_wanted(bench));
+    assert_true(is_poll_requested(bench));
 }
 
-static void before_the_first_turn_nothing_passes(void **state)
+static void probes_fail_before_the_first_iteration(void **state)
 {
     struct serve_bench *bench = *state;
 
@@ -109,10 +109,10 @@ static void before_the_first_turn_nothing_passes(void **state)
     http_get(bench, "/status", &reply);
     assert_reply("/status", 200, JSON, "\"membership\": \"unknown\"");
     http_get_well(bench, "/readyz", &reply);
-    assert_reply("/readyz", 200, TEXT, "ok\n"); /* the kept answer is not kept too long */
+    assert_reply("/readyz", 200, TEXT, "ok\n"); /* the cached response is not stale */
 }
 
-static void other_methods_and_paths_are_told(void **state)
+static void other_methods_and_paths_are_rejected(void **state)
 {
     struct serve_bench *bench = *state;
     static const char *const methods[] = {"POST", "PUT", "DELETE", "OPTIONS", "NONSENSE"};
@@ -124,7 +124,7 @@ static void other_methods_and_paths_are_told(void **state)
     assert_int_equal(reply.status, 503);
     http_ask(bench, "HEAD", "/nowhere", 1, &reply);
     assert_int_equal(reply.status, 404);
-    http_ask(bench, "HEAD", "/prestop", 1, &reply); /* a HEAD must not take a member out */
+    http_ask(bench, "HEAD", "/prestop", 1, &reply); /* HEAD must not remove a member */
     assert_int_equal(reply.status, 405);
     assert_string_equal(reply.allow, "GET");
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
@@ -162,7 +162,7 @@ static void odd_requests_do_no_harm(void **state)
     raw_send(fd, "nonsense\r\n\r\n");
     assert_true(raw_read(fd, text, sizeof text, NULL));
     close(fd);
-    fd = raw_connect(bench, 1); /* a body of GET is thrown away; the connection stays */
+    fd = raw_connect(bench, 1); /* the body of a GET is discarded, and the connection stays open */
     raw_send(fd, "GET / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbodyGET /version HTTP/1.1\r\nHost: x\r\n\r\n");
     assert_false(raw_read(fd, text, sizeof text, "1.2.3-test"));
     assert_memory_equal(text, "HTTP/1.1 200", 12);
@@ -175,7 +175,7 @@ static void odd_requests_do_no_harm(void **state)
 
 /* -- /prestop -- */
 
-struct asking {
+struct caller {
     const struct serve_bench *bench;
     struct http_reply reply;
     pthread_t thread;
@@ -183,27 +183,27 @@ struct asking {
 
 static void *ask_prestop(void *self)
 {
-    struct asking *asking = self;
-    http_get(asking->bench, "/prestop", &asking->reply);
+    struct caller *caller = self;
+    http_get(caller->bench, "/prestop", &caller->reply);
     return NULL;
 }
 
-static struct asking *start_prestop(struct serve_bench *bench)
+static struct caller *start_prestop(struct serve_bench *bench)
 {
-    struct asking *asking = calloc(1, sizeof *asking);
+    struct caller *caller = calloc(1, sizeof *caller);
 
-    assert_non_null(asking);
-    asking->bench = bench;
-    assert_int_equal(pthread_create(&asking->thread, NULL, ask_prestop, asking), 0);
-    return asking;
+    assert_non_null(caller);
+    caller->bench = bench;
+    assert_int_equal(pthread_create(&caller->thread, NULL, ask_prestop, caller), 0);
+    return caller;
 }
 
-static void end_prestop(struct asking *asking, long status, const char *words)
+static void end_prestop(struct caller *caller, long status, const char *content)
 {
-    assert_int_equal(pthread_join(asking->thread, NULL), 0);
-    reply = asking->reply;
-    free(asking);
-    assert_reply("/prestop", status, TEXT, words);
+    assert_int_equal(pthread_join(caller->thread, NULL), 0);
+    reply = caller->reply;
+    free(caller);
+    assert_reply("/prestop", status, TEXT, content);
 }
 
 static void prestop_hangs_while_probes_answer(void **state)
@@ -215,7 +215,7 @@ static void prestop_hangs_while_probes_answer(void **state)
     struct serve_bench *bench = *state;
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct asking *first = start_prestop(bench);
+        struct caller *first = start_prestop(bench);
         assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_HTTP);
         for (int probe = 0; probe < 5; probe++) {
             http_get_well(bench, "/readyz", &reply);
@@ -227,7 +227,7 @@ static void prestop_hangs_while_probes_answer(void **state)
     }
 }
 
-static void a_verdict_that_never_comes_has_a_limit(void **state)
+static void prestop_times_out_without_a_verdict(void **state)
 {
     struct serve_bench *bench = *state;
 
@@ -237,46 +237,46 @@ static void a_verdict_that_never_comes_has_a_limit(void **state)
     assert_non_null(strstr(reply.body, "check /status"));
 }
 
-/* One more than may wait: whichever comes last is told at once, the others get the verdict. */
-static void callers_beyond_the_limit_are_told(void **state)
+/* There is one caller more than the limit. The last to arrive is refused at once, and the others get the verdict. */
+static void callers_beyond_the_limit_are_refused(void **state)
 {
     struct serve_bench *bench = *state;
-    struct pollfd asking[HTTP_PRESTOPS_MAX + 1];
+    struct pollfd caller[HTTP_PRESTOPS_MAX + 1];
     char text[4096];
     size_t refused = 0;
 
     for (size_t i = 0; i < HTTP_PRESTOPS_MAX + 1; i++) {
-        asking[i] = (struct pollfd){.fd = raw_connect(bench, 2), .events = POLLIN};
-        raw_send(asking[i].fd, "GET /prestop HTTP/1.1\r\nHost: x\r\n\r\n");
+        caller[i] = (struct pollfd){.fd = raw_connect(bench, 2), .events = POLLIN};
+        raw_send(caller[i].fd, "GET /prestop HTTP/1.1\r\nHost: x\r\n\r\n");
     }
-    assert_int_equal(poll(asking, HTTP_PRESTOPS_MAX + 1, GENEROUS_MS), 1);
-    while (asking[refused].revents == 0)
+    assert_int_equal(poll(caller, HTTP_PRESTOPS_MAX + 1, GENEROUS_MS), 1);
+    while (caller[refused].revents == 0)
         refused++;
-    assert_false(raw_read(asking[refused].fd, text, sizeof text, "too many requests"));
+    assert_false(raw_read(caller[refused].fd, text, sizeof text, "too many requests"));
     assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_HTTP);
     leave_request_done(bench->leave, USHER_EXIT_DONE, REASON_LEFT, "it has left", true);
     for (size_t i = 0; i < HTTP_PRESTOPS_MAX + 1; i++) {
         if (i != refused)
-            assert_false(raw_read(asking[i].fd, text, sizeof text, "it has left"));
-        close(asking[i].fd);
+            assert_false(raw_read(caller[i].fd, text, sizeof text, "it has left"));
+        close(caller[i].fd);
     }
-    http_get(bench, "/prestop", &reply); /* reusable: at once */
+    http_get(bench, "/prestop", &reply); /* the verdict is reusable, so it is returned at once */
     assert_reply("/prestop", 200, TEXT, "it has left");
 }
 
-static void who_waits_at_the_end_is_told(void **state)
+static void a_waiting_caller_is_answered_on_exit(void **state)
 {
     struct serve_bench *bench = *state;
-    struct asking *asking = start_prestop(bench);
+    struct caller *caller = start_prestop(bench);
 
     (void)serve_bench_await_asked(bench);
     serve_bench_restart(bench, GENEROUS_MS);
-    end_prestop(asking, 503, "the sidecar is exiting");
+    end_prestop(caller, 503, "the sidecar is exiting");
 }
 
-/* -- crowds -- */
+/* -- Connection limits -- */
 
-static void one_address_cannot_take_every_place(void **state)
+static void one_address_cannot_use_every_connection(void **state)
 {
     struct serve_bench *bench = *state;
     int held[HTTP_PER_ADDRESS_MAX], beyond;
@@ -297,12 +297,12 @@ static void one_address_cannot_take_every_place(void **state)
         close(held[i]);
 }
 
-/* Half a request from more clients than there are places, none from an address that has too many. */
-static void a_crowd_of_slow_clients_keeps_nobody_out(void **state)
+/* More clients than the connection limit send half a request. No address exceeds its own limit. */
+static void many_slow_clients_do_not_block_probes(void **state)
 {
     enum { ADDRESSES = 40, EACH = 10, CROWD = ADDRESSES * EACH };
     _Static_assert((int)CROWD > (int)HTTP_CONNECTIONS_MAX && (int)EACH < (int)HTTP_PER_ADDRESS_MAX,
-                   "all places, from addresses that may");
+                   "the total limit is exceeded, and no address limit");
     struct serve_bench *bench = *state;
     int held[CROWD];
 
@@ -314,16 +314,16 @@ static void a_crowd_of_slow_clients_keeps_nobody_out(void **state)
     assert_reply("/readyz", 200, TEXT, "ok\n");
     for (size_t i = 0; i < CROWD; i++)
         close(held[i]);
-    http_get_well(bench, "/readyz", &reply); /* nor when all of them go at once */
+    http_get_well(bench, "/readyz", &reply); /* also when they all disconnect at once */
     assert_reply("/readyz", 200, TEXT, "ok\n");
 }
 
-/* Many places are held by clients that send one byte at a time: each byte renews an idle timeout, so only a limit on
- * the whole request helps. */
+/* Many connections are held by clients that send one byte at a time. Each byte resets an idle timeout, so only a time
+ * limit on the whole request helps. */
 static void slow_clients_are_cut_off(void **state)
 {
     enum { ADDRESSES = 8, EACH = 13, SLOW = ADDRESSES * EACH };
-    _Static_assert((int)SLOW < (int)HTTP_CROWDED_AT, "nobody has to make room");
+    _Static_assert((int)SLOW < (int)HTTP_CROWDED_AT, "no connection is evicted");
     _Static_assert((int)EACH < (int)HTTP_PER_ADDRESS_MAX, "no address is refused");
     static const char request[] = "GET /livez HTTP/1.1\r\nHost: x\r\nX-Slow: ";
     const struct timespec pause = {.tv_nsec = 50 * 1000 * 1000};
@@ -336,8 +336,8 @@ static void slow_clients_are_cut_off(void **state)
 
     for (size_t i = 0; i < SLOW; i++)
         held[i] = raw_connect(bench, 10 + (unsigned)(i % ADDRESSES));
-    for (size_t turn = 0; cut < SLOW; turn++) {
-        const char byte[2] = {turn < sizeof request - 1 ? request[turn] : 'x', '\0'};
+    for (size_t pass = 0; cut < SLOW; pass++) {
+        const char byte[2] = {pass < sizeof request - 1 ? request[pass] : 'x', '\0'};
         char text[4096];
         assert_false(deadline_is_over(deadline));
         for (size_t i = 0; i < SLOW; i++) {
@@ -350,7 +350,7 @@ static void slow_clients_are_cut_off(void **state)
             held[i] = -1;
             cut++;
         }
-        if (turn % 10 == 0) { /* everybody else is answered meanwhile */
+        if (pass % 10 == 0) { /* other clients are served meanwhile */
             http_get_well(bench, "/readyz", &reply);
             assert_reply("/readyz", 200, TEXT, "ok\n");
         }
@@ -363,27 +363,27 @@ static void slow_clients_are_cut_off(void **state)
     assert_int_equal(counted, SLOW);
 }
 
-/* -- metrics -- */
+/* -- Metrics -- */
 
-static void promtool_has_nothing_to_say(const char *metrics, size_t length, const char *folder)
+static void assert_promtool_passes(const char *metrics, size_t length, const char *folder)
 {
-    char command[1024], said[4096];
+    char command[1024], output[4096];
     FILE *tool;
     int status;
-    size_t said_bytes;
+    size_t output_bytes;
 
     scratch_write(scratch_path("%s/metrics", folder), metrics, length);
     snprintf(command, sizeof command, "promtool check metrics <'%s/metrics' 2>&1", folder);
     tool = popen(command, "re");
     assert_non_null(tool);
-    said_bytes = fread(said, 1, sizeof said - 1, tool);
-    said[said_bytes] = '\0';
+    output_bytes = fread(output, 1, sizeof output - 1, tool);
+    output[output_bytes] = '\0';
     status = pclose(tool);
-    if (status != 0 || said_bytes != 0)
-        fail_msg("promtool check metrics (package prometheus, `make deps`): exit %d\n%s", WEXITSTATUS(status), said);
+    if (status != 0 || output_bytes != 0)
+        fail_msg("promtool check metrics (package prometheus, `make deps`): exit %d\n%s", WEXITSTATUS(status), output);
 }
 
-static void metrics_please_promtool(void **state)
+static void metrics_pass_promtool(void **state)
 {
     struct serve_bench *bench = *state;
     struct published_status *full = calloc(1, sizeof *full);
@@ -393,7 +393,7 @@ static void metrics_please_promtool(void **state)
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_ready 0\n");
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_refused{reason=\"none\"} 0\n");
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_client_connections NaN\n");
-    promtool_has_nothing_to_say(reply.body, reply.body_bytes, bench->plan_dir);
+    assert_promtool_passes(reply.body, reply.body_bytes, bench->plan_dir);
     serve_bench_publish_well(bench);
     status_board_read(bench->board, full);
     full->membership = PUBLISHED_LEARNER;
@@ -402,7 +402,7 @@ static void metrics_please_promtool(void **state)
     full->waiting_for = REASON_STAY_UNPROVEN;
     full->plan = PLAN_REFUSED;
     full->last_reason = REASON_COPY_LIVES;
-    full->ports.client = bench->port; /* as if etcd had this one */
+    full->ports.client = bench->port; /* as if this were etcd's client port */
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         struct published_member *member = &full->members[full->member_count++];
         *member = (struct published_member){
@@ -416,9 +416,10 @@ static void metrics_please_promtool(void **state)
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_refused{reason=\"copy-lives\"} 1\n");
     assert_reply("/metrics", 200, METRICS,
-                 "\netcd_usher_client_connections 0\n"); /* from here, that is, not from elsewhere */
-    promtool_has_nothing_to_say(reply.body, reply.body_bytes, bench->plan_dir);
-    http_get(bench, "/status", &reply); /* names from etcd that are not UTF-8 cost one value, not the answer */
+                 "\netcd_usher_client_connections 0\n"); /* local connections are not counted */
+    assert_promtool_passes(reply.body, reply.body_bytes, bench->plan_dir);
+    http_get(bench, "/status",
+             &reply); /* a name from etcd that is not UTF-8 affects one value, not the whole response */
     assert_reply("/status", 200, JSON, "\\n-?7\"");
     free(full);
 }
@@ -443,15 +444,17 @@ static void assert_tolerance(struct serve_bench *bench, enum tri second, enum tr
     assert_reply("/metrics", 200, METRICS, expected);
 }
 
-/* Without the Kubernetes API no voter asks the others while all is well: EtcdNoFaultTolerance would stand for ever. */
-static void who_was_not_asked_is_not_down(void **state)
+/* Without the Kubernetes API, a healthy voter does not poll the others. If they counted as down, EtcdNoFaultTolerance
+ * would fire forever. */
+static void an_unpolled_member_does_not_count_as_down(void **state)
 {
     assert_tolerance(*state, TRI_YES, TRI_YES, "\netcd_usher_fault_tolerance_voters 1\n");
     assert_tolerance(*state, TRI_YES, TRI_NO, "\netcd_usher_fault_tolerance_voters 0\n");
     assert_tolerance(*state, TRI_UNKNOWN, TRI_UNKNOWN, "\netcd_usher_fault_tolerance_voters NaN\n");
 }
 
-/* Whose peer URLs are told by their domains; "w" and "e" vote there, "W" and "E" learn. */
+/* Each letter is a member, and selects the domain of its peer URL and so its site. "w" and "e" are voters, "W" and "E"
+ * learners. */
 static void assert_side_has_quorum(struct serve_bench *bench, const char *members, bool expected)
 {
     struct published_status *cluster = calloc(1, sizeof *cluster);
@@ -472,7 +475,7 @@ static void assert_side_has_quorum(struct serve_bench *bench, const char *member
                  expected ? "\netcd_usher_side_has_quorum 1\n" : "\netcd_usher_side_has_quorum 0\n");
 }
 
-static void one_side_of_several_has_the_quorum(void **state)
+static void a_site_that_has_a_quorum_alone_is_reported(void **state)
 {
     static const char *const have_it[] = {"wwe", "eww", "wwwee", "wwweeE"}, *const have_none[] = {
                                                                                 "",     "w",     "www",  "wwwE",
@@ -489,21 +492,21 @@ static void one_side_of_several_has_the_quorum(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(a_well_member_answers_everywhere),
-        ROW(who_was_not_asked_is_not_down),
-        ROW(before_the_first_turn_nothing_passes),
-        ROW(other_methods_and_paths_are_told),
+        ROW(a_healthy_member_serves_every_path),
+        ROW(an_unpolled_member_does_not_count_as_down),
+        ROW(probes_fail_before_the_first_iteration),
+        ROW(other_methods_and_paths_are_rejected),
         ROW(odd_requests_do_no_harm),
         ROW(prestop_hangs_while_probes_answer),
-        ROW(a_verdict_that_never_comes_has_a_limit),
-        ROW(callers_beyond_the_limit_are_told),
-        ROW(who_waits_at_the_end_is_told),
-        ROW(one_address_cannot_take_every_place),
-        ROW(a_crowd_of_slow_clients_keeps_nobody_out),
+        ROW(prestop_times_out_without_a_verdict),
+        ROW(callers_beyond_the_limit_are_refused),
+        ROW(a_waiting_caller_is_answered_on_exit),
+        ROW(one_address_cannot_use_every_connection),
+        ROW(many_slow_clients_do_not_block_probes),
         ROW(slow_clients_are_cut_off),
-        ROW(metrics_please_promtool),
-        ROW(only_who_looks_costs_a_round),
-        ROW(one_side_of_several_has_the_quorum),
+        ROW(metrics_pass_promtool),
+        ROW(only_a_full_status_request_triggers_a_poll),
+        ROW(a_site_that_has_a_quorum_alone_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

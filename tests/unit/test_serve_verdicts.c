@@ -1,5 +1,5 @@
-/* What needs no socket: the listen address, the verdicts on probes, and who is answered by which evaluation of leaving.
- */
+/* The parts of serve/ that need no socket: the listen address, probe verdicts, and which leave evaluation answers which
+ * caller. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/deadline.h"
 
-static void listen_addresses_are_told_apart(void **state)
+static void listen_addresses_are_parsed(void **state)
 {
     (void)state;
     static const struct {
@@ -57,70 +57,70 @@ static void listen_addresses_are_told_apart(void **state)
     }
 }
 
-static void fill_well(struct published_status *snapshot, int64_t now_ms)
+static void fill_healthy(struct published_status *published, int64_t now_ms)
 {
-    published_status_init(snapshot);
-    snapshot->health = (struct health_facts){.last_iteration_at_ms = now_ms,
-                                             .quorum_read_at_ms = now_ms,
-                                             .port_accepted_at_ms = now_ms,
-                                             .etcd_expected_since_ms = now_ms,
-                                             .is_voter = true,
-                                             .is_reached = true,
-                                             .bootstrap_is_recorded = true,
-                                             .plan_was_written = true};
+    published_status_init(published);
+    published->health = (struct health_facts){.last_iteration_at_ms = now_ms,
+                                              .quorum_read_at_ms = now_ms,
+                                              .port_accepted_at_ms = now_ms,
+                                              .etcd_expected_since_ms = now_ms,
+                                              .is_voter = true,
+                                              .is_reached = true,
+                                              .bootstrap_is_recorded = true,
+                                              .plan_was_written = true};
 }
 
-static void assert_text(const struct published_status *snapshot, enum probe probe, int64_t now_ms, bool is_verbose,
+static void assert_text(const struct published_status *published, enum probe probe, int64_t now_ms, bool is_verbose,
                         const char *expected)
 {
     struct bounded_text text;
     bounded_text_init(&text, 8192);
-    probe_text(snapshot, probe, probe_judge(snapshot, probe, now_ms), is_verbose, &text);
+    probe_text(published, probe, probe_judge(published, probe, now_ms), is_verbose, &text);
     if (!strstr(bounded_text_c(&text), expected))
         fail_msg("expected '%s' in:\n%s", expected, bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
-static void verdicts_age_by_themselves(void **state)
+static void probes_fail_when_the_status_is_stale(void **state)
 {
     (void)state;
-    struct published_status snapshot;
-    fill_well(&snapshot, 1000);
+    struct published_status published;
+    fill_healthy(&published, 1000);
     for (enum probe probe = PROBE_LIVE; probe < PROBES; probe++)
-        assert_int_equal(probe_judge(&snapshot, probe, 1000), 0);
-    /* 3 s later nobody has published: not ready; a minute later not live. */
-    assert_int_not_equal(probe_judge(&snapshot, PROBE_READY, 1000 + 3000), 0);
-    assert_int_equal(probe_judge(&snapshot, PROBE_LIVE, 1000 + 59 * 1000), 0);
-    assert_int_not_equal(probe_judge(&snapshot, PROBE_LIVE, 1000 + 61 * 1000), 0);
-    assert_int_not_equal(probe_judge(&snapshot, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
-    snapshot.health.etcd_expected_since_ms = -1; /* held back */
-    assert_int_equal(probe_judge(&snapshot, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
-    assert_text(&snapshot, PROBE_READY, 1000 + 3000, false, "[-]quorum-read failed: ");
-    assert_text(&snapshot, PROBE_READY, 1000 + 3000, false, "[+]voter ok\n");
-    assert_text(&snapshot, PROBE_READY, 1000 + 3000, false, "readyz check failed\n");
-    assert_text(&snapshot, PROBE_READY, 1000, true, "readyz check passed\n");
-    assert_text(&snapshot, PROBE_READY, 1000, false, "ok\n");
+        assert_int_equal(probe_judge(&published, probe, 1000), 0);
+    /* Nothing more is published. After 3 s the member is not ready, and after a minute not live. */
+    assert_int_not_equal(probe_judge(&published, PROBE_READY, 1000 + 3000), 0);
+    assert_int_equal(probe_judge(&published, PROBE_LIVE, 1000 + 59 * 1000), 0);
+    assert_int_not_equal(probe_judge(&published, PROBE_LIVE, 1000 + 61 * 1000), 0);
+    assert_int_not_equal(probe_judge(&published, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
+    published.health.etcd_expected_since_ms = -1; /* etcd is held back */
+    assert_int_equal(probe_judge(&published, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
+    assert_text(&published, PROBE_READY, 1000 + 3000, false, "[-]quorum-read failed: ");
+    assert_text(&published, PROBE_READY, 1000 + 3000, false, "[+]voter ok\n");
+    assert_text(&published, PROBE_READY, 1000 + 3000, false, "readyz check failed\n");
+    assert_text(&published, PROBE_READY, 1000, true, "readyz check passed\n");
+    assert_text(&published, PROBE_READY, 1000, false, "ok\n");
 }
 
-static void each_part_fails_alone(void **state)
+static void each_check_fails_independently(void **state)
 {
     (void)state;
-    struct published_status snapshot;
-    fill_well(&snapshot, 1000);
-    snapshot.health.is_voter = false;
-    snapshot.health.is_learner = true;
-    assert_text(&snapshot, PROBE_READY, 1000, false, "[-]voter failed: this member is still a learner\n");
-    fill_well(&snapshot, 1000);
-    snapshot.health.was_removed = true;
-    assert_text(&snapshot, PROBE_READY, 1000, false, "[-]seat failed: ");
-    assert_text(&snapshot, PROBE_READY, 1000, false, "[+]quorum-read ok");
-    fill_well(&snapshot, 1000);
-    snapshot.health.bootstrap_is_recorded = false;
-    assert_text(&snapshot, PROBE_READY, 1000, false, "[-]founding-recorded failed: ");
-    published_status_init(&snapshot);
-    assert_text(&snapshot, PROBE_STARTUP, 1000, false, "[-]plan failed: ");
+    struct published_status published;
+    fill_healthy(&published, 1000);
+    published.health.is_voter = false;
+    published.health.is_learner = true;
+    assert_text(&published, PROBE_READY, 1000, false, "[-]voter failed: this member is still a learner\n");
+    fill_healthy(&published, 1000);
+    published.health.was_removed = true;
+    assert_text(&published, PROBE_READY, 1000, false, "[-]seat failed: ");
+    assert_text(&published, PROBE_READY, 1000, false, "[+]quorum-read ok");
+    fill_healthy(&published, 1000);
+    published.health.bootstrap_is_recorded = false;
+    assert_text(&published, PROBE_READY, 1000, false, "[-]founding-recorded failed: ");
+    published_status_init(&published);
+    assert_text(&published, PROBE_STARTUP, 1000, false, "[-]plan failed: ");
     for (enum probe probe = PROBE_LIVE; probe < PROBE_ETCD_LIVE; probe++)
-        assert_int_not_equal(probe_judge(&snapshot, probe, 1000), 0);
+        assert_int_not_equal(probe_judge(&published, probe, 1000), 0);
 }
 
 static struct leave_request *new_request(void)
@@ -151,7 +151,7 @@ static void concurrent_callers_share_one_evaluation(void **state)
     leave_request_free(request);
 }
 
-static void who_asks_after_the_look_is_not_answered_by_it(void **state)
+static void an_evaluation_does_not_answer_a_later_request(void **state)
 {
     (void)state;
     struct leave_request *request = new_request();
@@ -168,7 +168,7 @@ static void who_asks_after_the_look_is_not_answered_by_it(void **state)
     leave_request_free(request);
 }
 
-static void only_having_left_answers_who_comes_later(void **state)
+static void only_a_completed_leave_is_cached(void **state)
 {
     (void)state;
     struct leave_request *request = new_request();
@@ -178,7 +178,8 @@ static void only_having_left_answers_who_comes_later(void **state)
     assert_true(leave_request_pending(request, &how));
     leave_request_done(request, USHER_EXIT_DONE, REASON_STAY_UNPROVEN, "stays", false);
     uint64_t again = leave_request_ask(request, LEAVE_ASKED_HTTP);
-    assert_false(leave_request_verdict(request, again, &verdict)); /* a cached STAY would keep a dying member */
+    assert_false(leave_request_verdict(request, again,
+                                       &verdict)); /* a cached STAY would keep a terminating member in the cluster */
     assert_true(leave_request_pending(request, &how));
     leave_request_done(request, USHER_EXIT_DONE, REASON_LEFT, "left", true);
     assert_true(leave_request_verdict(request, leave_request_ask(request, LEAVE_ASKED_ADMIN), &verdict));
@@ -190,12 +191,12 @@ static void only_having_left_answers_who_comes_later(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(listen_addresses_are_told_apart),
-        cmocka_unit_test(verdicts_age_by_themselves),
-        cmocka_unit_test(each_part_fails_alone),
+        cmocka_unit_test(listen_addresses_are_parsed),
+        cmocka_unit_test(probes_fail_when_the_status_is_stale),
+        cmocka_unit_test(each_check_fails_independently),
         cmocka_unit_test(concurrent_callers_share_one_evaluation),
-        cmocka_unit_test(who_asks_after_the_look_is_not_answered_by_it),
-        cmocka_unit_test(only_having_left_answers_who_comes_later),
+        cmocka_unit_test(an_evaluation_does_not_answer_a_later_request),
+        cmocka_unit_test(only_a_completed_leave_is_cached),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

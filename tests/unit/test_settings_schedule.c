@@ -1,4 +1,4 @@
-/* Snapshots by a schedule: what goes together, and the settings that the process gets which takes one. */
+/* Scheduled snapshots: which flags must be combined, and the settings that are passed to the snapshot process. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,32 +16,32 @@ static struct settings *settings;
 
 static bool reads(const char *const flags[], char *const environment[], struct usher_error *err)
 {
-    static char *words[WORDS_MAX];
+    static char *argv[WORDS_MAX];
     int count = 0;
 
     free(settings);
     settings = calloc(1, sizeof *settings);
-    words[count++] = (char *)"sidecar";
-    words[count++] = (char *)"--name=a";
-    words[count++] = (char *)"--peer-url=http://a:2380";
+    argv[count++] = (char *)"sidecar";
+    argv[count++] = (char *)"--name=a";
+    argv[count++] = (char *)"--peer-url=http://a:2380";
     while (flags[count - 3] != NULL) {
-        words[count] = (char *)flags[count - 3];
+        argv[count] = (char *)flags[count - 3];
         count++;
     }
-    return settings_read(SETTINGS_FOR_SIDECAR, count, words, environment, settings, err);
+    return settings_read(SETTINGS_FOR_SIDECAR, count, argv, environment, settings, err);
 }
 
-static void how_often_and_where_to(void **state)
+static void interval_and_location_are_validated(void **state)
 {
     static const struct {
         const char *flags[3];
-        const char *refusal; /* NULL = they are taken */
+        const char *refusal; /* NULL = accepted */
         int64_t every_ms;
     } rows[] = {
         {{"--snapshot-every=6h", "--snapshot-to=s3://backups/etcd"}, NULL, 6 * 3600 * 1000},
         {{"--snapshot-every=1m", "--snapshot-to=file:/snapshots"}, NULL, 60 * 1000},
         {{"--snapshot-every=off"}, NULL, 0},
-        {{"--snapshot-every=off", "--snapshot-to=file:/snapshots"}, NULL, 0}, /* for a while */
+        {{"--snapshot-every=off", "--snapshot-to=file:/snapshots"}, NULL, 0}, /* paused */
         {{NULL}, NULL, 0},
         {{"--snapshot-every=6h"}, "--snapshot-every needs --snapshot-to", 0},
         {{"--snapshot-to=file:/snapshots"}, "--snapshot-to needs --snapshot-every", 0},
@@ -72,7 +72,7 @@ static const char *find(char *const *variables, const char *name)
     return NULL;
 }
 
-/* Flags go before variables, the last of several counts, and nothing that was inherited is lost. */
+/* Flags override variables, the last of a repeated flag wins, and no inherited variable is lost. */
 static void flags_become_variables(void **state)
 {
     static const char *const flags[] = {"--cacert=/old", "--cacert", "/new", "--with-init", "--user=root:secret", NULL};
@@ -106,7 +106,7 @@ static int tear_down(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(how_often_and_where_to, tear_down),
+        cmocka_unit_test_teardown(interval_and_location_are_validated, tear_down),
         cmocka_unit_test_teardown(flags_become_variables, tear_down),
     };
     return cmocka_run_group_tests_name("settings_schedule", tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* Values as files, editors and shells leave them: the same result, or a message that names the cause. */
+/* Values with artifacts from files, editors and shells. Each is either read as intended or gives an error that names
+ * the cause. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,7 @@ static bool read_variable(const char *variable, struct usher_error *err)
     char name[] = "USHER_NAME=a", peer[] = "USHER_PEER_URL=http://a:2380",
          endpoints[] = "USHER_ENDPOINTS=http://b:2379", text[200], program[] = "x";
     char *environment[] = {text, name, peer, endpoints, NULL},
-         *argv[] = {program, NULL}; /* the first of one name counts */
+         *argv[] = {program, NULL}; /* the first variable with a given name wins */
 
     snprintf(text, sizeof text, "%s", variable);
     memset(&settings, 0, sizeof settings);
@@ -59,8 +60,8 @@ static void the_cause_is_named(void **state)
     assert_null(strchr(err.text, ';'));
 }
 
-/* They are other programs' variables, too: a value that S3 could not use keeps no member from starting. */
-static void what_is_for_snapshots_alone_stops_nobody(void **state)
+/* Other programs use these variables too. A value that is invalid for S3 must not keep a member from starting. */
+static void invalid_s3_variables_do_not_block_the_start(void **state)
 {
     struct usher_error err;
 
@@ -71,8 +72,8 @@ static void what_is_for_snapshots_alone_stops_nobody(void **state)
     assert_string_equal(settings.s3.endpoint, "no\xff URL");
 }
 
-/* --dest-prefix that is empty is another one than none: keys lose what --prefix names. */
-static void where_keys_of_the_v2_api_go(void **state)
+/* An empty --dest-prefix differs from an unset one: it strips --prefix from the keys. */
+static void import_v2_flags_are_parsed(void **state)
 {
     char program[] = "import-v2", prefix[] = "--prefix=/old/",
          dest[] = "--dest-prefix=", transformer[] = "--transformer=./mine", moved[] = "--writers-moved",
@@ -98,6 +99,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(letter_case_does_not_matter), cmocka_unit_test(the_cause_is_named),
-        cmocka_unit_test(what_is_for_snapshots_alone_stops_nobody), cmocka_unit_test(where_keys_of_the_v2_api_go)};
+        cmocka_unit_test(invalid_s3_variables_do_not_block_the_start), cmocka_unit_test(import_v2_flags_are_parsed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

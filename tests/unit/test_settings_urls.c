@@ -1,4 +1,4 @@
-/* URLs as etcd takes them. */
+/* URLs are normalized to the form that etcd accepts. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include "../../agent/settings/settings_parse.h"
 
-/* etcd says "URL must not contain a path" to http://a:2380/, and to a member add with it. */
+/* etcd rejects http://a:2380/ with "URL must not contain a path", also in a member add request. */
 static void a_final_slash_is_dropped(void **state)
 {
     struct url_list urls = {0};

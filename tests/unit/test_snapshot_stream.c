@@ -1,5 +1,5 @@
-/* A snapshot as etcd's gateway streams it: whole, or not taken for one. First the text alone, then over a wire that
- * breaks. */
+/* The snapshot stream from etcd's gateway: only a complete snapshot is accepted. The parser is tested first, then a
+ * connection that fails, then HashKV. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -16,21 +16,21 @@
 
 enum { DATABASE_BYTES = 10000, PIECE_BYTES = 3000, TEXT_BYTES = 64 * 1024 };
 
-/* What a taker got, with room for a whole one. */
-struct taken {
+/* What the sink received. The buffer holds a complete snapshot. */
+struct received {
     unsigned char bytes[3 * DATABASE_BYTES];
     size_t length;
     uint64_t left_at_first;
-    size_t full_after; /* its disk; 0 = large enough */
+    size_t full_after; /* the simulated disk size; 0 = unlimited */
 };
 
-static unsigned char database[DATABASE_BYTES + SNAPSHOT_CHECKSUM_BYTES]; /* and what stands behind it in the file */
+static unsigned char database[DATABASE_BYTES + SNAPSHOT_CHECKSUM_BYTES]; /* followed by its checksum, as in the file */
 static char text[TEXT_BYTES];                                            /* as it is streamed */
-static struct taken taken;
+static struct received received;
 
 static bool take(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
 {
-    struct taken *to = self;
+    struct received *to = self;
 
     if (to->length == 0)
         to->left_at_first = left_bytes;
@@ -42,7 +42,7 @@ static bool take(void *self, const void *piece, size_t bytes, uint64_t left_byte
     return true;
 }
 
-static const struct snapshot_sink taker = {&taken, take};
+static const struct snapshot_sink sink = {&received, take};
 
 static void add_line(const unsigned char *bytes, size_t length, size_t left)
 {
@@ -60,7 +60,7 @@ static void add_line(const unsigned char *bytes, size_t length, size_t left)
 static int make_text(void **state)
 {
     (void)state;
-    taken = (struct taken){0};
+    received = (struct received){0};
     text[0] = '\0';
     for (size_t i = 0; i < DATABASE_BYTES; i++)
         database[i] = (unsigned char)(i * i >> 3);
@@ -73,20 +73,20 @@ static int make_text(void **state)
     return 0;
 }
 
-/* Fed in steps of so many bytes. */
-static bool is_whole(const char *bytes, size_t length, size_t step, struct usher_error *err)
+/* Feeds the stream in pieces of `step` bytes. */
+static bool is_complete(const char *bytes, size_t length, size_t step, struct usher_error *err)
 {
     struct snapshot_stream stream;
-    bool is_good = snapshot_stream_init(&stream, &taker, err);
+    bool is_good = snapshot_stream_init(&stream, &sink, err);
 
-    taken.length = 0;
+    received.length = 0;
     err->text[0] = '\0';
     for (size_t at = 0; at < length && is_good; at += step)
         is_good = snapshot_stream_add(&stream, bytes + at, length - at < step ? length - at : step, err);
     is_good = is_good && snapshot_stream_end(&stream, err);
     snapshot_stream_done(&stream);
     if (!is_good && err->text[0] == '\0')
-        fail_msg("a bad stream of %zu bytes, and not a word why", length);
+        fail_msg("a stream of %zu bytes was rejected without an error message", length);
     return is_good;
 }
 
@@ -97,18 +97,18 @@ static void the_file_is_what_etcdctl_writes(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        if (!is_whole(text, strlen(text), steps[i], &err))
+        if (!is_complete(text, strlen(text), steps[i], &err))
             fail_msg("in steps of %zu: %s", steps[i], err.text);
-        assert_int_equal(taken.length, sizeof database);
-        assert_memory_equal(taken.bytes, database, sizeof database);
-        assert_int_equal(taken.left_at_first, DATABASE_BYTES - PIECE_BYTES);
+        assert_int_equal(received.length, sizeof database);
+        assert_memory_equal(received.bytes, database, sizeof database);
+        assert_int_equal(received.left_at_first, DATABASE_BYTES - PIECE_BYTES);
     }
-    assert_true(is_whole(text, strlen(text) - 1, 1000, &err)); /* the last newline may be missing */
+    assert_true(is_complete(text, strlen(text) - 1, 1000, &err)); /* the last newline may be missing */
 }
 
-/* Go puts a blank behind a comma or not, by the build; and a checksum may come in two pieces, or with the last of the
- * database. */
-static void nor_does_it_matter_how_it_is_cut_up(void **state)
+/* Depending on the build, Go writes a space after a comma or not. The checksum may arrive in two pieces, or together
+ * with the end of the database. */
+static void chunk_boundaries_do_not_matter(void **state)
 {
     struct usher_error err = {0};
 
@@ -117,38 +117,38 @@ static void nor_does_it_matter_how_it_is_cut_up(void **state)
     add_line(database, 5000, DATABASE_BYTES - 5000);
     add_line(database + 5000, 5010, 0);
     add_line(database + DATABASE_BYTES + 10, SNAPSHOT_CHECKSUM_BYTES - 10, 0);
-    if (!is_whole(text, strlen(text), 999, &err))
+    if (!is_complete(text, strlen(text), 999, &err))
         fail_msg("%s", err.text);
-    assert_memory_equal(taken.bytes, database, sizeof database);
+    assert_memory_equal(received.bytes, database, sizeof database);
     strcpy(text, "{\"result\": {\"header\":null, \"remaining_bytes\":\"3\", \"blob\" : \"QUJD\\u0052EVG\"}}\n");
-    assert_false(is_whole(text, strlen(text), 999, &err));
-    assert_int_equal(taken.length, 6);
-    assert_memory_equal(taken.bytes, "ABCDEF", 6);
+    assert_false(is_complete(text, strlen(text), 999, &err));
+    assert_int_equal(received.length, 6);
+    assert_memory_equal(received.bytes, "ABCDEF", 6);
 }
 
-/* Wherever it is cut, and whichever byte is another: it is no snapshot. */
-static void less_or_other_bytes_are_no_snapshot(void **state)
+/* A stream that is truncated anywhere, or has any byte changed, is rejected. */
+static void a_truncated_or_changed_stream_is_rejected(void **state)
 {
     struct usher_error err = {0};
     size_t length = strlen(text);
 
     (void)state;
     for (size_t cut = 0; cut < length - 1; cut += cut % 97 + 1)
-        if (is_whole(text, cut, 4096, &err))
-            fail_msg("cut after %zu of %zu bytes, and taken for whole", cut, length);
+        if (is_complete(text, cut, 4096, &err))
+            fail_msg("truncated after %zu of %zu bytes, but accepted", cut, length);
     for (size_t at = 0; at < length; at += at % 89 + 1) {
         char *blob = text + at, before = *blob;
         if (strchr("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ", before) == NULL || at % 4096 < 60)
             continue;
         *blob = before == 'A' ? 'B' : 'A';
-        if (is_whole(text, length, 4096, &err) && memcmp(taken.bytes, database, sizeof database) != 0)
-            fail_msg("another byte at %zu, and taken for whole", at);
+        if (is_complete(text, length, 4096, &err) && memcmp(received.bytes, database, sizeof database) != 0)
+            fail_msg("byte %zu was changed, but accepted", at);
         *blob = before;
     }
 }
 
 static const struct bad {
-    const char *what, *text, *says;
+    const char *what, *text, *message;
     size_t length; /* 0 = strlen */
 } bad[] = {
     {"nothing", "", "interrupted", 0},
@@ -166,36 +166,34 @@ static const struct bad {
     {"no result", "{\"blob\":\"QUJD\"}\n", "etcd aborted", 0},
     {"a list", "[{\"result\":{\"blob\":\"QUJD\"}}]\n", "etcd aborted", 0},
     {"a checksum alone", "{\"result\":{\"blob\":\"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"}}\n", "interrupted",
-     0}, /* of nothing */
+     0}, /* the checksum of no data */
 };
 
-static void what_else_may_come(void **state)
+static void malformed_streams_are_rejected(void **state)
 {
     struct usher_error err = {0};
     char *long_line = malloc(2 * SNAPSHOT_LINE_BYTES);
 
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        if (is_whole(bad[i].text, bad[i].length > 0 ? bad[i].length : strlen(bad[i].text), 5, &err) ||
-            strstr(err.text, bad[i].says) == NULL)
+        if (is_complete(bad[i].text, bad[i].length > 0 ? bad[i].length : strlen(bad[i].text), 5, &err) ||
+            strstr(err.text, bad[i].message) == NULL)
             fail_msg("%s: \"%s\"", bad[i].what, err.text);
     assert_non_null(long_line);
     memset(long_line, 'A', 2 * SNAPSHOT_LINE_BYTES);
-    assert_false(is_whole(long_line, 2 * SNAPSHOT_LINE_BYTES, 16384, &err));
+    assert_false(is_complete(long_line, 2 * SNAPSHOT_LINE_BYTES, 16384, &err));
     assert_non_null(strstr(err.text, "a line exceeds"));
     free(long_line);
 }
 
-/* --- over the wire
- * -----------------------------------------------------------------------------------------------------------------------
- */
+/* -- Over a connection -- */
 struct bench {
     struct fake_server server;
     struct settings settings;
     struct etcd_client client;
-    atomic_size_t sends; /* bytes of the text. These three are read by the server's threads */
-    atomic_bool stays;   /* and then says nothing */
-    atomic_int refuses;  /* requests before it streams */
+    atomic_size_t sends; /* how many bytes of the text. The server's threads read these three fields */
+    atomic_bool stays;   /* then keeps the connection open without sending */
+    atomic_int refuses;  /* how many requests it refuses before it streams */
 };
 
 static void stream(struct fake_server *server, int connection)
@@ -204,7 +202,7 @@ static void stream(struct fake_server *server, int connection)
     char request[FAKE_REQUEST_BYTES], head[128], part[1001];
 
     while (fake_read(server, connection, request)) {
-        if (strncmp(request, "PRI ", 4) == 0) /* asked by gRPC first */
+        if (strncmp(request, "PRI ", 4) == 0) /* the client tries gRPC first */
             return;
         if (strstr(request, "/v3/auth/authenticate") != NULL) {
             fake_reply(connection, 200, "{\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"},\"token\":\"t1\"}");
@@ -252,85 +250,84 @@ static int tear_down(void **state)
     return 0;
 }
 
-static bool ask(struct bench *bench, const struct snapshot_limits *limits, struct usher_error *err)
+static bool fetch_snapshot(struct bench *bench, const struct snapshot_limits *limits, struct usher_error *err)
 {
     int64_t began_ms = monotonic_ms();
-    bool is_done = etcd_client_snapshot(&bench->client, bench->server.url, &taker, limits, err);
+    bool is_done = etcd_client_snapshot(&bench->client, bench->server.url, &sink, limits, err);
 
     if (monotonic_ms() - began_ms > SOON_MS)
         fail_msg("it took the whole time: %s", err->text);
     return is_done;
 }
 
-static void it_comes_whole(void **state)
+static void a_complete_snapshot_is_received(void **state)
 {
     const struct snapshot_limits limits = {.deadline = deadline_never(), .silence_ms = LONG_MS};
     struct usher_error err = {0};
 
-    if (!ask(*state, &limits, &err))
+    if (!fetch_snapshot(*state, &limits, &err))
         fail_msg("%s", err.text);
-    assert_int_equal(taken.length, sizeof database);
-    assert_memory_equal(taken.bytes, database, sizeof database);
+    assert_int_equal(received.length, sizeof database);
+    assert_memory_equal(received.bytes, database, sizeof database);
 }
 
-static void a_new_token_is_shown(void **state)
+static void an_expired_token_is_renewed(void **state)
 {
     const struct snapshot_limits limits = {.deadline = deadline_in_ms(LONG_MS), .silence_ms = LONG_MS};
     struct bench *bench = *state;
     struct usher_error err = {0};
 
     bench->refuses = 1;
-    assert_false(ask(bench, &limits, &err)); /* without a user there is none */
+    assert_false(fetch_snapshot(bench, &limits, &err)); /* without a user there is no token */
     assert_non_null(strstr(err.text, "invalid auth token"));
     snprintf(bench->settings.tls.user, NAME_BYTES, "root");
     snprintf(bench->settings.tls.password, NAME_BYTES, "secret");
-    assert_true(ask(bench, &limits, &err));
-    bench->refuses = 1; /* it has expired since */
+    assert_true(fetch_snapshot(bench, &limits, &err));
+    bench->refuses = 1; /* the token has expired */
     bench->client.login.retry_at_ms = 0;
-    if (!ask(bench, &limits, &err))
+    if (!fetch_snapshot(bench, &limits, &err))
         fail_msg("%s", err.text);
-    assert_int_equal(taken.length, 2 * sizeof database);
+    assert_int_equal(received.length, 2 * sizeof database);
     assert_non_null(strstr(bench->server.last_request, "\r\nAuthorization: t1\r\n"));
 }
 
 static bool is_over(void *self)
 {
     (void)self;
-    return taken.length > 0;
+    return received.length > 0;
 }
 
-static void it_breaks_off(void **state)
+static void each_interruption_is_reported(void **state)
 {
     const struct snapshot_limits patient = {.deadline = deadline_never(), .silence_ms = LONG_MS},
                                  short_of_time = {.deadline = deadline_in_ms(SHORT_MS), .silence_ms = LONG_MS},
                                  silent = {.deadline = deadline_never(), .silence_ms = SHORT_MS},
-                                 told = {.deadline = deadline_never(), .silence_ms = LONG_MS, .is_over = is_over};
+                                 canceled = {.deadline = deadline_never(), .silence_ms = LONG_MS, .is_over = is_over};
     struct bench *bench = *state;
     struct usher_error err = {0};
 
     bench->sends = strlen(text) / 2;
-    assert_false(ask(bench, &patient, &err));
+    assert_false(fetch_snapshot(bench, &patient, &err));
     assert_non_null(strstr(err.text, "interrupted after"));
     bench->stays = true;
-    assert_false(ask(bench, &silent, &err));
+    assert_false(fetch_snapshot(bench, &silent, &err));
     assert_non_null(strstr(err.text, "stalled"));
-    assert_false(ask(bench, &told, &err));
+    assert_false(fetch_snapshot(bench, &canceled, &err));
     assert_non_null(strstr(err.text, "canceled"));
-    assert_false(ask(bench, &short_of_time, &err));
+    assert_false(fetch_snapshot(bench, &short_of_time, &err));
     assert_non_null(strstr(err.text, "timed out"));
     bench->sends = strlen(text);
-    taken.full_after = taken.length = DATABASE_BYTES / 2;
-    assert_false(ask(bench, &patient, &err)); /* at once, though the server would go on */
+    received.full_after = received.length = DATABASE_BYTES / 2;
+    assert_false(fetch_snapshot(bench, &patient, &err)); /* at once, although the server would continue */
     assert_string_equal(err.text, "the disk is full");
 }
 
-/* --- the hash of all keys
- * ---------------------------------------------------------------------------------------------------------------- */
-static const struct said {
+/* -- HashKV -- */
+static const struct responses {
     int status;
     const char *body;
     struct key_hash keys;
-} said[] = {
+} responses[] = {
 #define HEADER "{\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"}"
     {200, HEADER ",\"hash\":3493659730,\"compact_revision\":\"7\"}", {KEYS_HASHED, 3493659730, 7}},
     {200, HEADER ",\"hash\":17,\"compact_revision\":\"-1\"}", {KEYS_HASHED, 17, 0}}, /* never compacted */
@@ -348,29 +345,30 @@ static const struct said {
     {503, "{\"code\":14,\"message\":\"etcdserver: rpc not supported for learner\"}", {0}},
 };
 
-static void say(struct fake_server *server, int connection)
+static void send_response(struct fake_server *server, int connection)
 {
-    const struct said *answer = server->self;
+    const struct responses *answer = server->self;
     char request[FAKE_REQUEST_BYTES];
 
     while (fake_read(server, connection, request))
         fake_reply(connection, answer->status, answer->body);
 }
 
-static void what_a_member_says_of_its_keys(void **state)
+static void hash_kv_responses_are_classified(void **state)
 {
     struct bench *bench = *state;
 
-    for (size_t i = 0; i < sizeof said / sizeof said[0]; i++) {
+    for (size_t i = 0; i < sizeof responses / sizeof responses[0]; i++) {
         struct fake_server server;
         struct key_hash keys = {KEYS_HASHED, 1, 1};
-        fake_server_start(&server, say, (void *)(uintptr_t)&said[i]);
+        fake_server_start(&server, send_response, (void *)(uintptr_t)&responses[i]);
         etcd_client_hash_keys(&bench->client, server.url, 70, deadline_in_ms(LONG_MS), &keys);
-        if (keys.answer != said[i].keys.answer || keys.hash != said[i].keys.hash ||
-            keys.compacted != said[i].keys.compacted)
-            fail_msg("%s: %d, %u, %llu", said[i].body, (int)keys.answer, keys.hash, (unsigned long long)keys.compacted);
-        /* A gateway without the call is passed by: gRPC begins with these words. Who takes that neither has said
-         * enough. */
+        if (keys.answer != responses[i].keys.answer || keys.hash != responses[i].keys.hash ||
+            keys.compacted != responses[i].keys.compacted)
+            fail_msg("%s: %d, %u, %llu", responses[i].body, (int)keys.answer, keys.hash,
+                     (unsigned long long)keys.compacted);
+        /* If the gateway lacks the call, the client tries gRPC, which starts with this preface. If that fails too, the
+         * call is not offered. */
         assert_non_null(
             strstr(server.last_request, keys.answer == KEYS_NOT_OFFERED ? "PRI * HTTP/2.0" : "{\"revision\":\"70\"}"));
         fake_server_stop(&server);
@@ -381,13 +379,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_file_is_what_etcdctl_writes, make_text),
-        cmocka_unit_test_setup(nor_does_it_matter_how_it_is_cut_up, make_text),
-        cmocka_unit_test_setup(less_or_other_bytes_are_no_snapshot, make_text),
-        cmocka_unit_test_setup(what_else_may_come, make_text),
-        cmocka_unit_test_setup_teardown(it_comes_whole, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_new_token_is_shown, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_breaks_off, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_a_member_says_of_its_keys, set_up, tear_down),
+        cmocka_unit_test_setup(chunk_boundaries_do_not_matter, make_text),
+        cmocka_unit_test_setup(a_truncated_or_changed_stream_is_rejected, make_text),
+        cmocka_unit_test_setup(malformed_streams_are_rejected, make_text),
+        cmocka_unit_test_setup_teardown(a_complete_snapshot_is_received, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_expired_token_is_renewed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(each_interruption_is_reported, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(hash_kv_responses_are_classified, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

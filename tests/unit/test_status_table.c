@@ -1,4 +1,4 @@
-/* `etcd-usher status` for people, as text: what a snapshot becomes by way of the JSON that scripts get. */
+/* The table of `etcd-usher status`, rendered from the published status through the JSON that scripts get. */
 #include <locale.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,8 +33,9 @@ static size_t widest(const struct terminal *terminal, const char *text)
     return most;
 }
 
-/* The text is the caller's. Whatever stands in the snapshot: it fits, and no control character is in it. */
-static char *table_of(struct published_status *snapshot, const struct terminal *terminal)
+/* The caller frees the text. Asserts that it fits the terminal and has no control characters, whatever the status
+ * contains. */
+static char *table_of(struct published_status *published, const struct terminal *terminal)
 {
     struct bounded_text json, table;
     struct usher_error err = {0};
@@ -43,7 +44,7 @@ static char *table_of(struct published_status *snapshot, const struct terminal *
 
     bounded_text_init(&json, 256 * 1024);
     bounded_text_init(&table, 256 * 1024);
-    assert_true(status_json_write(snapshot, "1.2.3", SCENE_NOW_MS, false, &json, &err));
+    assert_true(status_json_write(published, "1.2.3", SCENE_NOW_MS, false, &json, &err));
     status = json_loads(bounded_text_c(&json), 0, NULL);
     assert_non_null(status);
     assert_true(status_table_write(status, terminal, &table));
@@ -57,22 +58,22 @@ static char *table_of(struct published_status *snapshot, const struct terminal *
     json_decref(status);
     bounded_text_done(&json);
     bounded_text_done(&table);
-    free(snapshot);
+    free(published);
     return copy;
 }
 
-static void assert_table(struct published_status *snapshot, const struct terminal *terminal, const char *wanted)
+static void assert_table(struct published_status *published, const struct terminal *terminal, const char *wanted)
 {
-    char *table = table_of(snapshot, terminal);
+    char *table = table_of(published, terminal);
 
     if (strcmp(table, wanted) != 0)
         fail_msg("\n%s\ninstead of\n%s", table, wanted);
     free(table);
 }
 
-static void assert_says(struct published_status *snapshot, const struct terminal *terminal, const char *wanted)
+static void assert_contains(struct published_status *published, const struct terminal *terminal, const char *wanted)
 {
-    char *table = table_of(snapshot, terminal);
+    char *table = table_of(published, terminal);
 
     if (strstr(table, wanted) == NULL)
         fail_msg("\"%s\" is missing:\n%s", wanted, table);
@@ -81,14 +82,14 @@ static void assert_says(struct published_status *snapshot, const struct terminal
 
 static void a_healthy_cluster(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snapshot->clients = (struct tcp_clients){.was_read = true, .connections = 12, .count = 1};
-    memcpy(snapshot->clients.clients[0].address,
+    published->clients = (struct tcp_clients){.was_read = true, .connections = 12, .count = 1};
+    memcpy(published->clients.clients[0].address,
            (const uint8_t[]){0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 1, 2, 3}, 16);
-    snapshot->clients.clients[0].connections = 12;
-    assert_table(snapshot, &wide,
+    published->clients.clients[0].connections = 12;
+    assert_table(published, &wide,
                  "  NAME    ID                ROLE    VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
                  "> etcd-0  a0                leader  3.6.17   12.3 MB    62 %    0       12  healthy\n"
                  "  etcd-1  10000000000000a0  voter   3.6.17   12.3 MB    62 %    1        -  healthy\n"
@@ -99,23 +100,23 @@ static void a_healthy_cluster(void **state)
                  "clients   10.1.2.3 (12)\n");
 }
 
-static void a_learner_under_way(void **state)
+static void a_learner_shows_its_progress(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    scene_add(snapshot, "etcd-3", TRI_YES);
-    snapshot->members[3].is_learner = true;
-    snapshot->members[3].lag = 600;
-    snapshot->member = snapshot->members[3].id;
-    snprintf(snapshot->name, sizeof snapshot->name, "etcd-3");
-    snapshot->health.is_voter = false;
-    snapshot->health.is_learner = true;
-    snapshot->learner.is_known = snapshot->learner.is_measured = true;
-    snapshot->learner.fraction = 0.4;
-    snapshot->learner.entries_to_go = 600;
-    snapshot->learner.left_ms = 12 * 1000;
-    assert_table(snapshot, &wide,
+    scene_add(published, "etcd-3", TRI_YES);
+    published->members[3].is_learner = true;
+    published->members[3].lag = 600;
+    published->member = published->members[3].id;
+    snprintf(published->name, sizeof published->name, "etcd-3");
+    published->health.is_voter = false;
+    published->health.is_learner = true;
+    published->learner.is_known = published->learner.is_measured = true;
+    published->learner.fraction = 0.4;
+    published->learner.entries_to_go = 600;
+    published->learner.left_ms = 12 * 1000;
+    assert_table(published, &wide,
                  "  NAME    ID                ROLE     VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
                  "  etcd-0  a0                leader   3.6.17   12.3 MB    62 %    0        -  healthy\n"
                  "  etcd-1  10000000000000a0  voter    3.6.17   12.3 MB    62 %    1        -  healthy\n"
@@ -130,154 +131,159 @@ static void a_learner_under_way(void **state)
 
 static void a_lost_quorum(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snapshot->health.quorum_read_at_ms = 0;
-    snapshot->members[0].is_leader = false;
-    snapshot->members[0].is_healthy = snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_NO;
-    snapshot->members[0].has_no_quorum = true; /* it runs: not the one to bring back */
-    assert_says(snapshot, &wide,
-                "-  no quorum\n"
-                "  etcd-1  10000000000000a0  voter  3.6.17   12.3 MB    62 %    1        -  no answer\n"
-                "  etcd-2  20000000000000a0  voter  3.6.17   12.3 MB    62 %    2        -  no answer\n\n"
-                "quorum    LOST: 0 of 3 voters healthy, 2 needed\nnext      bring back 1 of etcd-1, etcd-2\nthis pod  "
-                "etcd-0 is not ready: ");
+    published->health.quorum_read_at_ms = 0;
+    published->members[0].is_leader = false;
+    published->members[0].is_healthy = published->members[1].is_healthy = published->members[2].is_healthy = TRI_NO;
+    published->members[0].has_no_quorum = true; /* it is running, so it need not be brought back */
+    assert_contains(
+        published, &wide,
+        "-  no quorum\n"
+        "  etcd-1  10000000000000a0  voter  3.6.17   12.3 MB    62 %    1        -  no answer\n"
+        "  etcd-2  20000000000000a0  voter  3.6.17   12.3 MB    62 %    2        -  no answer\n\n"
+        "quorum    LOST: 0 of 3 voters healthy, 2 needed\nnext      bring back 1 of etcd-1, etcd-2\nthis pod  "
+        "etcd-0 is not ready: ");
 }
 
-static void who_is_not_asked_is_not_down(void **state)
+static void an_unpolled_member_is_not_shown_as_down(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_UNKNOWN;
-    assert_says(snapshot, &wide,
-                "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
-    snapshot = scene_well();
-    snapshot->members[2].is_healthy = TRI_UNKNOWN;
-    assert_says(snapshot, &wide, "quorum    3 voters, 2 healthy, 1 not checked: failure tolerance is unknown\n");
-    snapshot = scene_well();
-    snapshot->members[1].has_lag = false; /* asked by the loop alone, and not with the others: no lag can be told */
-    assert_says(snapshot, &wide, " 62 %    -        -  healthy\n");
+    published->members[1].is_healthy = published->members[2].is_healthy = TRI_UNKNOWN;
+    assert_contains(published, &wide,
+                    "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
+    published = scene_well();
+    published->members[2].is_healthy = TRI_UNKNOWN;
+    assert_contains(published, &wide, "quorum    3 voters, 2 healthy, 1 not checked: failure tolerance is unknown\n");
+    published = scene_well();
+    published->members[1].has_lag =
+        false; /* polled only by the main loop, not together with the others, so its lag is unknown */
+    assert_contains(published, &wide, " 62 %    -        -  healthy\n");
 }
 
 static void a_pod_that_is_held_back(void **state)
 {
-    struct published_status *snapshot = scene_nothing();
+    struct published_status *published = scene_nothing();
 
     (void)state;
-    snprintf(snapshot->name, sizeof snapshot->name, "etcd-2");
-    snapshot->plan = PLAN_REFUSED;
-    snapshot->last_reason = REASON_COPY_LIVES;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+    snprintf(published->name, sizeof published->name, "etcd-2");
+    published->plan = PLAN_REFUSED;
+    published->last_reason = REASON_COPY_LIVES;
+    snprintf(published->last_text, sizeof published->last_text,
              "an etcd elsewhere answers as our member. Next: stop that etcd");
-    assert_says(snapshot, &wide, "\non hold   an etcd elsewhere answers as our member\nnext      stop that etcd\n");
-    snapshot = scene_nothing();
-    snapshot->plan = PLAN_REFUSED;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+    assert_contains(published, &wide,
+                    "\non hold   an etcd elsewhere answers as our member\nnext      stop that etcd\n");
+    published = scene_nothing();
+    published->plan = PLAN_REFUSED;
+    snprintf(published->last_text, sizeof published->last_text,
              "it is a copy. Seen: http://b answers as it. Next: stop it");
-    assert_says(snapshot, &wide, "\non hold   it is a copy\nseen      http://b answers as it\nnext      stop it\n");
-    snapshot = scene_nothing();
-    snapshot->waiting_for = snapshot->last_reason = REASON_NO_QUORUM_WAIT;
-    snapshot->waiting_since_ms = SCENE_NOW_MS - 7000;
-    snprintf(snapshot->waiting_text, sizeof snapshot->waiting_text, "the cluster lives, but has no");
-    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+    assert_contains(published, &wide,
+                    "\non hold   it is a copy\nseen      http://b answers as it\nnext      stop it\n");
+    published = scene_nothing();
+    published->waiting_for = published->last_reason = REASON_NO_QUORUM_WAIT;
+    published->waiting_since_ms = SCENE_NOW_MS - 7000;
+    snprintf(published->waiting_text, sizeof published->waiting_text, "the cluster lives, but has no");
+    snprintf(published->last_text, sizeof published->last_text,
              "the cluster lives, but has no quorum. Next: bring its other members back");
-    assert_says(
-        snapshot, &wide,
+    assert_contains(
+        published, &wide,
         "\nwaiting   the cluster lives, but has no quorum\nnext      bring its other members back\nsince     7 s\n");
 }
 
-static void one_that_never_started_has_its_slots_name(void **state)
+static void an_unstarted_member_is_shown_by_its_pod_name(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    scene_add(snapshot, "", TRI_UNKNOWN);
-    snapshot->members[3].is_learner = true;
-    snapshot->members[3].is_started = false;
-    snprintf(snapshot->members[3].slot, NAME_BYTES, "etcd-3");
-    assert_says(snapshot, &wide,
-                "  etcd-3  30000000000000a0  learner  -              -       -    -        -  not started\n");
+    scene_add(published, "", TRI_UNKNOWN);
+    published->members[3].is_learner = true;
+    published->members[3].is_started = false;
+    snprintf(published->members[3].slot, NAME_BYTES, "etcd-3");
+    assert_contains(published, &wide,
+                    "  etcd-3  30000000000000a0  learner  -              -       -    -        -  not started\n");
 }
 
-static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state)
+static void a_learner_that_blocks_joins_is_shown_with_a_remedy(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snapshot->other_learner.id.value = 0xa3;
-    snapshot->other_learner.since_ms = SCENE_NOW_MS - 31000;
-    snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text,
+    published->other_learner.id.value = 0xa3;
+    published->other_learner.since_ms = SCENE_NOW_MS - 31000;
+    snprintf(published->other_learner.text, sizeof published->other_learner.text,
              "learner a3 was added but never started");
-    assert_says(snapshot, &wide,
-                "never started\nnext      start the learner, or remove it with `etcd-usher remove-member a3`");
+    assert_contains(published, &wide,
+                    "never started\nnext      start the learner, or remove it with `etcd-usher remove-member a3`");
 }
 
-/* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list
- * has it as a voter. */
-static void one_that_joins_is_not_down(void **state)
+/* A joining member's sidecar reports its progress before its etcd responds. That report is obsolete once the member
+ * list shows a voter. */
+static void a_joining_member_is_not_shown_as_down(void **state)
 {
-    struct published_status *snapshot = scene_well();
-    struct published_member *joiner = scene_add(snapshot, "etcd-3", TRI_NO);
+    struct published_status *published = scene_well();
+    struct published_member *joiner = scene_add(published, "etcd-3", TRI_NO);
 
     (void)state;
     joiner->is_learner = true;
     joiner->learner = (struct published_learner){
         .is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
-    assert_says(snapshot, &wide,
-                "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "
-                "applied, 8 entries to go\n");
-    snapshot = scene_well();
-    snapshot->members[2].learner = (struct published_learner){.is_known = true, .left_ms = -1};
-    assert_says(snapshot, &wide, "1 may fail\nthis pod");
+    assert_contains(
+        published, &wide,
+        "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "
+        "applied, 8 entries to go\n");
+    published = scene_well();
+    published->members[2].learner = (struct published_learner){.is_known = true, .left_ms = -1};
+    assert_contains(published, &wide, "1 may fail\nthis pod");
 }
 
-static void alarms_are_shown_at_whom_they_are_about(void **state)
+static void alarms_are_shown_at_their_members(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snapshot->members[1].has_no_space = true;
-    published_status_add_warning(snapshot,
+    published->members[1].has_no_space = true;
+    published_status_add_warning(published,
                                  &(struct message){.text = "alarm NOSPACE: etcd takes no writes. Next: make room"});
-    assert_says(snapshot, &wide, "  NOSPACE\n");
-    snapshot = scene_well();
-    snapshot->members[1].has_no_space = snapshot->members[1].is_corrupt = true;
-    assert_says(snapshot, &wide, "  CORRUPT\n");
+    assert_contains(published, &wide, "  NOSPACE\n");
+    published = scene_well();
+    published->members[1].has_no_space = published->members[1].is_corrupt = true;
+    assert_contains(published, &wide, "  CORRUPT\n");
 }
 
-static void snapshots_by_the_schedule(void **state)
+static void scheduled_snapshots_are_shown(void **state)
 {
     static const struct {
         int64_t age_s;
-        const char *said;
+        const char *expected;
     } rows[] = {{90, "snapshot  90 s ago"},
                 {600, "snapshot  10 min ago"},
                 {5 * 3600, "snapshot  5 h ago"},
                 {72 * 3600, "snapshot  3 days ago"}};
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
     struct taken_snapshot last = {.revision = 4711, .bytes = 8123456, .place = "s3://backups/etcd/x.db"};
 
     (void)state;
-    snapshot->schedule.every_ms = 3600 * 1000;
-    assert_says(snapshot, &wide, "snapshot  none yet\n");
+    published->schedule.every_ms = 3600 * 1000;
+    assert_contains(published, &wide, "snapshot  none yet\n");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char wanted[128];
         last.at_s = (int64_t)time(NULL) - rows[i].age_s - 5;
-        snapshot = scene_well();
-        snapshot->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
-        snprintf(wanted, sizeof wanted, "%s, 8.1 MB, revision 4711: s3://backups/etcd/x.db\n", rows[i].said);
-        assert_says(snapshot, &wide, i == 0 ? "snapshot  9" : wanted);
+        published = scene_well();
+        published->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
+        snprintf(wanted, sizeof wanted, "%s, 8.1 MB, revision 4711: s3://backups/etcd/x.db\n", rows[i].expected);
+        assert_contains(published, &wide, i == 0 ? "snapshot  9" : wanted);
     }
-    snapshot = scene_well();
-    snapshot->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
-    snapshot->members[1].snapshot_failed = true;
-    assert_says(snapshot, &wide,
-                "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
+    published = scene_well();
+    published->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
+    published->members[1].snapshot_failed = true;
+    assert_contains(published, &wide,
+                    "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
 }
 
-static void nothing_known_is_said_so(void **state)
+static void missing_data_is_shown_as_unknown(void **state)
 {
     struct bounded_text table, small;
     json_t *nothing = json_object(),
@@ -285,7 +291,7 @@ static void nothing_known_is_said_so(void **state)
                             "warnings", 7, "waiting", "clients", "x", "snapshots", "last");
 
     (void)state;
-    assert_says(scene_nothing(), &wide, "quorum    the member list has not been read yet\n");
+    assert_contains(scene_nothing(), &wide, "quorum    the member list has not been read yet\n");
     bounded_text_init(&table, 4096);
     bounded_text_init(&small, 10);
     assert_true(status_table_write(nothing, &wide, &table));
@@ -299,8 +305,8 @@ static void nothing_known_is_said_so(void **state)
     bounded_text_done(&small);
 }
 
-/* Names as long as etcd takes them, blanks and escapes in them, letters of two cells: the ID stays whole, and the lines
- * hold (table_of). */
+/* Very long names, with whitespace, escape sequences and double-width characters. The ID stays complete, and the lines
+ * fit (table_of checks that). */
 static void odd_names_fit(void **state)
 {
     static const char *const names[] = {
@@ -311,53 +317,53 @@ static void odd_names_fit(void **state)
     (void)state;
     for (size_t t = 0; t < 3; t++)
         for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-            struct published_status *snapshot = scene_well();
+            struct published_status *published = scene_well();
             name[0] = '\0';
             while (strlen(name) + strlen(names[i]) + 1 < sizeof name && names[i][0] != '\0')
                 strcat(name, names[i]);
-            scene_add(snapshot, names[i], TRI_YES);
-            scene_add(snapshot, name, TRI_NO);
-            snprintf(snapshot->members[4].slot, NAME_BYTES, "slot-%.200s", name);
-            snprintf(snapshot->name, sizeof snapshot->name, "%s", name);
-            assert_says(snapshot, terminals[t], "40000000000000a0");
+            scene_add(published, names[i], TRI_YES);
+            scene_add(published, name, TRI_NO);
+            snprintf(published->members[4].slot, NAME_BYTES, "slot-%.200s", name);
+            snprintf(published->name, sizeof published->name, "%s", name);
+            assert_contains(published, terminals[t], "40000000000000a0");
         }
 }
 
 static void long_names_lose_their_middle(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     (void)state;
-    snprintf(snapshot->members[1].name, NAME_BYTES, "etcd-of-the-second-cluster-in-a-far-away-region-1");
-    snprintf(snapshot->members[1].slot, NAME_BYTES, "%s", snapshot->members[1].name);
-    assert_says(snapshot, &wide, "  etcd-of-th..ay-region-1  10000000000000a0  voter ");
+    snprintf(published->members[1].name, NAME_BYTES, "etcd-of-the-second-cluster-in-a-far-away-region-1");
+    snprintf(published->members[1].slot, NAME_BYTES, "%s", published->members[1].name);
+    assert_contains(published, &wide, "  etcd-of-th..ay-region-1  10000000000000a0  voter ");
 }
 
-/* Both sides of a move are often called alike. */
-static struct published_status *two_sides_new(bool by_name, bool by_domain)
+/* The members of both sites of a migration often have the same names. */
+static struct published_status *two_sites_new(bool by_name, bool by_domain)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
 
     for (int i = 0; i < 6; i++) {
-        struct published_member *member = i < 3 ? &snapshot->members[i] : scene_add(snapshot, "", TRI_YES);
+        struct published_member *member = i < 3 ? &published->members[i] : scene_add(published, "", TRI_YES);
         snprintf(member->name, NAME_BYTES, "etcd-%d", i % 3);
         snprintf(member->slot, NAME_BYTES, "%s", i < 3 ? member->name : "");
-        const char *side = i < 3 ? "west" : "east";
+        const char *site = i < 3 ? "west" : "east";
         if (by_name || by_domain)
-            snprintf(member->peer_url, URL_BYTES, "http://%s-%d.db.%s.example:2380", by_name ? side : "etcd", i % 3,
-                     by_domain ? side : "the");
+            snprintf(member->peer_url, URL_BYTES, "http://%s-%d.db.%s.example:2380", by_name ? site : "etcd", i % 3,
+                     by_domain ? site : "the");
     }
-    scene_connect(snapshot);
-    return snapshot;
+    scene_connect(published);
+    return published;
 }
 
-static void a_move_has_two_sides(void **state)
+static void a_migration_shows_both_sites(void **state)
 {
-    struct published_status *snapshot = two_sides_new(false, true);
+    struct published_status *published = two_sites_new(false, true);
 
     (void)state;
-    snapshot->members[5].is_learner = true;
-    assert_table(snapshot, &wide,
+    published->members[5].is_learner = true;
+    assert_table(published, &wide,
                  "  NAME    SITE  ID                ROLE     VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
                  "  etcd-0  east  30000000000000a0  voter    3.6.17   12.3 MB    62 %    3        -  healthy\n"
                  "  etcd-1  east  40000000000000a0  voter    3.6.17   12.3 MB    62 %    4        -  healthy\n"
@@ -370,88 +376,88 @@ static void a_move_has_two_sides(void **state)
                  "sites     east has 2 voters and 1 learner, west has 3 voters: quorum survives the loss of east;\n"
                  "          losing west stops all writes\n"
                  "this pod  etcd-0 (west) is ready\n");
-    assert_says(two_sides_new(true, false), &wide,
-                "sites     east has 3 voters, west has 3 voters: quorum survives the loss of neither site\n");
-    assert_says(two_sides_new(false, false), &wide, "> etcd-0  a0 "); /* nothing tells them apart */
+    assert_contains(two_sites_new(true, false), &wide,
+                    "sites     east has 3 voters, west has 3 voters: quorum survives the loss of neither site\n");
+    assert_contains(two_sites_new(false, false), &wide, "> etcd-0  a0 "); /* the sites cannot be distinguished */
 }
 
-static void who_does_not_reach_whom(void **state)
+static void network_partitions_are_shown(void **state)
 {
-    struct published_status *snapshot = two_sides_new(false, true);
+    struct published_status *published = two_sites_new(false, true);
 
     (void)state;
-    snapshot->members[1].reaches[5] = TRI_NO;
-    assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) cannot reach etcd-2 (east)\nthis pod");
-    snapshot = two_sides_new(true, false);
+    published->members[1].reaches[5] = TRI_NO;
+    assert_contains(published, &wide, "\nnetwork   etcd-1 (west) cannot reach etcd-2 (east)\nthis pod");
+    published = two_sites_new(true, false);
     for (int i = 0; i < 6; i++)
-        snprintf(snapshot->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east",
+        snprintf(published->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east",
                  i % 3);
-    snapshot->members[1].reaches[5] = TRI_NO;
-    assert_says(snapshot, &wide, "\nnext      if pods restarted during a paused migration");
-    snapshot = scene_well();
-    scene_connect(snapshot);
-    snapshot->members[0].reaches[2] = snapshot->members[1].reaches[2] = TRI_NO;
-    snapshot->members[2].reaches[0] = snapshot->members[2].reaches[1] = TRI_NO;
-    assert_says(snapshot, &wide, "1 may fail\nnetwork   no member can reach etcd-2\nthis pod");
-    snapshot = scene_well();
-    scene_add(snapshot, "etcd-3", TRI_YES);
-    scene_connect(snapshot);
-    for (size_t i = 0; i < 4; i++) /* two and two */
+    published->members[1].reaches[5] = TRI_NO;
+    assert_contains(published, &wide, "\nnext      if pods restarted during a paused migration");
+    published = scene_well();
+    scene_connect(published);
+    published->members[0].reaches[2] = published->members[1].reaches[2] = TRI_NO;
+    published->members[2].reaches[0] = published->members[2].reaches[1] = TRI_NO;
+    assert_contains(published, &wide, "1 may fail\nnetwork   no member can reach etcd-2\nthis pod");
+    published = scene_well();
+    scene_add(published, "etcd-3", TRI_YES);
+    scene_connect(published);
+    for (size_t i = 0; i < 4; i++) /* a partition into two pairs */
         for (size_t k = 0; k < 4; k++)
-            snapshot->members[i].reaches[k] = i / 2 == k / 2 ? snapshot->members[i].reaches[k] : TRI_NO;
-    assert_says(snapshot, &wide,
-                "\nnetwork   etcd-0 and etcd-1 cannot reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 cannot "
-                "reach etcd-0 and etcd-1\n");
+            published->members[i].reaches[k] = i / 2 == k / 2 ? published->members[i].reaches[k] : TRI_NO;
+    assert_contains(published, &wide,
+                    "\nnetwork   etcd-0 and etcd-1 cannot reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 cannot "
+                    "reach etcd-0 and etcd-1\n");
 }
 
 static void the_document_has_the_whole_matrix(void **state)
 {
-    struct published_status *snapshot = scene_well();
+    struct published_status *published = scene_well();
     struct bounded_text json;
 
     (void)state;
-    scene_connect(snapshot);
-    snapshot->members[0].reaches[1] = TRI_NO;
-    snapshot->members[0].reaches[2] = TRI_UNKNOWN;
-    memset(snapshot->members[2].reaches, 0, sizeof snapshot->members[2].reaches);
+    scene_connect(published);
+    published->members[0].reaches[1] = TRI_NO;
+    published->members[0].reaches[2] = TRI_UNKNOWN;
+    memset(published->members[2].reaches, 0, sizeof published->members[2].reaches);
     bounded_text_init(&json, 256 * 1024);
-    assert_true(status_json_write(snapshot, "1.2.3", SCENE_NOW_MS, false, &json, NULL));
+    assert_true(status_json_write(published, "1.2.3", SCENE_NOW_MS, false, &json, NULL));
     assert_non_null(
         strstr(bounded_text_c(&json), "\"reaches\":{\"10000000000000a0\":false,\"20000000000000a0\":null}"));
     assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":{\"a0\":true,\"20000000000000a0\":true}"));
     assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":null}]"));
     bounded_text_done(&json);
-    free(snapshot);
+    free(published);
 }
 
-static void colour_is_for_those_who_want_it(void **state)
+static void colour_is_used_if_the_terminal_has_it(void **state)
 {
     const struct terminal coloured = {.columns = TABLE_COLUMNS, .has_colour = true};
 
     (void)state;
-    assert_says(scene_well(), &coloured, "\033[32mhealthy\033[0m\n");
+    assert_contains(scene_well(), &coloured, "\033[32mhealthy\033[0m\n");
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_cluster),
-        cmocka_unit_test(a_learner_under_way),
+        cmocka_unit_test(a_learner_shows_its_progress),
         cmocka_unit_test(a_lost_quorum),
-        cmocka_unit_test(who_is_not_asked_is_not_down),
+        cmocka_unit_test(an_unpolled_member_is_not_shown_as_down),
         cmocka_unit_test(a_pod_that_is_held_back),
-        cmocka_unit_test(one_that_never_started_has_its_slots_name),
-        cmocka_unit_test(who_keeps_others_from_joining_is_named_with_the_way_out),
-        cmocka_unit_test(one_that_joins_is_not_down),
-        cmocka_unit_test(alarms_are_shown_at_whom_they_are_about),
-        cmocka_unit_test(snapshots_by_the_schedule),
-        cmocka_unit_test(nothing_known_is_said_so),
+        cmocka_unit_test(an_unstarted_member_is_shown_by_its_pod_name),
+        cmocka_unit_test(a_learner_that_blocks_joins_is_shown_with_a_remedy),
+        cmocka_unit_test(a_joining_member_is_not_shown_as_down),
+        cmocka_unit_test(alarms_are_shown_at_their_members),
+        cmocka_unit_test(scheduled_snapshots_are_shown),
+        cmocka_unit_test(missing_data_is_shown_as_unknown),
         cmocka_unit_test(odd_names_fit),
         cmocka_unit_test(long_names_lose_their_middle),
-        cmocka_unit_test(a_move_has_two_sides),
-        cmocka_unit_test(who_does_not_reach_whom),
+        cmocka_unit_test(a_migration_shows_both_sites),
+        cmocka_unit_test(network_partitions_are_shown),
         cmocka_unit_test(the_document_has_the_whole_matrix),
-        cmocka_unit_test(colour_is_for_those_who_want_it),
+        cmocka_unit_test(colour_is_used_if_the_terminal_has_it),
     };
 
     if (setlocale(LC_CTYPE, "C.UTF-8") == NULL)

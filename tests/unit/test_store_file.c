@@ -1,4 +1,4 @@
-/* Snapshots in a directory: written whole or not at all, found again, fetched, tidied away. */
+/* Snapshots in a directory: atomic writes, finding the newest, fetching and pruning. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static struct store *open_store(const char *format, void **state)
     return store;
 }
 
-/* With the checksum that etcd puts behind it, or with a wrong one. */
+/* Writes a snapshot with the checksum that etcd appends. Commits it only if `is_kept`. */
 static bool write_one(struct store *store, uint64_t time, uint64_t cluster, const char *keys, bool is_kept)
 {
     const struct snapshot_name name = {time, 7, {cluster}};
@@ -49,7 +49,7 @@ static bool write_one(struct store *store, uint64_t time, uint64_t cluster, cons
     return is_done;
 }
 
-static void the_newest_comes_back(void **state)
+static void the_newest_snapshot_is_fetched(void **state)
 {
     struct store *store = open_store("", state);
     const char *copy = scratch_path("%s/copy", (char *)*state);
@@ -72,7 +72,7 @@ static void the_newest_comes_back(void **state)
     store_close(store);
 }
 
-static void what_exists_stays(void **state)
+static void an_existing_file_is_not_overwritten(void **state)
 {
     struct store *store = open_store("/x.db", state);
 
@@ -82,7 +82,7 @@ static void what_exists_stays(void **state)
     store_close(store);
 }
 
-static void no_half_snapshot_is_fetched(void **state)
+static void an_incomplete_snapshot_is_not_fetched(void **state)
 {
     struct store *store = open_store("/x.db", state);
     const char *copy = scratch_path("%s/copy", (char *)*state);
@@ -97,7 +97,7 @@ static void no_half_snapshot_is_fetched(void **state)
     store_close(store);
 }
 
-/* As `etcdctl snapshot save` was told. */
+/* For example, a name that was passed to `etcdctl snapshot save`. */
 static void a_file_may_have_any_name(void **state)
 {
     struct store *store = open_store("/x.db", state);
@@ -113,7 +113,7 @@ static void a_file_may_have_any_name(void **state)
     store_close(store);
 }
 
-static void two_clusters_in_one_place(void **state)
+static void two_clusters_in_one_location_are_refused(void **state)
 {
     struct store *store = open_store("", state);
 
@@ -127,7 +127,7 @@ static void two_clusters_in_one_place(void **state)
     store_close(store);
 }
 
-static void only_ours_go(void **state)
+static void only_this_clusters_snapshots_are_pruned(void **state)
 {
     struct store *store = open_store("", state);
 
@@ -144,7 +144,7 @@ static void only_ours_go(void **state)
     store_close(store);
 }
 
-static void a_directory_that_is_missing_is_not_made(void **state)
+static void a_missing_directory_is_not_created(void **state)
 {
     struct store *store = open_store("/not-mounted", state);
 
@@ -157,13 +157,13 @@ static void a_directory_that_is_missing_is_not_made(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_newest_comes_back, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_exists_stays, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(no_half_snapshot_is_fetched, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_newest_snapshot_is_fetched, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_existing_file_is_not_overwritten, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_incomplete_snapshot_is_not_fetched, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(a_file_may_have_any_name, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(two_clusters_in_one_place, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(only_ours_go, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_directory_that_is_missing_is_not_made, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(two_clusters_in_one_location_are_refused, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(only_this_clusters_snapshots_are_pruned, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_missing_directory_is_not_created, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
-/* What the first release wrote opens, whole: usher.json 1 of a founder and of a member that left, and the set record 1
- * of both (tests/unit/stored, written by the programs of commit 3783b3c beside etcd 3.4). */
+/* Files written by the first release are still read completely: version 1 of usher.json from a bootstrap member and
+ * from a member that left, and version 1 of their set record. They are in tests/unit/stored, written by commit 3783b3c
+ * with etcd 3.4. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +24,7 @@ static size_t read_stored(const char *name, char text[FILE_BYTES])
     return strlen(text);
 }
 
-static void open_notes(const char *folder, const char *name, struct state_file *out)
+static void open_state_file(const char *folder, const char *name, struct state_file *out)
 {
     char text[FILE_BYTES];
     struct usher_error err = {0};
@@ -38,29 +39,29 @@ static void open_notes(const char *folder, const char *name, struct state_file *
     assert_int_equal(out->endpoint_count, 1);
 }
 
-static void notes_of_a_founder(void **state)
+static void the_state_file_of_a_bootstrap_member_is_read(void **state)
 {
     struct state_file file = {0};
 
-    open_notes(*state, "founder.json", &file);
+    open_state_file(*state, "founder.json", &file);
     assert_string_equal(file.slot, "a");
     assert_string_equal(file.nonce, "4e49f66b2bad0d77399e7e5ab7fbef9d");
     assert_true(file.nonce_was_used);
     assert_string_equal(file.endpoints[0], "http://127.95.0.2:2379");
 }
 
-static void notes_of_a_member_that_left(void **state)
+static void the_state_file_of_a_member_that_left_is_read(void **state)
 {
     struct state_file file = {0};
 
-    open_notes(*state, "left.json", &file);
+    open_state_file(*state, "left.json", &file);
     assert_string_equal(file.slot, "b");
     assert_int_equal(file.left.cluster.value, cluster);
     assert_int_equal(file.left.member.value, joiner);
     assert_int_equal(file.join_record.member.value, joiner);
 }
 
-static void the_set_record(void **state)
+static void the_set_record_is_read(void **state)
 {
     static struct set_record record;
     char text[FILE_BYTES];
@@ -81,9 +82,9 @@ static void the_set_record(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(notes_of_a_founder, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(notes_of_a_member_that_left, scratch_make, scratch_remove),
-        cmocka_unit_test(the_set_record),
+        cmocka_unit_test_setup_teardown(the_state_file_of_a_bootstrap_member_is_read, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_state_file_of_a_member_that_left_is_read, scratch_make, scratch_remove),
+        cmocka_unit_test(the_set_record_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

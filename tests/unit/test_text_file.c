@@ -1,4 +1,4 @@
-/* Small files: absent, read and unreadable are three answers; a write is whole or not there. */
+/* Small files: a read distinguishes absent from unreadable, and a write is atomic. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -43,7 +43,7 @@ static void unreadable_is_never_absent(void **state)
     assert_non_null(strstr(err.text, "Too many levels of symbolic links"));
 }
 
-/* A pipe or /dev/null would read as an empty file, and an empty file means something to its readers. */
+/* A pipe or /dev/null would read as an empty file, and an empty file has a meaning for the callers. */
 static void only_regular_files_are_read(void **state)
 {
     const char *path = scratch_path("%s/pipe", (const char *)*state);
@@ -55,7 +55,7 @@ static void only_regular_files_are_read(void **state)
     assert_int_equal(read_state("/dev/null", 10, &err), TEXT_FILE_UNREADABLE);
 }
 
-static void a_write_is_whole_and_has_its_mode(void **state)
+static void a_write_is_atomic_and_has_its_mode(void **state)
 {
     const char *folder = *state, *path = scratch_path("%s/file", folder);
     struct usher_error err = {0};
@@ -63,12 +63,12 @@ static void a_write_is_whole_and_has_its_mode(void **state)
     mode_t old_mask = umask(0077);
 
     assert_true(text_file_write(path, "first", 5, 0664, true, &err));
-    assert_int_equal(scratch_mode(path), 0664); /* no umask */
+    assert_int_equal(scratch_mode(path), 0664); /* the umask does not apply */
     assert_true(text_file_write(path, "a\0b", 3, 0600, false, &err));
     assert_int_equal(scratch_mode(path), 0600);
     assert_int_equal(scratch_read(path, text, sizeof text), 3);
     assert_memory_equal(text, "a\0b", 3);
-    assert_int_equal(scratch_count(folder, ""), 1); /* no temporary name is left */
+    assert_int_equal(scratch_count(folder, ""), 1); /* no temporary file is left */
     umask(old_mask);
 }
 
@@ -79,7 +79,7 @@ static void a_failed_write_leaves_nothing_behind(void **state)
     char longest[4200];
 
     scratch_write(scratch_path("%s/inside", taken), "x", 1);
-    assert_false(text_file_write(taken, "text", 4, 0644, true, &err)); /* rename onto a folder */
+    assert_false(text_file_write(taken, "text", 4, 0644, true, &err)); /* rename onto a directory */
     assert_non_null(strstr(err.text, "cannot write"));
     assert_int_equal(scratch_count(folder, ""), 1);
     assert_false(text_file_write(scratch_path("%s/no/such/folder/file", folder), "text", 4, 0644, true, &err));
@@ -105,8 +105,8 @@ static void trying_a_write_leaves_nothing_behind(void **state)
     assert_int_equal(scratch_count(folder, ""), 1);
 }
 
-/* A file that may not grow, as on a full disk. */
-static void a_write_that_would_not_fit_is_known(void **state)
+/* A file size limit simulates a full disk. */
+static void a_write_that_would_not_fit_is_detected(void **state)
 {
     const char *folder = *state;
     void (*old_handler)(int) = signal(SIGXFSZ, SIG_IGN);
@@ -125,7 +125,7 @@ static void a_write_that_would_not_fit_is_known(void **state)
     assert_int_equal(scratch_count(folder, ""), 0);
 }
 
-static void removing_what_is_absent_is_done(void **state)
+static void removing_an_absent_file_succeeds(void **state)
 {
     const char *folder = *state, *path = scratch_path("%s/file", folder);
     struct usher_error err = {0};
@@ -142,10 +142,13 @@ static void removing_what_is_absent_is_done(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(unreadable_is_never_absent),          ROW(only_regular_files_are_read),
-        ROW(a_write_is_whole_and_has_its_mode),   ROW(a_failed_write_leaves_nothing_behind),
-        ROW(removing_what_is_absent_is_done),     ROW(trying_a_write_leaves_nothing_behind),
-        ROW(a_write_that_would_not_fit_is_known),
+        ROW(unreadable_is_never_absent),
+        ROW(only_regular_files_are_read),
+        ROW(a_write_is_atomic_and_has_its_mode),
+        ROW(a_failed_write_leaves_nothing_behind),
+        ROW(removing_an_absent_file_succeeds),
+        ROW(trying_a_write_leaves_nothing_behind),
+        ROW(a_write_that_would_not_fit_is_detected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

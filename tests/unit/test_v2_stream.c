@@ -67,7 +67,7 @@ static void visits_every_node_whatever_the_pieces(void **state)
     }
 }
 
-/* A response that is taken for complete and lacks keys would delete them in v3. */
+/* If a response with missing keys were accepted as complete, the import would delete those keys in v3. */
 static void only_a_whole_response_is_complete(void **state)
 {
     static const struct {

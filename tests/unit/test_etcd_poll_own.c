@@ -1,5 +1,5 @@
-/* Our own etcd in a look. One that is content with the first barrier read still hears it: a learner on a busy disk
- * answers later than the others, and nobody else knows how far it is. */
+/* The local etcd in a poll. A poll that stops at the first linearizable read still waits for it, because a learner on a
+ * busy disk responds later than the others and no other member knows its progress. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -18,7 +18,7 @@
 #include "fake_world.h"
 #include "usher/etcd/etcd_client.h"
 
-enum { LOOK_MS = 20 * 1000, LATE_MS = 150, FAR_MS = 30 * 1000 };
+enum { POLL_MS = 20 * 1000, LATE_MS = 150, FAR_MS = 30 * 1000 };
 
 #define HEADER_OF(id)                                                                                                  \
     "\"header\":{\"cluster_id\":\"10\",\"member_id\":\"" id "\",\"revision\":\"5\",\"raft_term\":\"2\"}"
@@ -38,7 +38,7 @@ static bool answer_as_voter(int connection, const char *request)
                            "{\"ID\":\"2\",\"name\":\"b\",\"peerURLs\":[\"http://b:2380\"],\"isLearner\":true}]}");
 }
 
-static void be_a_voter(struct fake_server *server, int connection)
+static void serve_as_voter(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
@@ -46,7 +46,7 @@ static void be_a_voter(struct fake_server *server, int connection)
         continue;
 }
 
-static void be_a_late_learner(struct fake_server *server, int connection)
+static void serve_as_late_learner(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
@@ -66,8 +66,8 @@ static int64_t real_ms(void)
     return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Nobody really waits for it: by the program's clock each of its answers takes so long. */
-static void be_far_away(struct fake_server *server, int connection)
+/* Causes no real delay: each response only advances the program's clock by FAR_MS. */
+static void serve_as_remote_voter(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
@@ -78,8 +78,8 @@ static void be_far_away(struct fake_server *server, int connection)
     }
 }
 
-/* Says who it is, and nothing that needs a quorum. */
-static void be_slower_still(struct fake_server *server, int connection)
+/* Answers status requests, but nothing that needs a quorum. */
+static void serve_status_only(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
@@ -88,9 +88,9 @@ static void be_slower_still(struct fake_server *server, int connection)
             fake_stay_silent(server, connection);
 }
 
-/* Behind the first barrier read nobody is waited for who has told who he is: in another region that would be as long
- * again. */
-static void who_has_told_himself_is_not_waited_for(void **state)
+/* After the first linearizable read, the poll does not wait for an endpoint that has reported its member ID. With a
+ * remote region, that would double its duration. */
+static void an_identified_endpoint_is_not_waited_for(void **state)
 {
     static struct settings settings;
     struct cluster_view *view = calloc(1, sizeof *view);
@@ -101,8 +101,8 @@ static void who_has_told_himself_is_not_waited_for(void **state)
 
     (void)state;
     assert_non_null(view);
-    fake_server_start(&far, be_far_away, NULL);
-    fake_server_start(&slower, be_slower_still, NULL);
+    fake_server_start(&far, serve_as_remote_voter, NULL);
+    fake_server_start(&slower, serve_status_only, NULL);
     request.addresses[0].text = far.url;
     request.addresses[1].text = slower.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
@@ -117,48 +117,48 @@ static void who_has_told_himself_is_not_waited_for(void **state)
     free(view);
 }
 
-static void our_learner_answers_late(void **state)
+static void a_slow_local_learner_is_waited_for(void **state)
 {
     static struct settings settings;
     struct cluster_view *view = calloc(1, sizeof *view);
-    struct fake_server ours, other;
+    struct fake_server local, other;
     struct etcd_client client;
     struct poll_request request = {.first_linearizable_read_is_enough = true, .includes_own = true, .address_count = 2};
     int64_t took_ms = monotonic_ms();
 
     (void)state;
     assert_non_null(view);
-    fake_server_start(&ours, be_a_late_learner, NULL);
-    fake_server_start(&other, be_a_voter, NULL);
-    request.addresses[0].text = ours.url;
+    fake_server_start(&local, serve_as_late_learner, NULL);
+    fake_server_start(&other, serve_as_voter, NULL);
+    request.addresses[0].text = local.url;
     request.addresses[1].text = other.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(LOOK_MS), view, NULL));
+    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(POLL_MS), view, NULL));
     took_ms = monotonic_ms() - took_ms;
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[0].state, ENDPOINT_LEARNER);
-    assert_true(took_ms < LOOK_MS / 2);
+    assert_true(took_ms < POLL_MS / 2);
     etcd_client_done(&client);
-    fake_server_stop(&ours);
+    fake_server_stop(&local);
     fake_server_stop(&other);
     free(view);
 }
 
-/* An etcd whose list may be refused, and which counts the quorum reads that came before one. */
+/* An etcd that can refuse the member list, and counts its linearizable reads and list requests. */
 struct lister {
-    const char *version, *refusal; /* NULL = the list */
-    atomic_bool tells_status_late;
+    const char *version, *refusal; /* NULL = it returns the list */
+    atomic_bool delays_status;
     atomic_int reads, lists;
 };
 
-static void be_a_lister(struct fake_server *server, int connection)
+static void serve_as_lister(struct fake_server *server, int connection)
 {
     struct lister *lister = server->self;
     char request[FAKE_REQUEST_BYTES], reply[512];
 
     while (fake_read(server, connection, request)) {
         bool wants_list = strstr(request, "/list") != NULL;
-        if (strstr(request, "/status") != NULL && lister->tells_status_late && !fake_sleep(server, LATE_MS))
+        if (strstr(request, "/status") != NULL && lister->delays_status && !fake_sleep(server, LATE_MS))
             return;
         atomic_fetch_add(strstr(request, "/range") != NULL ? &lister->reads : &lister->lists,
                          strstr(request, "/status") == NULL);
@@ -171,26 +171,26 @@ static void be_a_lister(struct fake_server *server, int connection)
     }
 }
 
-static void look_at(struct etcd_client *client, const struct fake_server *ours, struct cluster_view *view)
+static void poll_local(struct etcd_client *client, const struct fake_server *local, struct cluster_view *view)
 {
     struct poll_request request = {.first_linearizable_read_is_enough = true,
                                    .includes_own = true,
                                    .address_count = 1,
-                                   .addresses = {{.text = ours->url}}};
+                                   .addresses = {{.text = local->url}}};
 
-    assert_true(etcd_client_poll(client, &request, deadline_in_ms(LOOK_MS), view, NULL));
+    assert_true(etcd_client_poll(client, &request, deadline_in_ms(POLL_MS), view, NULL));
     assert_int_equal(view->endpoint_count, 1);
 }
 
-/* Where the list is a quorum read by itself, our own etcd is asked for no other one from the second look on; what it
- * refuses then means the same, and its status is waited for. */
-static void a_list_by_quorum_is_enough(void **state)
+/* If the member list is itself linearizable, the local etcd gets no separate read from the second poll on. A refused
+ * list then means the same as a refused read, and the poll waits for the status. */
+static void a_linearizable_list_replaces_the_read(void **state)
 {
     static const struct {
         const char *version, *refusal;
-        int reads; /* in three looks, of which the list is refused in the second */
+        int reads; /* in three polls; the list is refused in the second */
         enum endpoint_state then;
-        bool has_quorum, is_beside_us;
+        bool has_quorum, is_local;
     } rows[] = {
         {"3.5.29", NULL, 3, ENDPOINT_SERVING, true, true},
         {"3.4.45", NULL, 3, ENDPOINT_SERVING, true, true},
@@ -208,64 +208,65 @@ static void a_list_by_quorum_is_enough(void **state)
     assert_non_null(view);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct lister lister = {.version = rows[i].version};
-        struct fake_server ours;
+        struct fake_server local;
         struct etcd_client client;
-        fake_server_start(&ours, be_a_lister, &lister);
+        fake_server_start(&local, serve_as_lister, &lister);
         snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s",
-                 rows[i].is_beside_us ? ours.url : "http://127.0.0.1:2379");
+                 rows[i].is_local ? local.url : "http://127.0.0.1:2379");
         assert_true(etcd_client_init(&client, &settings, -1, NULL));
-        look_at(&client, &ours, view);
+        poll_local(&client, &local, view);
         assert_true(view->live == LIVE_REACHABLE && view->endpoints[0].has_quorum);
         lister.refusal = rows[i].refusal;
-        look_at(&client, &ours, view);
+        poll_local(&client, &local, view);
         if (view->endpoints[0].state != rows[i].then || view->endpoints[0].has_quorum != rows[i].has_quorum)
             fail_msg("%s, %s: state %d", rows[i].version, rows[i].refusal, (int)view->endpoints[0].state);
         assert_int_equal(view->live, rows[i].refusal == NULL ? LIVE_REACHABLE : LIVE_NO_QUORUM);
         lister.refusal = NULL;
-        lister.tells_status_late = rows[i].reads == 1;
-        look_at(&client, &ours, view);
+        lister.delays_status = rows[i].reads == 1;
+        poll_local(&client, &local, view);
         assert_true(view->live == LIVE_REACHABLE && view->list.count == 1 && view->endpoints[0].has_quorum);
         assert_int_equal(view->endpoints[0].leader.value, 1);
         assert_int_equal(atomic_load(&lister.reads), rows[i].reads);
         assert_int_equal(atomic_load(&lister.lists), 3);
         etcd_client_done(&client);
-        fake_server_stop(&ours);
+        fake_server_stop(&local);
     }
     free(view);
 }
 
-/* A learner refuses its list; when it votes, its status has told of which version it is. */
-static void a_status_tells_it_as_well(void **state)
+/* A learner refuses the member list. By the time it is promoted, its version is known from its status. */
+static void the_version_is_also_learned_from_a_status(void **state)
 {
     static struct settings settings;
     struct cluster_view *view = calloc(1, sizeof *view);
     struct lister lister = {.version = "3.6.17"};
     struct etcd_status status;
-    struct fake_server ours;
+    struct fake_server local;
     struct etcd_client client;
     const char *address;
     bool is_known = false;
 
     (void)state;
     assert_non_null(view);
-    fake_server_start(&ours, be_a_lister, &lister);
-    address = ours.url;
-    snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s", ours.url);
+    fake_server_start(&local, serve_as_lister, &lister);
+    address = local.url;
+    snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s", local.url);
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    etcd_client_statuses(&client, &address, 1, deadline_in_ms(LOOK_MS), &status, &is_known);
+    etcd_client_statuses(&client, &address, 1, deadline_in_ms(POLL_MS), &status, &is_known);
     assert_true(is_known);
-    look_at(&client, &ours, view);
+    poll_local(&client, &local, view);
     assert_true(view->live == LIVE_REACHABLE && view->endpoints[0].has_quorum);
     assert_int_equal(atomic_load(&lister.reads), 0);
     etcd_client_done(&client);
-    fake_server_stop(&ours);
+    fake_server_stop(&local);
     free(view);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(our_learner_answers_late), cmocka_unit_test(who_has_told_himself_is_not_waited_for),
-        cmocka_unit_test(a_list_by_quorum_is_enough), cmocka_unit_test(a_status_tells_it_as_well)};
-    return cmocka_run_group_tests_name("look_own", tests, NULL, NULL);
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_slow_local_learner_is_waited_for),
+                                       cmocka_unit_test(an_identified_endpoint_is_not_waited_for),
+                                       cmocka_unit_test(a_linearizable_list_replaces_the_read),
+                                       cmocka_unit_test(the_version_is_also_learned_from_a_status)};
+    return cmocka_run_group_tests_name("etcd_poll_own", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Places for snapshots as people write them, the names of snapshots, and which one is the newest. */
+/* Backup locations as users write them, the names of snapshots, and the choice of the newest snapshot. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,12 +11,12 @@
 
 #include "usher/store/location.h"
 
-/* `expected`: the place as it is understood, or a part of what is said about it. */
+/* `expected` is the normalized location, or a part of the error. */
 static const struct {
     const char *text;
-    bool is_fine, is_single;
+    bool is_valid, is_single;
     const char *expected;
-} places[] = {
+} locations[] = {
     {"s3://backups/etcd/west", true, false, "s3://backups/etcd/west"},
     {"s3://backups/etcd/west/", true, false, "s3://backups/etcd/west"},
     {"s3://backups", true, false, "s3://backups"},
@@ -47,26 +47,26 @@ static const struct {
     {"file:~/backups", false, false, "must be followed by an absolute path"},
 };
 
-static void as_people_write_them(void **state)
+static void locations_are_parsed(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        struct store_location place = {0};
+    for (size_t i = 0; i < sizeof locations / sizeof locations[0]; i++) {
+        struct store_location location = {0};
         struct usher_error err = {0};
         char text[STORE_TEXT_BYTES] = "";
-        bool is_fine = store_location_parse(places[i].text, &place, &err);
+        bool is_valid = store_location_parse(locations[i].text, &location, &err);
 
-        if (is_fine)
-            store_location_format(&place, text);
-        if (is_fine != places[i].is_fine || place.is_single != places[i].is_single ||
-            !store_location_is_intended(places[i].text) ||
-            (is_fine ? strcmp(text, places[i].expected) != 0
-                     : err.exit != USHER_EXIT_USAGE || strstr(err.text, places[i].expected) == NULL))
-            fail_msg("%s: %d %s%s", places[i].text, is_fine, text, err.text);
+        if (is_valid)
+            store_location_format(&location, text);
+        if (is_valid != locations[i].is_valid || location.is_single != locations[i].is_single ||
+            !store_location_is_intended(locations[i].text) ||
+            (is_valid ? strcmp(text, locations[i].expected) != 0
+                      : err.exit != USHER_EXIT_USAGE || strstr(err.text, locations[i].expected) == NULL))
+            fail_msg("%s: %d %s%s", locations[i].text, is_valid, text, err.text);
     }
 }
 
-static void a_file_is_no_place(void **state)
+static void a_plain_path_is_not_a_location(void **state)
 {
     static const char *const files[] = {"-",   "backup.db", "/backups/etcd.db", "./file:x", "s3", "files/s3:x.db",
                                         "save"};
@@ -77,32 +77,32 @@ static void a_file_is_no_place(void **state)
             fail_msg("%s", files[i]);
 }
 
-static void too_long_a_place_is_told(void **state)
+static void an_overlong_location_is_rejected(void **state)
 {
     char text[2 * STORE_PATH_BYTES];
-    struct store_location place;
+    struct store_location location;
 
     (void)state;
     memset(text, 'x', sizeof text);
     memcpy(text, "s3://b/", 7);
     text[7 + STORE_PATH_BYTES - 1] = '\0';
-    assert_true(store_location_parse(text, &place, NULL));
+    assert_true(store_location_parse(text, &location, NULL));
     text[7 + STORE_PATH_BYTES - 1] = 'x';
     text[7 + STORE_PATH_BYTES] = '\0';
-    assert_false(store_location_parse(text, &place, NULL));
+    assert_false(store_location_parse(text, &location, NULL));
 }
 
-static void names_come_back(void **state)
+static void names_survive_a_round_trip(void **state)
 {
-    static const char *const strangers[] = {"etcd.db",
-                                            "etcd-20261231T235959Z-4711-cdf818194e3a8c32",
-                                            "etcd-20261231T235959Z-4711-cdf818194e3a8c32.db.tmp",
-                                            "etcd-20261231T235959Z-4711-CDF818194e3a8c32.db",
-                                            "etcd-20261231T235959Z-04711-cdf818194e3a8c32.db",
-                                            "etcd-20261231T235959Z-4711-0000000000000000.db",
-                                            "etcd-20261231T235959Z--1-cdf818194e3a8c32.db",
-                                            "etcd-20261231T23595",
-                                            ""};
+    static const char *const other_names[] = {"etcd.db",
+                                              "etcd-20261231T235959Z-4711-cdf818194e3a8c32",
+                                              "etcd-20261231T235959Z-4711-cdf818194e3a8c32.db.tmp",
+                                              "etcd-20261231T235959Z-4711-CDF818194e3a8c32.db",
+                                              "etcd-20261231T235959Z-04711-cdf818194e3a8c32.db",
+                                              "etcd-20261231T235959Z-4711-0000000000000000.db",
+                                              "etcd-20261231T235959Z--1-cdf818194e3a8c32.db",
+                                              "etcd-20261231T23595",
+                                              ""};
     const struct snapshot_name name = {20261231235959, 4711, {0xcdf818194e3a8c32}};
     struct snapshot_name again = {0};
     char text[SNAPSHOT_NAME_BYTES];
@@ -112,14 +112,14 @@ static void names_come_back(void **state)
     assert_string_equal(text, "etcd-20261231T235959Z-4711-cdf818194e3a8c32.db");
     assert_true(snapshot_name_read(text, &again));
     assert_memory_equal(&again, &name, sizeof name);
-    for (size_t i = 0; i < sizeof strangers / sizeof strangers[0]; i++)
-        if (snapshot_name_read(strangers[i], &again))
-            fail_msg("%s", strangers[i]);
+    for (size_t i = 0; i < sizeof other_names / sizeof other_names[0]; i++)
+        if (snapshot_name_read(other_names[i], &again))
+            fail_msg("%s", other_names[i]);
     assert_true(snapshot_time_now() > 20200101000000);
 }
 
-/* A letter is a snapshot of that cluster, a second after the one before; `newest` and `other` are places in the word,
- * -1 = none. */
+/* Each letter is a snapshot of that cluster, one second after the previous one. `newest` and `other` are indexes into
+ * the series; -1 = none. */
 static const struct {
     const char *series;
     enum snapshot_newest verdict;
@@ -129,10 +129,10 @@ static const struct {
     {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1},   {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1}, /* b was restored from a */
     {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1},
     {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2},   {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6},
-    {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* c alone goes on */
+    {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* only c continues */
 };
 
-static void whose_is_the_newest(void **state)
+static void interleaved_clusters_make_the_newest_ambiguous(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -148,8 +148,8 @@ static void whose_is_the_newest(void **state)
     }
 }
 
-/* Each is a second later than the one before it. */
-static void whoever_lacks_writes_is_not_taken_for_the_newest(void **state)
+/* Each snapshot is one second later than the previous one. */
+static void a_newest_snapshot_that_lacks_writes_is_reported(void **state)
 {
     static const struct {
         const char *what, *series;
@@ -180,7 +180,7 @@ static void whoever_lacks_writes_is_not_taken_for_the_newest(void **state)
     }
 }
 
-static void they_are_sorted_by_time(void **state)
+static void names_are_sorted_by_time(void **state)
 {
     struct snapshot_name names[] = {{3, 1, {1}}, {1, 9, {1}}, {2, 6, {1}}, {2, 5, {1}}};
 
@@ -192,13 +192,13 @@ static void they_are_sorted_by_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(as_people_write_them),
-        cmocka_unit_test(a_file_is_no_place),
-        cmocka_unit_test(too_long_a_place_is_told),
-        cmocka_unit_test(names_come_back),
-        cmocka_unit_test(whose_is_the_newest),
-        cmocka_unit_test(they_are_sorted_by_time),
-        cmocka_unit_test(whoever_lacks_writes_is_not_taken_for_the_newest),
+        cmocka_unit_test(locations_are_parsed),
+        cmocka_unit_test(a_plain_path_is_not_a_location),
+        cmocka_unit_test(an_overlong_location_is_rejected),
+        cmocka_unit_test(names_survive_a_round_trip),
+        cmocka_unit_test(interleaved_clusters_make_the_newest_ambiguous),
+        cmocka_unit_test(names_are_sorted_by_time),
+        cmocka_unit_test(a_newest_snapshot_that_lacks_writes_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

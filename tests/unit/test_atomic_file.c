@@ -1,4 +1,4 @@
-/* A large file is whole or not there, and what it replaces stands until then. */
+/* Atomic writes of large files: the file appears complete or not at all, and the old file remains until the commit. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@
 #include "usher/util/atomic_file.h"
 #include "usher/util/text_file.h"
 
-/* As on NFS, which knows no nameless files: the program's own, in the place of libc's. */
+/* Simulates NFS, which has no O_TMPFILE. This access() overrides libc's. */
 static bool is_nfs;
 
 int access(const char *path, int mode)
@@ -42,7 +42,7 @@ static void check_text(const char *path, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void it_replaces_at_once(void **state)
+static void a_commit_replaces_the_file_atomically(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     struct atomic_file file;
@@ -57,15 +57,15 @@ static void it_replaces_at_once(void **state)
             check_text(path, "new one");
         assert_true(atomic_file_commit(&file, NULL));
         check_text(path, i == 0 ? "new one" : "new two");
-        assert_int_equal(scratch_mode(path) & 0777, 0600); /* it holds all secrets of the cluster */
+        assert_int_equal(scratch_mode(path) & 0777, 0600); /* a snapshot contains all of the cluster's secrets */
         atomic_file_close(&file);
         check_text(path, i == 0 ? "new one" : "new two");
         assert_int_equal(scratch_count(*state, ""), 1);
     }
 }
 
-/* With a name of its own beside `path`, as on NFS, and without one. */
-static void a_new_one_replaces_nothing(void **state)
+/* Both with a named temporary file next to `path`, as on NFS, and with an unnamed one. */
+static void commit_new_never_replaces_a_file(void **state)
 {
     for (int is_named = 0; is_named < 2; is_named++) {
         const char *path = scratch_path("%s/backup-%d.db", (char *)*state, is_named);
@@ -88,7 +88,7 @@ static void a_new_one_replaces_nothing(void **state)
     }
 }
 
-static void what_is_dropped_leaves_nothing(void **state)
+static void an_uncommitted_file_leaves_nothing(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     struct atomic_file file;
@@ -102,8 +102,8 @@ static void what_is_dropped_leaves_nothing(void **state)
     assert_int_equal(scratch_count(*state, "backup"), 1);
 }
 
-/* As a kill -9 in the middle: nobody tidies up. */
-static void nor_does_what_is_killed(void **state)
+/* Like kill -9 during the write: no cleanup runs. */
+static void a_killed_writer_leaves_nothing(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     int status = 0;
@@ -118,14 +118,14 @@ static void nor_does_what_is_killed(void **state)
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     if (WEXITSTATUS(status) == 77)
-        skip(); /* no nameless files here */
+        skip(); /* this file system has no O_TMPFILE */
     assert_int_equal(status, 0);
     assert_int_equal(scratch_count(*state, "backup"), 0);
 }
 
-/* There it leaves a file, which goes when the next one begins. One that is slow is somebody's, and what another program
- * left is not ours. */
-static void what_was_killed_on_nfs_goes(void **state)
+/* On NFS a killed writer leaves a file, which the next writer deletes. The file of a slow writer is kept, and so is
+ * another program's. */
+static void a_killed_writers_file_on_nfs_is_deleted(void **state)
 {
     const char *paths[] = {scratch_path("%s/dead.db", (char *)*state), scratch_path("%s/slow.db", (char *)*state),
                            scratch_path("%s/next.db", (char *)*state)};
@@ -156,7 +156,7 @@ static void what_was_killed_on_nfs_goes(void **state)
     assert_int_equal(scratch_count(*state, ""), 3);
 }
 
-static void a_limit_is_an_error(void **state)
+static void exceeding_the_file_size_limit_is_an_error(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     static const char zeros[4096];
@@ -180,7 +180,7 @@ static void a_limit_is_an_error(void **state)
     assert_int_equal(scratch_count(*state, "backup"), 1);
 }
 
-static void what_it_will_not_replace(void **state)
+static void special_files_and_bad_paths_are_refused(void **state)
 {
     const char *fifo = scratch_path("%s/fifo", (char *)*state), *link = scratch_path("%s/link", (char *)*state);
     const char *const paths[] = {*state, fifo, link, "/dev/null", scratch_path("%s/none/x", (char *)*state)};
@@ -196,7 +196,7 @@ static void what_it_will_not_replace(void **state)
     }
 }
 
-static void no_room_is_said_before(void **state)
+static void lack_of_space_is_detected_in_advance(void **state)
 {
     const char *path = scratch_path("%s/backup.db", (char *)*state);
     struct usher_error err = {0};
@@ -211,14 +211,14 @@ static void no_room_is_said_before(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(it_replaces_at_once, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_new_one_replaces_nothing, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_is_dropped_leaves_nothing, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(nor_does_what_is_killed, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_was_killed_on_nfs_goes, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_limit_is_an_error, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_it_will_not_replace, scratch_make, scratch_remove),
-        cmocka_unit_test_setup_teardown(no_room_is_said_before, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_commit_replaces_the_file_atomically, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(commit_new_never_replaces_a_file, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_uncommitted_file_leaves_nothing, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_killed_writer_leaves_nothing, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_killed_writers_file_on_nfs_is_deleted, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(exceeding_the_file_size_limit_is_an_error, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(special_files_and_bad_paths_are_refused, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(lack_of_space_is_detected_in_advance, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The small values that everything stands on: errors, deadlines, the bounded text. */
+/* The basic value types of util/: errors, deadlines, bounded text and text from external sources. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,16 +25,16 @@ static void errors_gain_context_on_the_way_up(void **state)
     err.exit = USHER_EXIT_TIMEOUT;
     assert_false(usher_error_wrap(&err, "slot %d", 3));
     assert_string_equal(err.text, "slot 3: cannot write /a/b: No space left on device");
-    assert_int_equal(err.exit, USHER_EXIT_TIMEOUT); /* context does not change what it means */
+    assert_int_equal(err.exit, USHER_EXIT_TIMEOUT); /* context does not change the exit code */
     assert_false(usher_error_set(&err, "other"));
     assert_string_equal(err.text, "other");
-    /* Nobody listens. */
+    /* The caller may pass no error object. */
     assert_false(usher_error_set(NULL, "x"));
     assert_false(usher_error_wrap(NULL, "x"));
     assert_false(usher_error_errno(NULL, EIO, "x"));
 }
 
-static void who_is_shut_in_learns_how_to_open_a_directory(void **state)
+static void erofs_under_systemd_suggests_read_write_paths(void **state)
 {
     struct usher_error err;
 
@@ -52,7 +52,7 @@ static void who_is_shut_in_learns_how_to_open_a_directory(void **state)
     unsetenv("INVOCATION_ID");
 }
 
-static void errors_are_cut_never_overrun(void **state)
+static void long_errors_are_truncated(void **state)
 {
     struct {
         struct usher_error err;
@@ -110,7 +110,7 @@ static void a_text_stays_within_its_maximum(void **state)
     assert_false(bounded_text_add_c(&text, "x"));
     assert_true(text.overflowed);
     assert_false(bounded_text_add(
-        &text, "", 0)); /* once short, always short: a reader must not take half a text for a whole one */
+        &text, "", 0)); /* overflow is sticky: a reader must not mistake truncated text for complete text */
     assert_string_equal(bounded_text_c(&text), "1234567890");
     bounded_text_reset(&text);
     assert_string_equal(bounded_text_c(&text), "");
@@ -137,13 +137,13 @@ static void a_text_holds_any_bytes(void **state)
     assert_memory_equal(text.data + 79996, bytes, sizeof bytes);
     assert_int_equal(text.data[text.length_bytes], 0);
     bounded_text_done(&text);
-    assert_false(bounded_text_add_c(&none, "x")); /* a zeroed one holds nothing */
+    assert_false(bounded_text_add_c(&none, "x")); /* a zeroed struct has no capacity */
     assert_string_equal(bounded_text_c(&none), "");
     bounded_text_done(&none);
 }
 
-/* A proxy's page in another alphabet must not cost the line that tells of it. */
-static void what_others_sent_becomes_json(void **state)
+/* A proxy's error page in another encoding must not cause the log line that quotes it to be lost. */
+static void invalid_utf8_is_replaced_for_json(void **state)
 {
     static const char *const cases[][2] = {
         {"gr\xc3\xbc\xc3\x9f", "gr\xc3\xbc\xc3\x9f"}, {"gr\xfc\xdf", "gr??"}, {"cut \xc3", "cut ?"}, {"", ""}};
@@ -160,12 +160,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(errors_gain_context_on_the_way_up),
-        cmocka_unit_test(who_is_shut_in_learns_how_to_open_a_directory),
-        cmocka_unit_test(errors_are_cut_never_overrun),
+        cmocka_unit_test(erofs_under_systemd_suggests_read_write_paths),
+        cmocka_unit_test(long_errors_are_truncated),
         cmocka_unit_test(deadlines_do_not_wrap),
         cmocka_unit_test(a_text_stays_within_its_maximum),
         cmocka_unit_test(a_text_holds_any_bytes),
-        cmocka_unit_test(what_others_sent_becomes_json),
+        cmocka_unit_test(invalid_utf8_is_replaced_for_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

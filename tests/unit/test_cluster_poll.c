@@ -1,4 +1,5 @@
-/* Rounds: who is asked when somebody looks at the cluster, and what becomes of the answers. */
+/* The on-demand cluster poll: which members are queried when a user requests the status, and how their responses are
+ * merged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,17 +18,18 @@
 
 enum { ETCDS = 3, GENEROUS_MS = 60 * 1000, METRICS_BYTES_MAX = 2048 };
 
-/* Three etcds, and beside the third a sidecar; all have its port, and the others are not there. */
+/* Three etcds, and a sidecar for the third. Every member's sidecar address has that port, but the other two sidecars do
+ * not exist. */
 struct bench {
     struct settings settings;
     struct fake_server etcds[ETCDS], sidecar;
     char metrics[ETCDS][METRICS_BYTES_MAX];
     struct status_board *board;
-    struct cluster_poll *rounds;
+    struct cluster_poll *poller;
     struct published_status seen;
 };
 
-static const char sidecar_says[] =
+static const char sidecar_response[] =
     "{\"member_id\": \"20000000000000a0\", \"cluster_id\": \"c1\", \"clients\": {\"connections\": 7}, "
     "\"snapshots\": {\"failure\": \"no room\"},"
     "\"learner\": {\"percent\": 40, \"entries_to_go\": 600, \"seconds_to_go\": 12, \"is_stalled\": false}}";
@@ -76,13 +78,13 @@ static int set_up(void **state)
                                                          .heard_at_ms = -1};
         snprintf(snapshot->members[i].client_url, URL_BYTES, "%s", bench->etcds[i].url);
     }
-    fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_says);
+    fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_response);
     colon = strrchr(bench->sidecar.url, ':');
     snapshot->listen_port = (uint16_t)strtoul(colon + 1, NULL, 10);
     snprintf(bench->settings.local_endpoint, sizeof bench->settings.local_endpoint, "%s", bench->etcds[0].url);
     assert_true(status_board_new(&bench->board, NULL));
     status_board_publish(bench->board, snapshot);
-    assert_true(cluster_poll_start(&bench->settings, bench->board, &bench->rounds, NULL));
+    assert_true(cluster_poll_start(&bench->settings, bench->board, &bench->poller, NULL));
     free(snapshot);
     *state = bench;
     return 0;
@@ -92,7 +94,7 @@ static int tear_down(void **state)
 {
     struct bench *bench = *state;
 
-    cluster_poll_stop(bench->rounds);
+    cluster_poll_stop(bench->poller);
     status_board_free(bench->board);
     for (size_t i = 0; i < ETCDS; i++)
         fake_server_stop(&bench->etcds[i]);
@@ -101,7 +103,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void look(struct bench *bench)
+static void request_poll(struct bench *bench)
 {
     const struct timespec pause = {.tv_nsec = 1000 * 1000};
     struct deadline limit = deadline_in_ms(GENEROUS_MS);
@@ -109,7 +111,7 @@ static void look(struct bench *bench)
     status_board_request_round(bench->board);
     while (status_board_read(bench->board, &bench->seen) != 0 && bench->seen.asked_at_ms < 0) {
         if (deadline_is_over(limit))
-            fail_msg("nobody was asked");
+            fail_msg("the poll did not run");
         nanosleep(&pause, NULL);
     }
 }
@@ -123,14 +125,14 @@ static void assert_reaches(const struct bench *bench, const char *wanted)
     assert_string_equal(rows, wanted);
 }
 
-static void a_look_brings_everybodys_word(void **state)
+static void a_poll_queries_every_member(void **state)
 {
     struct bench *bench = *state;
     const struct published_member *third = &bench->seen.members[2];
     int asked;
 
     assert_int_equal(bench->etcds[0].requests + bench->etcds[1].requests + bench->sidecar.requests, 0);
-    look(bench);
+    request_poll(bench);
     for (size_t i = 0; i < ETCDS; i++) {
         assert_int_equal(bench->seen.members[i].is_healthy, TRI_YES);
         assert_true(bench->seen.members[i].db_size_bytes == 2000 && bench->seen.members[i].db_in_use_bytes == 1500);
@@ -138,57 +140,58 @@ static void a_look_brings_everybodys_word(void **state)
     }
     assert_true(third->has_lag && third->lag == 600 && bench->seen.members[1].has_lag &&
                 bench->seen.members[1].lag == 0);
-    assert_reaches(bench, "?yyy?nyn?"); /* the third has no gauge for the second: it was never connected */
+    assert_reaches(bench,
+                   "?yyy?nyn?"); /* the third has no peer connection metric for the second: they were never connected */
     assert_true(third->has_connections && third->connections == 7 && !bench->seen.members[1].has_connections);
     assert_true(third->snapshot_failed && !bench->seen.members[1].snapshot_failed);
     assert_true(third->learner.is_measured && third->learner.entries_to_go == 600 && third->learner.left_ms == 12000);
     asked = bench->etcds[1].requests;
     for (int i = 0; i < 100; i++)
         status_board_request_round(bench->board);
-    look(bench);
-    assert_int_equal(bench->etcds[1].requests, asked); /* once in a while, however many look */
+    request_poll(bench);
+    assert_int_equal(bench->etcds[1].requests, asked); /* rate-limited, however many requests there are */
 }
 
-/* The gauge of one that ended can stay up: then nobody knows. */
-static void who_does_not_answer_is_not_said_to_be_reached(void **state)
+/* The peer connection metric for a member that exited can stay at 1. The connection is then unknown. */
+static void an_unresponsive_member_is_not_shown_as_reached(void **state)
 {
     struct bench *bench = *state;
 
     fake_server_stop_listening(&bench->etcds[2]);
-    look(bench);
+    request_poll(bench);
     assert_int_equal(bench->seen.members[2].is_healthy, TRI_NO);
     assert_false(bench->seen.members[2].has_lag);
     assert_reaches(bench, "?y?y?n???");
 }
 
-/* As a URL that leads to whoever is there: the first etcd answers for the second as well. */
-static void nobody_speaks_for_another(void **state)
+/* As with a load-balanced URL: the first etcd also responds at the URL of the second. */
+static void a_response_from_another_member_is_ignored(void **state)
 {
     struct bench *bench = *state;
 
     write_metrics(bench, 1, "a0", LINK("20000000000000a0", "1"), 1000);
-    look(bench);
+    request_poll(bench);
     assert_int_equal(bench->seen.members[1].is_healthy, TRI_UNKNOWN);
     assert_reaches(bench, "??y???yn?");
 }
 
-static void who_keeps_silent_keeps_nothing_up(void **state)
+static void an_unresponsive_member_does_not_block_the_poll(void **state)
 {
     struct bench *bench = *state;
 
     bench->etcds[1].self = NULL;
-    look(bench);
+    request_poll(bench);
     assert_int_equal(bench->seen.members[0].is_healthy, TRI_YES);
     assert_int_equal(bench->seen.members[1].is_healthy, TRI_NO);
 }
 
-/* A member left and another joined since; and of one the loop has heard anew. */
-static void a_round_stands_beside_what_came_later(void **state)
+/* Since the poll, one member has left and another has joined, and the main loop has newer data about a third. */
+static void a_poll_is_merged_with_newer_data(void **state)
 {
     struct bench *bench = *state;
     struct published_status *later = scene_well();
 
-    look(bench);
+    request_poll(bench);
     later->members[0] = (struct published_member){.id = bench->seen.members[2].id, .heard_at_ms = -1};
     later->members[1] = (struct published_member){.id = {0xb1}, .heard_at_ms = -1};
     later->members[2] = (struct published_member){
@@ -202,7 +205,7 @@ static void a_round_stands_beside_what_came_later(void **state)
     free(later);
 }
 
-static void a_version_with_a_fault_is_named_once(void **state)
+static void a_version_with_a_known_bug_gets_one_warning(void **state)
 {
     struct bench *bench = *state;
     struct published_status *old = scene_well();
@@ -219,11 +222,9 @@ static void a_version_with_a_fault_is_named_once(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
-    static const struct CMUnitTest tests[] = {TEST(a_version_with_a_fault_is_named_once),
-                                              TEST(a_look_brings_everybodys_word),
-                                              TEST(who_does_not_answer_is_not_said_to_be_reached),
-                                              TEST(nobody_speaks_for_another),
-                                              TEST(who_keeps_silent_keeps_nothing_up),
-                                              TEST(a_round_stands_beside_what_came_later)};
-    return cmocka_run_group_tests_name("rounds", tests, NULL, NULL);
+    static const struct CMUnitTest tests[] = {
+        TEST(a_version_with_a_known_bug_gets_one_warning),    TEST(a_poll_queries_every_member),
+        TEST(an_unresponsive_member_is_not_shown_as_reached), TEST(a_response_from_another_member_is_ignored),
+        TEST(an_unresponsive_member_does_not_block_the_poll), TEST(a_poll_is_merged_with_newer_data)};
+    return cmocka_run_group_tests_name("cluster_poll", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* What answers at a port, whose clock it has, how a member was started; and a port of ours that is held open for the
- * other side. */
+/* The preflight probes: which service answers on a port, its clock skew, and the flags that a member was started with.
+ * Also the placeholder listener that preflight opens so that the other site can probe it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@
 static struct settings settings;
 static struct etcd_client client;
 
-static struct port_answer ask(const char *url, int limit_ms)
+static struct port_answer probe(const char *url, int limit_ms)
 {
     struct port_answer answer;
 
@@ -28,7 +28,7 @@ static struct port_answer ask(const char *url, int limit_ms)
     return answer;
 }
 
-static struct port_answer hear(const char *reply)
+static struct port_answer probe_with_reply(const char *reply)
 {
     struct fake_server server;
     struct port_answer answer;
@@ -36,13 +36,13 @@ static struct port_answer hear(const char *reply)
 
     snprintf(text, sizeof text, "%s", reply);
     fake_server_start(&server, say_after_request, text);
-    answer = ask(server.url, LONG_MS);
+    answer = probe(server.url, LONG_MS);
     assert_memory_equal(server.last_request, "GET /version HTTP/1.1\r\n", strlen("GET /version HTTP/1.1\r\n"));
     fake_server_stop(&server);
     return answer;
 }
 
-static void who_answers(void **state)
+static void the_service_is_identified_by_its_reply(void **state)
 {
     static const struct {
         const char *reply;
@@ -59,39 +59,39 @@ static void who_answers(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (hear(rows[i].reply).word != rows[i].word)
+        if (probe_with_reply(rows[i].reply).word != rows[i].word)
             fail_msg("%s", rows[i].reply);
-    assert_string_equal(hear(rows[1].reply).text, "etcd-0");
+    assert_string_equal(probe_with_reply(rows[1].reply).text, "etcd-0");
     snprintf(url, sizeof url, "http://127.0.0.1:%d", fake_refusing_port());
-    assert_int_equal(ask(url, LONG_MS).word, PORT_SILENT);
+    assert_int_equal(probe(url, LONG_MS).word, PORT_SILENT);
 }
 
-static void who_is_trusted(void **state)
+static void an_untrusted_server_is_reported(void **state)
 {
     static const struct fake_tls_reply reply = {.status = 200, .body = "{\"etcdserver\":\"3.6.14\"}"};
     static char own[PATH_BYTES], other[PATH_BYTES];
-    struct fake_tls tls, stranger;
+    struct fake_tls tls, untrusted;
     struct tls_files files = {own, "", ""};
     struct port_answer answer;
     char url[64];
-    const char *asked = url;
+    const char *target = url;
 
     snprintf(own, sizeof own, "%s/own.crt", (char *)*state);
     snprintf(other, sizeof other, "%s/other.crt", (char *)*state);
     fake_tls_start(&tls, own, "127.0.0.1", &reply, 1);
-    fake_tls_start(&stranger, other, "127.0.0.1", &reply, 1);
+    fake_tls_start(&untrusted, other, "127.0.0.1", &reply, 1);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&tls));
-    etcd_probe_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
+    etcd_probe_ports(&client, &target, 1, &files, deadline_in_ms(LONG_MS), &answer);
     assert_int_equal(answer.word, PORT_ETCD);
-    snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&stranger));
-    etcd_probe_ports(&client, &asked, 1, &files, deadline_in_ms(LONG_MS), &answer);
+    snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&untrusted));
+    etcd_probe_ports(&client, &target, 1, &files, deadline_in_ms(LONG_MS), &answer);
     assert_int_equal(answer.word, PORT_SERVER_UNTRUSTED);
-    fake_tls_stop(&stranger);
+    fake_tls_stop(&untrusted);
     fake_tls_stop(&tls);
 }
 
-/* A Date has whole seconds, and the way takes its time: only what is sure counts. */
-static void clocks(void **state)
+/* The Date header has whole seconds, and the round trip takes time: only skew beyond both uncertainties counts. */
+static void clock_skew_excludes_the_uncertainty(void **state)
 {
     static const struct {
         int64_t date_s, now_ms, took_ms, off_ms;
@@ -108,64 +108,66 @@ static void clocks(void **state)
         assert_int_equal(etcd_clock_off_ms(rows[i].date_s, rows[i].now_ms, rows[i].took_ms), rows[i].off_ms);
     assert_true(strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&late, &then)) > 0);
     snprintf(reply, sizeof reply, "HTTP/1.0 200 x\r\nDate: %s\r\n\r\n{\"etcdserver\":\"3.6.14\"}", date);
-    assert_in_range(hear(reply).clock_skew_ms, 3500 * 1000, 3601 * 1000);
-    assert_int_equal(hear("HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\"}").clock_skew_ms, 0);
+    assert_in_range(probe_with_reply(reply).clock_skew_ms, 3500 * 1000, 3601 * 1000);
+    assert_int_equal(probe_with_reply("HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\"}").clock_skew_ms, 0);
 }
 
 static struct member_settings read_command(const char *text)
 {
-    struct member_settings how = {.quota_bytes = 1};
+    struct member_settings member = {.quota_bytes = 1};
 
-    if (!etcd_read_command(text, strlen(text), &how))
-        how.quota_bytes = -1;
-    return how;
+    if (!etcd_read_command(text, strlen(text), &member))
+        member.quota_bytes = -1;
+    return member;
 }
 
-static void how_a_member_was_started(void **state)
+static void flags_are_read_from_the_command_line(void **state)
 {
-    struct member_settings how = read_command(
+    struct member_settings member = read_command(
         "{\"cmdline\": [\"etcd\",\"--name\",\"a\",\"--heartbeat-interval\",\"150\",\"--quota-backend-bytes=5\"],"
         "\"memstats\": {\"Alloc\":18446744073709551615}}");
 
     (void)state;
-    assert_true(!how.is_bitnami && how.quota_bytes == 1);
-    assert_int_equal(etcd_flags_number(&how.flags, FLAG_HEARTBEAT, 0), 150);
-    assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0),
+    assert_true(!member.is_bitnami && member.quota_bytes == 1);
+    assert_int_equal(etcd_flags_number(&member.flags, FLAG_HEARTBEAT, 0), 150);
+    assert_int_equal(etcd_flags_number(&member.flags, FLAG_ELECTION, 0),
                      0); /* not the default: ETCD_ELECTION_TIMEOUT may be set */
-    how = read_command("{\"cmdline\": [\"/opt/bitnami/etcd/bin/etcd\"]}");
-    assert_true(!how.flags.is_whole && how.is_bitnami); /* its settings are variables, which nobody sees */
+    member = read_command("{\"cmdline\": [\"/opt/bitnami/etcd/bin/etcd\"]}");
+    assert_true(!member.flags.is_whole &&
+                member.is_bitnami); /* it is configured by environment variables, which are not visible */
     assert_false(read_command("{\"cmdline\": [\"etcd\",\"--config-file=/etc/etcd.yaml\"]}").flags.is_whole);
     assert_int_equal(read_command("{}").quota_bytes, -1);
     assert_int_equal(read_command("404 page not found\n").quota_bytes, -1);
 }
 
-static void a_port_that_is_held(void **state)
+static void a_held_port_answers_and_records_its_clients(void **state)
 {
     struct port_holder *holder = NULL, *second = NULL;
-    struct resolved_url place = {.count = 1};
+    struct resolved_url resolved = {.count = 1};
     char url[64], callers[4][RESOLVED_ADDRESS_BYTES];
     bool is_taken = false;
 
     (void)state;
-    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%d", fake_refusing_port());
-    snprintf(url, sizeof url, "http://%.40s", place.address[0]);
-    assert_true(port_holder_new(url, &place, "{\"" PREFLIGHT_GREETING_KEY "\":\"etcd-0\"}", &holder, &is_taken, NULL));
+    snprintf(resolved.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%d", fake_refusing_port());
+    snprintf(url, sizeof url, "http://%.40s", resolved.address[0]);
+    assert_true(
+        port_holder_new(url, &resolved, "{\"" PREFLIGHT_GREETING_KEY "\":\"etcd-0\"}", &holder, &is_taken, NULL));
     assert_int_equal(port_holder_callers(holder, callers, 4), 0);
     for (int i = 0; i < 2; i++) {
-        struct port_answer answer = ask(url, LONG_MS);
+        struct port_answer answer = probe(url, LONG_MS);
         assert_int_equal(answer.word, PORT_PREFLIGHT);
         assert_string_equal(answer.text, "etcd-0");
     }
     assert_int_equal(port_holder_callers(holder, callers, 4), 1);
     assert_string_equal(callers[0], "127.0.0.1");
     assert_int_equal(port_holder_callers(holder, callers, 4), 0);
-    assert_false(port_holder_new(url, &place, "{}", &second, &is_taken, NULL));
+    assert_false(port_holder_new(url, &resolved, "{}", &second, &is_taken, NULL));
     assert_true(is_taken);
     port_holder_free(holder);
-    snprintf(place.address[0], RESOLVED_ADDRESS_BYTES, "192.0.2.1%.8s",
-             strrchr(url, ':')); /* a balancer's address: nobody here has it */
-    assert_true(port_holder_new(url, &place, "{\"" PREFLIGHT_GREETING_KEY "\":\"all\"}", &holder, &is_taken, NULL));
-    assert_string_equal(ask(url, LONG_MS).text, "all");
+    snprintf(resolved.address[0], RESOLVED_ADDRESS_BYTES, "192.0.2.1%.8s",
+             strrchr(url, ':')); /* a load balancer's address, not a local one */
+    assert_true(port_holder_new(url, &resolved, "{\"" PREFLIGHT_GREETING_KEY "\":\"all\"}", &holder, &is_taken, NULL));
+    assert_string_equal(probe(url, LONG_MS).text, "all");
     port_holder_free(holder);
 }
 
@@ -183,11 +185,11 @@ static int tear_down(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_answers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_is_trusted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(clocks, set_up, tear_down),
-        cmocka_unit_test(how_a_member_was_started),
-        cmocka_unit_test_setup_teardown(a_port_that_is_held, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_service_is_identified_by_its_reply, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_untrusted_server_is_reported, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(clock_skew_excludes_the_uncertainty, set_up, tear_down),
+        cmocka_unit_test(flags_are_read_from_the_command_line),
+        cmocka_unit_test_setup_teardown(a_held_port_answers_and_records_its_clients, set_up, tear_down),
     };
-    return cmocka_run_group_tests_name("ask_ports", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("etcd_probes", tests, NULL, NULL);
 }
