@@ -1,5 +1,5 @@
-/* What is printed for a person to do: never a command that patience would make needless, always for whom it waits and
- * where to go. */
+/* The advice in join messages. It never suggests a command if waiting would solve the problem, and it always names the
+ * members that the pod waits for and the next step. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 static const struct message_details details = {.data_dir = "/var/lib/etcd"};
 static char text[8192];
 
-static struct join_decision say(const struct bench *bench)
+static struct join_decision decide_and_format(const struct bench *bench)
 {
     struct join_decision decision = join_decide(&bench->facts);
 
@@ -23,15 +23,15 @@ static struct join_decision say(const struct bench *bench)
     return decision;
 }
 
-static void assert_says(const char *words)
+static void assert_contains(const char *expected)
 {
-    if (strstr(text, words) == NULL)
-        fail_msg("\"%s\" is missing in: %s", words, text);
+    if (strstr(text, expected) == NULL)
+        fail_msg("\"%s\" is missing in: %s", expected, text);
 }
 
 static void assert_prints_no_command(const struct bench *bench, enum reason reason)
 {
-    struct join_decision decision = say(bench);
+    struct join_decision decision = decide_and_format(bench);
 
     if (decision.reason != reason || decision.would_help.kind != PERMIT_UNKNOWN ||
         strstr(text, "To allow it once") != NULL)
@@ -46,7 +46,7 @@ static void add_slot(struct bench *bench, const char *name, uint64_t id)
     bench_set(slot->name, NAME_BYTES, name);
 }
 
-/* After a power cut ours is the first pod that is up, and its volume is lost. */
+/* After a power cut, our pod is the first to start, and its volume is lost. */
 static struct bench *power_cut(void)
 {
     struct bench *bench = bench_new();
@@ -61,43 +61,45 @@ static struct bench *power_cut(void)
     return bench;
 }
 
-static void who_comes_first_names_the_others(void **state)
+static void the_first_pod_names_the_pods_it_waits_for(void **state)
 {
     struct bench *bench = power_cut();
 
     (void)state;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" first: pod-1, pod-2;");
+    assert_contains(" first: pod-1, pod-2;");
     bench->record.slots[1].is_empty = true;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" first: pod-2;");
+    assert_contains(" first: pod-2;");
     free(bench);
 }
 
-/* The volumes that hold the cluster belong to pods that nobody wants now: the number is said. */
-static void who_has_no_pod_needs_a_scale_up(void **state)
+/* The volumes with the cluster's data belong to pods that were scaled down. The message gives the replica count that is
+ * needed. */
+static void members_without_pods_need_a_scale_up(void **state)
 {
     struct bench *bench = power_cut();
 
     (void)state;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 1};
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" to at least 3: ");
-    bench->facts.set.start = 3; /* `ordinals.start` went past them */
+    assert_contains(" to at least 3: ");
+    bench->facts.set.start = 3; /* `ordinals.start` was raised above their ordinals */
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" to at least 3 with ordinals.start 1: ");
+    assert_contains(" to at least 3 with ordinals.start 1: ");
     bench->facts.set.start = 0;
     bench->facts.set.replicas = 3;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" first: pod-1, pod-2;");
+    assert_contains(" first: pod-1, pod-2;");
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = -1};
-    say(bench);
+    decide_and_format(bench);
     assert_null(strstr(text, "scale"));
     free(bench);
 }
 
-/* Members answer, and the others' pods are not wanted, or not made: who waits says so, whatever the record knows. */
-static void who_waits_for_a_quorum_says_how_it_comes(void **state)
+/* Some members respond, but the other pods were scaled down or not yet created. The message says so, regardless of the
+ * set record. */
+static void a_wait_for_quorum_explains_how_to_regain_it(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -112,19 +114,19 @@ static void who_waits_for_a_quorum_says_how_it_comes(void **state)
     bench->facts.has_own_list = true;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 2, .created = 2};
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says(" to at least 3: ");
+    assert_contains(" to at least 3: ");
     bench->facts.set.replicas = 3;
     bench->facts.set.is_ordered = true;
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says(reason_remedy(REASON_PODS_WAIT_FOR_US));
+    assert_contains(reason_remedy(REASON_PODS_WAIT_FOR_US));
     bench->facts.set.is_ordered = false;
-    say(bench);
+    decide_and_format(bench);
     assert_null(strstr(text, "Parallel"));
     free(bench);
 }
 
-/* Only a learner is left to answer, and it tells no list: the record has to do. */
-static void where_nobody_tells_the_voters_the_record_does(void **state)
+/* Only a learner responds, and it returns no member list, so the voters are taken from the set record. */
+static void without_a_member_list_the_voters_come_from_the_record(void **state)
 {
     struct bench *bench = power_cut();
 
@@ -133,26 +135,26 @@ static void where_nobody_tells_the_voters_the_record_does(void **state)
     bench->view.endpoints[0].state = ENDPOINT_LEARNER;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 1};
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says(" to at least 3: ");
+    assert_contains(" to at least 3: ");
     free(bench);
 }
 
-static void when_all_came_up_empty_there_is_a_way_on(void **state)
+static void forget_is_suggested_when_all_volumes_are_empty(void **state)
 {
     struct bench *bench = power_cut();
 
     (void)state;
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true;
-    assert_int_equal(say(bench).would_help.kind, PERMIT_FORGET);
-    assert_says("abandon that cluster and bootstrap a new, empty one");
-    bench->record.endpoint_count = 4; /* somebody outside the set */
+    assert_int_equal(decide_and_format(bench).would_help.kind, PERMIT_FORGET);
+    assert_contains("abandon that cluster and bootstrap a new, empty one");
+    bench->record.endpoint_count = 4; /* a member outside the StatefulSet */
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
     free(bench);
 }
 
-/* It founded and could not tell the record its slot; or it is a member of another set. Its address is all that is
- * known. */
-static void who_is_known_by_address_alone_may_hold_the_data(void **state)
+/* Only the member's address is known: either it bootstrapped the cluster and could not record its slot, or it belongs
+ * to another StatefulSet. */
+static void a_member_known_only_by_address_may_hold_the_data(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -163,34 +165,36 @@ static void who_is_known_by_address_alone_may_hold_the_data(void **state)
     bench_set(bench->record.endpoints[0], URL_BYTES, bench->view.endpoints[1].address);
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
     bench_permit(bench, "forget=c1");
-    assert_int_equal(say(bench).action, JOIN_WAIT);
-    bench_set(bench->record.endpoints[0], URL_BYTES, "http://pod-0:2379"); /* our own */
+    assert_int_equal(decide_and_format(bench).action, JOIN_WAIT);
+    bench_set(bench->record.endpoints[0], URL_BYTES, "http://pod-0:2379"); /* our own address */
     bench_set(bench->view.endpoints[1].address, URL_BYTES, "http://pod-0:2379");
-    assert_int_equal(say(bench).action, JOIN_FORGET);
+    assert_int_equal(decide_and_format(bench).action, JOIN_FORGET);
     free(bench);
 }
 
-/* Given in haste, or in another hour: it waits as we do, and says so. */
-static void a_hasty_permit_gives_nothing_up(void **state)
+/* A forget= permit that is premature or left over has no effect while the pod waits for other members, and the message
+ * says so. */
+static void a_premature_permit_does_not_abandon_the_cluster(void **state)
 {
     struct bench *bench = power_cut();
 
     (void)state;
     bench_permit(bench, "forget=c1");
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(" pod-1 = a1, pod-2 = a2;");
-    assert_says("replace=ID");
-    assert_says(" first: pod-1, pod-2;");
+    assert_contains(" pod-1 = a1, pod-2 = a2;");
+    assert_contains("replace=ID");
+    assert_contains(" first: pod-1, pod-2;");
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true;
-    assert_int_equal(say(bench).action, JOIN_FORGET);
+    assert_int_equal(decide_and_format(bench).action, JOIN_FORGET);
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = false;
-    bench_permit(bench, "replace=a1,replace=a2"); /* those volumes are lost for good, says a person */
-    assert_int_equal(say(bench).action, JOIN_FORGET);
+    bench_permit(bench, "replace=a1,replace=a2"); /* the user declares those volumes lost */
+    assert_int_equal(decide_and_format(bench).action, JOIN_FORGET);
     free(bench);
 }
 
-/* The others come back after that: their data is whole, and no command moves it. */
-static void data_that_was_given_up_too_early_stays(void **state)
+/* The other members return after the cluster was abandoned. Their data is intact, so no command to archive it is
+ * suggested. */
+static void data_of_a_prematurely_abandoned_cluster_is_kept(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -214,13 +218,13 @@ static void unreadable_data_may_be_needed_in_an_outage(void **state)
     (void)state;
     bench_recorded(bench);
     bench->facts.wal.state = WAL_TORN;
-    assert_int_equal(say(bench).would_help.kind, PERMIT_ARCHIVE);
+    assert_int_equal(decide_and_format(bench).would_help.kind, PERMIT_ARCHIVE);
     bench_unreachable(bench);
     assert_prints_no_command(bench, REASON_DATA_TORN);
     free(bench);
 }
 
-/* A copy in staging sees production by the addresses beside its data. */
+/* A copy of a volume in staging reaches production through the endpoints in its state file. */
 static struct bench *copy_in_staging(void)
 {
     struct bench *bench = bench_new();
@@ -228,11 +232,11 @@ static struct bench *copy_in_staging(void)
     bench_with_data(bench);
     bench_set(bench_listed(bench)->peer_urls.url[0], URL_BYTES, "http://production:2380");
     bench->facts.volume.is_of_other_slot = TRI_YES;
-    bench_set(bench->facts.volume.owner_slot, NAME_BYTES, "pod-0"); /* of another namespace */
+    bench_set(bench->facts.volume.owner_slot, NAME_BYTES, "pod-0"); /* in another namespace */
     return bench;
 }
 
-static void a_copy_is_shown_its_original(void **state)
+static void a_copied_volume_names_the_running_original(void **state)
 {
     struct bench *bench = copy_in_staging();
 
@@ -240,27 +244,27 @@ static void a_copy_is_shown_its_original(void **state)
     assert_prints_no_command(bench, REASON_FOREIGN_SLOT);
     bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
     assert_prints_no_command(bench, REASON_FOREIGN_SLOT);
-    assert_says("running at http://endpoint-4:2379");
-    assert_says("restore it as a separate cluster");
+    assert_contains("running at http://endpoint-4:2379");
+    assert_contains("restore it as a separate cluster");
     free(bench);
 }
 
-/* start= says whose volume it is, and nothing else. */
-static void one_permit_answers_one_question(void **state)
+/* start= only confirms that the volume belongs to this slot. The other checks still apply. */
+static void a_permit_overrides_only_one_check(void **state)
 {
     struct bench *bench = copy_in_staging();
 
     (void)state;
     bench_permit(bench, "start=a0");
     assert_prints_no_command(bench, REASON_ENTRY_ELSEWHERE);
-    assert_says("list has it at http://production:2380");
+    assert_contains("list has it at http://production:2380");
     bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
     assert_prints_no_command(bench, REASON_COPY_LIVES);
-    assert_says("running at http://endpoint-4:2379");
+    assert_contains("running at http://endpoint-4:2379");
     free(bench);
 }
 
-static void a_claim_is_not_taken_from_who_is_founding(void **state)
+static void a_bootstrapping_member_keeps_its_claim(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -271,14 +275,15 @@ static void a_claim_is_not_taken_from_who_is_founding(void **state)
     bench_set(bench->record.claim.nonce, NONCE_BYTES, "n1");
     assert_prints_no_command(bench, REASON_CLAIMED_BY_OTHER);
     bench_set(bench->record.claim.slot, NAME_BYTES, "pod-0");
-    assert_int_equal(say(bench).would_help.kind, PERMIT_FORGET);
+    assert_int_equal(decide_and_format(bench).would_help.kind, PERMIT_FORGET);
     bench->view.endpoints[1].reach = REACH_SILENT;
     assert_prints_no_command(bench, REASON_CLAIMED_BY_OTHER);
     free(bench);
 }
 
-/* The endpoints name another cluster than the record: its members may only be away. */
-static void another_cluster_at_the_endpoints_forgets_nobody(void **state)
+/* The endpoints belong to a different cluster than the recorded one, whose members may only be temporarily
+ * unavailable. */
+static void another_cluster_at_the_endpoints_does_not_suggest_forget(void **state)
 {
     struct bench *bench = power_cut();
 
@@ -299,15 +304,15 @@ static void a_member_of_another_slot_is_not_removed(void **state)
     bench->facts.our_connectivity = CONNECTIVITY_DISCONNECTED;
     bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     bench_recorded(bench);
-    add_slot(bench, "pod-7", BENCH_OURS); /* an older record: one member in two slots */
+    add_slot(bench, "pod-7", BENCH_OURS); /* an older record lists one member in two slots */
     assert_prints_no_command(bench, REASON_LOST_UNPROVEN);
     free(bench);
 }
 
-static void a_permit_that_does_nothing_is_told_so(void **state)
+static void a_permit_without_effect_is_reported(void **state)
 {
     static const struct {
-        const char *permit, *words;
+        const char *permit, *expected;
     } cases[] = {
         {"archive=a0", ". Next: the permit archive=a0 has no effect here: it only archives"},
         {"rescue=a0", ". Next: the permit rescue=a0 has no effect here: it is not implemented"},
@@ -320,18 +325,18 @@ static void a_permit_that_does_nothing_is_told_so(void **state)
         bench_with_data(bench);
         bench_listed(bench);
         bench_permit(bench, cases[i].permit);
-        assert_int_equal(say(bench).action, JOIN_START);
-        assert_says(cases[i].words);
+        assert_int_equal(decide_and_format(bench).action, JOIN_START);
+        assert_contains(cases[i].expected);
         bench->facts.file_permits.count = 0;
-        permit_list_parse(&bench->record.permits, "archive=a1", PERMIT_FROM_RECORD); /* another pod's */
-        say(bench);
+        permit_list_parse(&bench->record.permits, "archive=a1", PERMIT_FROM_RECORD); /* a permit for another pod */
+        decide_and_format(bench);
         assert_null(strstr(text, "has no effect"));
         free(bench);
     }
 }
 
-/* As a person does who gives the member's name for its ID. */
-static void a_permit_for_another_one_is_told_so(void **state)
+/* The user gave the member's name instead of its ID. */
+static void a_permit_for_another_member_is_reported(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -342,31 +347,31 @@ static void a_permit_for_another_one_is_told_so(void **state)
     bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     bench_recorded(bench);
     bench_permit(bench, "replace=etcd-0");
-    assert_int_equal(say(bench).reason, REASON_LOST_REFUSED);
-    assert_says("--lost-data=replace");
-    assert_says("The permit replace=etcd-0 has no effect here: it names a different");
+    assert_int_equal(decide_and_format(bench).reason, REASON_LOST_REFUSED);
+    assert_contains("--lost-data=replace");
+    assert_contains("The permit replace=etcd-0 has no effect here: it names a different");
     free(bench);
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_comes_first_names_the_others),
-        cmocka_unit_test(who_is_known_by_address_alone_may_hold_the_data),
-        cmocka_unit_test(who_has_no_pod_needs_a_scale_up),
-        cmocka_unit_test(who_waits_for_a_quorum_says_how_it_comes),
-        cmocka_unit_test(where_nobody_tells_the_voters_the_record_does),
-        cmocka_unit_test(when_all_came_up_empty_there_is_a_way_on),
-        cmocka_unit_test(a_hasty_permit_gives_nothing_up),
-        cmocka_unit_test(data_that_was_given_up_too_early_stays),
+        cmocka_unit_test(the_first_pod_names_the_pods_it_waits_for),
+        cmocka_unit_test(a_member_known_only_by_address_may_hold_the_data),
+        cmocka_unit_test(members_without_pods_need_a_scale_up),
+        cmocka_unit_test(a_wait_for_quorum_explains_how_to_regain_it),
+        cmocka_unit_test(without_a_member_list_the_voters_come_from_the_record),
+        cmocka_unit_test(forget_is_suggested_when_all_volumes_are_empty),
+        cmocka_unit_test(a_premature_permit_does_not_abandon_the_cluster),
+        cmocka_unit_test(data_of_a_prematurely_abandoned_cluster_is_kept),
         cmocka_unit_test(unreadable_data_may_be_needed_in_an_outage),
-        cmocka_unit_test(a_copy_is_shown_its_original),
-        cmocka_unit_test(one_permit_answers_one_question),
-        cmocka_unit_test(a_claim_is_not_taken_from_who_is_founding),
-        cmocka_unit_test(another_cluster_at_the_endpoints_forgets_nobody),
+        cmocka_unit_test(a_copied_volume_names_the_running_original),
+        cmocka_unit_test(a_permit_overrides_only_one_check),
+        cmocka_unit_test(a_bootstrapping_member_keeps_its_claim),
+        cmocka_unit_test(another_cluster_at_the_endpoints_does_not_suggest_forget),
         cmocka_unit_test(a_member_of_another_slot_is_not_removed),
-        cmocka_unit_test(a_permit_that_does_nothing_is_told_so),
-        cmocka_unit_test(a_permit_for_another_one_is_told_so),
+        cmocka_unit_test(a_permit_without_effect_is_reported),
+        cmocka_unit_test(a_permit_for_another_member_is_reported),
     };
     return cmocka_run_group_tests_name("advice", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* One decision carried out: what is called, where, what is noted first, and what each way that a call can end means.
- * Data directories are real. */
+/* apply_join(): which call each decision makes and to which member, what is persisted first, and how each call outcome
+ * is handled. The data directories are real. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,8 +23,8 @@ static struct usher usher;
 static struct usher_error err;
 static int64_t again_in_ms;
 
-/* Three voters that answer, the second leads; we are the first slot, and whether we are a member is the test's affair.
- */
+/* Three responding voters, of which the second is the leader. We are the first slot; each test decides whether we are a
+ * member. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -49,7 +49,7 @@ static enum apply_result apply(enum join_action action, uint64_t target)
     return apply_join(&usher, &decision, &again_in_ms, &err);
 }
 
-static struct state_file notes(void)
+static struct state_file read_state_file(void)
 {
     struct state_file file = {0};
     assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_READ);
@@ -58,46 +58,47 @@ static struct state_file notes(void)
 
 /* -- add -- */
 
-static void an_add_is_noted_and_recorded(void **state)
+static void an_add_is_written_to_the_state_file_and_the_set_record(void **state)
 {
     (void)state;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_int_equal(fake.adds, 1);
     assert_string_equal(fake.written_to, "http://1"); /* the leader */
-    assert_true(notes().join_record.member.value == ADDED && notes().join_record.cluster.value == FAKE_CLUSTER);
-    assert_string_equal(notes().slot, "etcd-0");
+    assert_true(read_state_file().join_record.member.value == ADDED &&
+                read_state_file().join_record.cluster.value == FAKE_CLUSTER);
+    assert_string_equal(read_state_file().slot, "etcd-0");
     assert_true(fake.record_swaps == 1 && fake.record.slots[0].id.value == ADDED);
     assert_string_equal(fake.last_event, "LearnerAdded");
     assert_true(usher.counters.adds == 1 && again_in_ms == 0);
 }
 
-/* etcd's answer to the add: nobody has to be asked for what it has just said, once. */
-static void the_list_that_an_add_left_is_taken(void **state)
+/* The response to an add contains the member list, which replaces exactly one poll. */
+static void the_list_in_an_add_response_is_used(void **state)
 {
-    unsigned looks;
+    unsigned polls;
 
     (void)state;
-    fake.tells_list = true; /* without us: that is no word about this add */
+    fake.tells_list = true; /* the list lacks our member, so it predates this add */
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_false(usher.observed.list_is_from_own_change);
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_true(usher.observed.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
-    looks = fake.looks;
+    polls = fake.looks;
     observe_cluster(&usher, deadline_in_ms(1000));
-    assert_int_equal(fake.looks, looks);
+    assert_int_equal(fake.looks, polls);
     observe_cluster(&usher, deadline_in_ms(1000));
-    assert_int_equal(fake.looks, looks + 1);
+    assert_int_equal(fake.looks, polls + 1);
 }
 
-/* A voter's start may be what the quorum waits for: no barrier read could tell the list then. */
-static void the_list_that_a_voters_add_left_is_taken(void **state)
+/* The quorum may depend on the new voter's start. In that case no linearizable read could return the member list. */
+static void the_list_in_a_voter_add_response_is_used(void **state)
 {
     const struct join_decision decision = {.action = JOIN_ADD, .reason = REASON_ADD_VOTER, .cluster = {FAKE_CLUSTER}};
 
     (void)state;
-    fake.world.etcd.add_voter = fake.world.etcd.add_learner; /* here they are alike */
+    fake.world.etcd.add_voter = fake.world.etcd.add_learner; /* the fake treats both alike */
     fake.tells_list = true;
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply_join(&usher, &decision, &again_in_ms, &err), APPLY_DONE);
@@ -105,17 +106,17 @@ static void the_list_that_a_voters_add_left_is_taken(void **state)
     assert_int_equal(usher.view.list.count, 4);
 }
 
-/* The join record decides; the set record can be written later, by the sidecar. */
-static void an_add_stands_without_the_set_record(void **state)
+/* The join record is authoritative. The sidecar can write the set record later. */
+static void an_add_succeeds_if_the_set_record_cannot_be_written(void **state)
 {
     (void)state;
     fake.swap_fails = true;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_int_equal(notes().join_record.member.value, ADDED);
+    assert_int_equal(read_state_file().join_record.member.value, ADDED);
     assert_int_equal(usher.applied.added.value, ADDED);
 }
 
-static void nothing_is_added_that_could_not_be_noted(void **state)
+static void no_add_without_a_writable_state_file(void **state)
 {
     (void)state;
     snprintf(fake.settings.data_dir, PATH_BYTES, "%s/missing", (const char *)*state);
@@ -123,18 +124,18 @@ static void nothing_is_added_that_could_not_be_noted(void **state)
     assert_true(fake.adds == 0 && again_in_ms == 1000 && err.text[0] != '\0');
 }
 
-/* A newer etcd-usher's, say, that was rolled back. */
-static void notes_that_cannot_be_read_are_kept(void **state)
+/* For example, the file was written by a newer etcd-usher before a rollback. */
+static void an_unreadable_state_file_is_kept(void **state)
 {
     (void)state;
     scratch_write(scratch_path("%s/usher.json", fake.settings.data_dir), "{\"version\":2}", 13);
     usher.state_file_status = STATE_FILE_UNREADABLE;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_int_equal(notes().join_record.member.value, ADDED);
+    assert_int_equal(read_state_file().join_record.member.value, ADDED);
     assert_true(scratch_exists(scratch_path("%s/usher.json.kept-1", fake.settings.data_dir)));
 }
 
-static void nobody_to_ask_is_a_wait(void **state)
+static void a_change_waits_for_a_reachable_endpoint(void **state)
 {
     (void)state;
     for (size_t i = 0; i < usher.view.endpoint_count; i++)
@@ -144,18 +145,18 @@ static void nobody_to_ask_is_a_wait(void **state)
     assert_true(fake.adds + fake.removals == 0 && again_in_ms == JOIN_AGAIN_SOON_MS);
 }
 
-/* -- how a call ends, whichever it is -- */
+/* -- call outcomes, for both add and remove -- */
 
-struct ending {
+struct outcome_case {
     const char *name;
     enum call_outcome outcome;
     enum etcd_refusal refusal;
     uint64_t cluster;
     enum apply_result result;
-    const char *said;
+    const char *error_text;
 };
 
-static const struct ending endings[] = {
+static const struct outcome_case outcome_cases[] = {
     {"done", CALL_OK, REFUSAL_UNKNOWN, FAKE_CLUSTER, APPLY_DONE, ""},
     {"done, by a server that names no cluster", CALL_OK, REFUSAL_UNKNOWN, 0, APPLY_DONE, ""},
     {"done, in another cluster", CALL_OK, REFUSAL_UNKNOWN, 0xbad, APPLY_AMBIGUOUS, "no response"},
@@ -164,29 +165,29 @@ static const struct ending endings[] = {
     {"lost", CALL_UNKNOWN, REFUSAL_UNKNOWN, 0, APPLY_AMBIGUOUS, "etcd's own words"},
 };
 
-static void each_ending_is_told_apart(void **state)
+static void each_call_outcome_has_its_result(void **state)
 {
     static const enum join_action actions[] = {JOIN_ADD, JOIN_REMOVE};
 
     (void)state;
     for (size_t a = 0; a < sizeof actions / sizeof actions[0]; a++)
-        for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        for (size_t i = 0; i < sizeof outcome_cases / sizeof outcome_cases[0]; i++) {
             enum apply_result result;
-            fake.answer =
-                (struct etcd_answer){endings[i].outcome, endings[i].refusal, {endings[i].cluster}, {ADDED}, ""};
-            if (endings[i].outcome != CALL_OK)
+            fake.answer = (struct etcd_answer){
+                outcome_cases[i].outcome, outcome_cases[i].refusal, {outcome_cases[i].cluster}, {ADDED}, ""};
+            if (outcome_cases[i].outcome != CALL_OK)
                 snprintf(fake.answer.message, sizeof fake.answer.message, "etcd's own words");
             err = (struct usher_error){0};
             result = apply(actions[a], 3);
-            if (result != endings[i].result || strstr(err.text, endings[i].said) == NULL)
-                fail_msg("%s, %s: %d, %s", join_action_name(actions[a]), endings[i].name, (int)result, err.text);
+            if (result != outcome_cases[i].result || strstr(err.text, outcome_cases[i].error_text) == NULL)
+                fail_msg("%s, %s: %d, %s", join_action_name(actions[a]), outcome_cases[i].name, (int)result, err.text);
             if ((result == APPLY_DONE) != (again_in_ms == 0))
-                fail_msg("%s, %s: again in %lld ms", join_action_name(actions[a]), endings[i].name,
+                fail_msg("%s, %s: again in %lld ms", join_action_name(actions[a]), outcome_cases[i].name,
                          (long long)again_in_ms);
         }
 }
 
-/* An entry whose ID we do not know is nobody's: the list shows it to the next turn. */
+/* Without its ID, the new member does not count as ours. The next iteration finds it in the member list. */
 static void an_add_of_unknown_outcome_is_not_ours(void **state)
 {
     struct state_file file = {0};
@@ -199,7 +200,7 @@ static void an_add_of_unknown_outcome_is_not_ours(void **state)
     assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_ABSENT);
 }
 
-static void waits_grow_until_a_call_goes_through(void **state)
+static void the_backoff_grows_until_a_call_succeeds(void **state)
 {
     unsigned attempts;
 
@@ -214,8 +215,8 @@ static void waits_grow_until_a_call_goes_through(void **state)
     assert_int_equal(usher.applied.attempts, 0);
 }
 
-/* How many learners the list had then: the next look tells whether it would be refused again. */
-static void a_learner_before_us_is_remembered(void **state)
+/* The number of learners at the refusal is kept, so that the next poll shows whether an add would be refused again. */
+static void a_refusal_at_the_learner_limit_is_remembered(void **state)
 {
     (void)state;
     usher.view.list.members[2].is_learner = true;
@@ -228,28 +229,28 @@ static void a_learner_before_us_is_remembered(void **state)
     assert_int_equal(usher.applied.learners_refused, 0);
 }
 
-static void an_add_ends_the_old_mark(void **state)
+static void an_add_clears_the_left_marker(void **state)
 {
     (void)state;
     usher.state_file.left.cluster.value = FAKE_CLUSTER;
     usher.state_file.left.member.value = 9;
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
-    assert_int_equal(notes().left.member.value, 0);
-    assert_int_equal(notes().endpoint_count, 3); /* whom the learner's sidecar can ask */
+    assert_int_equal(read_state_file().left.member.value, 0);
+    assert_int_equal(read_state_file().endpoint_count, 3); /* endpoints for the learner's sidecar */
 }
 
 /* -- remove, update -- */
 
-static void the_removed_is_not_the_one_who_is_asked(void **state)
+static void a_removal_is_not_sent_to_its_target(void **state)
 {
     (void)state;
     assert_int_equal(apply(JOIN_REMOVE, LEADER), APPLY_DONE);
     assert_true(fake.removed.value == LEADER && usher.counters.removals == 1);
     assert_string_not_equal(fake.written_to, "http://1");
-    assert_true(usher.applied.our_removal_at_ms >= 0); /* an add waits a second for it */
+    assert_true(usher.applied.our_removal_at_ms >= 0); /* delays the next add by one second */
 }
 
-static void gone_already_is_gone(void **state)
+static void removing_an_absent_member_succeeds(void **state)
 {
     (void)state;
     fake.answer.outcome = CALL_REFUSED;
@@ -263,12 +264,12 @@ static void a_removal_that_was_not_sent_delays_no_add(void **state)
     fake.answer.outcome = CALL_NOT_SENT;
     assert_int_equal(apply(JOIN_REMOVE, 3), APPLY_REFUSED);
     assert_int_equal(usher.applied.our_removal_at_ms, -1);
-    fake.answer.outcome = CALL_UNKNOWN; /* but one that may have been applied does */
+    fake.answer.outcome = CALL_UNKNOWN; /* a removal that may have been applied does delay it */
     assert_int_equal(apply(JOIN_REMOVE, 3), APPLY_AMBIGUOUS);
     assert_true(usher.applied.our_removal_at_ms >= 0);
 }
 
-static void a_permit_goes_with_the_removal(void **state)
+static void a_successful_removal_consumes_the_permit(void **state)
 {
     struct join_decision decision = {
         .action = JOIN_REMOVE, .reason = REASON_REPLACE_LOST, .target = {3}, .cluster = {FAKE_CLUSTER}};
@@ -287,7 +288,7 @@ static void a_permit_goes_with_the_removal(void **state)
 
 /* -- the data -- */
 
-static void lay_data(void)
+static void write_data(void)
 {
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "x", 1);
     scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", fake.settings.data_dir), "x", 1);
@@ -299,20 +300,20 @@ static void mark_left_keeps_the_ids(void **state)
     usher.facts.wal.cluster.value = FAKE_CLUSTER;
     usher.facts.wal.member.value = 7;
     assert_int_equal(apply(JOIN_MARK_LEFT, 7), APPLY_DONE);
-    assert_true(notes().left.cluster.value == FAKE_CLUSTER && notes().left.member.value == 7);
+    assert_true(read_state_file().left.cluster.value == FAKE_CLUSTER && read_state_file().left.member.value == 7);
 }
 
-static void an_archive_ends_the_old_life(void **state)
+static void archiving_clears_the_old_identity(void **state)
 {
     struct state_file file;
 
     (void)state;
-    lay_data();
+    write_data();
     snprintf(usher.state_file.nonce, NONCE_BYTES, "0123");
     usher.state_file.join_record.member.value = 7;
     usher.state_file.was_voter = true;
     assert_int_equal(apply(JOIN_ARCHIVE, 7), APPLY_DONE);
-    file = notes();
+    file = read_state_file();
     assert_true(file.nonce[0] == '\0' && file.join_record.member.value == 0 && !file.was_voter);
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
     assert_string_equal(fake.last_event, "StaleDataArchived");
@@ -320,18 +321,17 @@ static void an_archive_ends_the_old_life(void **state)
                 scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir))); /* etcd is held back */
 }
 
-/* In the order of ARCHIVE (docs/design.md, Join): a data directory whose notes cannot be rewritten stays where it is.
- */
-static void no_archive_before_the_notes(void **state)
+/* ARCHIVE writes the state file first (docs/design.md, Join). If that fails, the data is not moved. */
+static void the_state_file_is_written_before_archiving(void **state)
 {
     (void)state;
-    lay_data();
+    write_data();
     scratch_mkdir(scratch_path("%s/usher.json", fake.settings.data_dir));
     assert_int_equal(apply(JOIN_ARCHIVE, 7), APPLY_FAILED);
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", fake.settings.data_dir)));
 }
 
-static void remains_of_our_own_start_end_no_life(void **state)
+static void deleting_remains_keeps_the_join_record(void **state)
 {
     (void)state;
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "x", 1);
@@ -340,27 +340,27 @@ static void remains_of_our_own_start_end_no_life(void **state)
     assert_true(apply_state(&usher, &err));
     assert_int_equal(apply(JOIN_DELETE_REMAINS, 0), APPLY_DONE);
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
-    assert_int_equal(notes().join_record.member.value, 7);
+    assert_int_equal(read_state_file().join_record.member.value, 7);
 }
 
-static void remains_with_a_wal_are_no_remains(void **state)
+static void data_with_a_wal_is_not_deleted_as_remains(void **state)
 {
     (void)state;
-    lay_data();
+    write_data();
     assert_int_equal(apply(JOIN_DELETE_REMAINS, 0), APPLY_FAILED);
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", fake.settings.data_dir)));
     assert_int_equal(apply(JOIN_DROP, 7), APPLY_DONE); /* by permit */
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
 }
 
-/* A slot outlives its data: a permit that names it must not be there when the same slot's next volume cannot be read
- * for a moment. */
-static void a_permit_for_a_slot_is_taken_out_first(void **state)
+/* A slot outlives its data. A permit that names the slot must not remain, or it would apply when the slot's next volume
+ * is briefly unreadable. */
+static void a_permit_for_a_slot_is_consumed_first(void **state)
 {
     struct join_decision decision = {.action = JOIN_ARCHIVE, .reason = REASON_ARCHIVE_UNREADABLE};
 
     (void)state;
-    lay_data();
+    write_data();
     permit_list_parse(&fake.record.permits, "archive=etcd-0", PERMIT_FROM_RECORD);
     usher.record = fake.record;
     decision.used_permit = fake.record.permits.permits[0];
@@ -375,7 +375,7 @@ static void a_permit_for_a_slot_is_taken_out_first(void **state)
 
 /* -- asked to stop -- */
 
-/* The list has our entry as the fourth. */
+/* Appends our member to the list, as the fourth. */
 static void add_ours(bool is_learner, bool is_started)
 {
     struct member *ours = &fake.view.list.members[fake.view.list.count++];
@@ -386,7 +386,7 @@ static void add_ours(bool is_learner, bool is_started)
     usher.applied.added.value = ADDED;
 }
 
-static void an_own_learner_that_never_started_is_taken_back(void **state)
+static void undo_removes_our_unstarted_learner(void **state)
 {
     (void)state;
     add_ours(true, false);
@@ -394,7 +394,7 @@ static void an_own_learner_that_never_started_is_taken_back(void **state)
     assert_true(fake.removals == 1 && fake.removed.value == ADDED);
 }
 
-static void nothing_else_is_taken_back(void **state)
+static void undo_removes_no_other_member(void **state)
 {
     (void)state;
     assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err)); /* nothing was added */
@@ -404,7 +404,7 @@ static void nothing_else_is_taken_back(void **state)
     add_ours(false, false);
     assert_false(apply_undo_add(&usher, deadline_in_ms(1000), &err));
     fake.view.list.count--;
-    assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err)); /* somebody else has removed it */
+    assert_true(apply_undo_add(&usher, deadline_in_ms(1000), &err)); /* another client has removed it */
     add_ours(true, false);
     fake.view.live = LIVE_NO_QUORUM;
     assert_false(apply_undo_add(&usher, deadline_in_ms(1000), &err));
@@ -415,30 +415,30 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(an_add_is_noted_and_recorded),
-        TEST(the_list_that_an_add_left_is_taken),
-        TEST(the_list_that_a_voters_add_left_is_taken),
-        TEST(an_add_stands_without_the_set_record),
-        TEST(nothing_is_added_that_could_not_be_noted),
-        TEST(notes_that_cannot_be_read_are_kept),
-        TEST(nobody_to_ask_is_a_wait),
-        TEST(each_ending_is_told_apart),
+        TEST(an_add_is_written_to_the_state_file_and_the_set_record),
+        TEST(the_list_in_an_add_response_is_used),
+        TEST(the_list_in_a_voter_add_response_is_used),
+        TEST(an_add_succeeds_if_the_set_record_cannot_be_written),
+        TEST(no_add_without_a_writable_state_file),
+        TEST(an_unreadable_state_file_is_kept),
+        TEST(a_change_waits_for_a_reachable_endpoint),
+        TEST(each_call_outcome_has_its_result),
         TEST(an_add_of_unknown_outcome_is_not_ours),
-        TEST(a_learner_before_us_is_remembered),
-        TEST(waits_grow_until_a_call_goes_through),
-        TEST(an_add_ends_the_old_mark),
-        TEST(the_removed_is_not_the_one_who_is_asked),
-        TEST(gone_already_is_gone),
+        TEST(a_refusal_at_the_learner_limit_is_remembered),
+        TEST(the_backoff_grows_until_a_call_succeeds),
+        TEST(an_add_clears_the_left_marker),
+        TEST(a_removal_is_not_sent_to_its_target),
+        TEST(removing_an_absent_member_succeeds),
         TEST(a_removal_that_was_not_sent_delays_no_add),
-        TEST(a_permit_goes_with_the_removal),
+        TEST(a_successful_removal_consumes_the_permit),
         TEST(mark_left_keeps_the_ids),
-        TEST(an_archive_ends_the_old_life),
-        TEST(no_archive_before_the_notes),
-        TEST(remains_of_our_own_start_end_no_life),
-        TEST(remains_with_a_wal_are_no_remains),
-        TEST(a_permit_for_a_slot_is_taken_out_first),
-        TEST(an_own_learner_that_never_started_is_taken_back),
-        TEST(nothing_else_is_taken_back),
+        TEST(archiving_clears_the_old_identity),
+        TEST(the_state_file_is_written_before_archiving),
+        TEST(deleting_remains_keeps_the_join_record),
+        TEST(data_with_a_wal_is_not_deleted_as_remains),
+        TEST(a_permit_for_a_slot_is_consumed_first),
+        TEST(undo_removes_our_unstarted_learner),
+        TEST(undo_removes_no_other_member),
     };
     return cmocka_run_group_tests_name("apply", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* A member with an inner and an outer client URL is heard wherever one of them leads to it, and nobody answers in its
- * name. */
+/* A member with an internal and an external client URL is queried at whichever URL reaches it. A response from a
+ * different member is ignored. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,10 +15,10 @@
 #include "usher/join/connectivity_watch.h"
 
 static struct fake_world fake;
-static char gauges_read_at[MEMBERS_MAX][URL_BYTES];
-static size_t gauges_read;
+static char metrics_addresses[MEMBERS_MAX][URL_BYTES];
+static size_t metrics_count;
 
-/* Outer URLs lead nowhere from here, inner ones to who says so; "localhost" is always member 1. */
+/* "outer" URLs are unreachable, "inner-N" reaches member N, and "localhost" always reaches member 1. */
 static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                      struct etcd_status *out, bool *out_known)
 {
@@ -30,23 +30,23 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                   struct deadline deadline, struct peer_metrics *out)
+static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)target, (void)deadline, (void)out;
-    gauges_read = count;
+    metrics_count = count;
     for (size_t i = 0; i < count; i++)
-        snprintf(gauges_read_at[i], URL_BYTES, "%s", addresses[i]);
+        snprintf(metrics_addresses[i], URL_BYTES, "%s", addresses[i]);
 }
 
-static int make(void **state)
+static int set_up(void **state)
 {
     int result = scratch_make(state);
 
     fake_world_init(&fake, *state, 4);
     fake.world.etcd.read_statuses = statuses;
-    fake.world.etcd.read_peer_metrics = gauges;
-    fake.view.endpoint_count = 0; /* nobody was waited for */
+    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    fake.view.endpoint_count = 0; /* the poll returned no endpoints */
     for (unsigned i = 0; i < 4; i++) {
         struct url_list *urls = &fake.view.list.members[i].client_urls;
         urls->count = 2;
@@ -56,7 +56,7 @@ static int make(void **state)
     return result;
 }
 
-static void the_url_that_leads_to_it_is_found(void **state)
+static void the_url_that_reaches_each_member_is_found(void **state)
 {
     static const bool all[MEMBERS_MAX] = {true, true, true, true};
     struct member_answers answers;
@@ -66,20 +66,20 @@ static void the_url_that_leads_to_it_is_found(void **state)
     assert_string_equal(answers.address[0], "http://inner-1:2379");
     assert_string_equal(answers.address[1], "http://inner-2:2379");
     assert_null(answers.address[2]);
-    assert_string_equal(answers.address[3], "http://inner-4:2379"); /* at localhost another one answers */
+    assert_string_equal(answers.address[3], "http://inner-4:2379"); /* localhost reaches another member */
     assert_int_equal(answers.status[3].member.value, 4);
 }
 
-static void gauges_are_read_where_the_voter_is(void **state)
+static void peer_metrics_are_read_at_the_reachable_url(void **state)
 {
     struct connectivity_watch watch;
 
     (void)state;
     peer_connectivity_reset(&watch);
     (void)connectivity_watch_read(&watch, &fake.world, &fake.view, (struct member_id){1}, deadline_in_ms(1000));
-    assert_int_equal(gauges_read, 3);
-    assert_string_equal(gauges_read_at[0], "http://inner-2:2379");
-    assert_string_equal(gauges_read_at[2], "http://inner-4:2379");
+    assert_int_equal(metrics_count, 3);
+    assert_string_equal(metrics_addresses[0], "http://inner-2:2379");
+    assert_string_equal(metrics_addresses[2], "http://inner-4:2379");
 }
 
 static void count_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
@@ -105,9 +105,9 @@ static void a_voter_with_one_url_needs_no_search(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_url_that_leads_to_it_is_found, make, scratch_remove),
-        cmocka_unit_test_setup_teardown(gauges_are_read_where_the_voter_is, make, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_voter_with_one_url_needs_no_search, make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_url_that_reaches_each_member_is_found, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(peer_metrics_are_read_at_the_reachable_url, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_voter_with_one_url_needs_no_search, set_up, scratch_remove),
     };
     return cmocka_run_group_tests_name("ask_members", tests, NULL, NULL);
 }

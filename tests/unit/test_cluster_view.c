@@ -1,5 +1,5 @@
-/* What the answers of a look add up to: who leads, who may vote, does anybody live, and do they know less than our
- * data. */
+/* What is derived from a poll's responses: the leader, the possible voters, whether any member is running, and whether
+ * the cluster is behind our data. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ enum { CLUSTER = 0xc1, OTHER_CLUSTER = 0xc2 };
 
 static struct cluster_view view;
 
-static int begin(void **state)
+static int set_up(void **state)
 {
     (void)state;
     memset(&view, 0, sizeof view);
@@ -31,7 +31,7 @@ static struct endpoint_view *add(uint64_t cluster, uint64_t member, enum endpoin
     return endpoint;
 }
 
-static void who_answers_as_whom(void **state)
+static void an_endpoint_is_found_by_cluster_and_member_id(void **state)
 {
     (void)state;
     add(OTHER_CLUSTER, 1, ENDPOINT_SERVING);
@@ -44,12 +44,12 @@ static void who_answers_as_whom(void **state)
 }
 
 /* etcd 3.6 can list voters as learners. */
-static void who_may_vote(void **state)
+static void a_listed_learner_may_be_a_voter(void **state)
 {
     struct member member = {.id = {1}, .is_learner = true, .client_urls.count = 1};
 
     (void)state;
-    assert_true(cluster_view_may_vote(&view, view.cluster, &member)); /* it is silent */
+    assert_true(cluster_view_may_vote(&view, view.cluster, &member)); /* it does not respond */
     add(CLUSTER, 1, ENDPOINT_LEARNER)->is_learner = true;
     assert_false(cluster_view_may_vote(&view, view.cluster, &member));
     view.endpoints[0].is_learner = false;
@@ -57,36 +57,36 @@ static void who_may_vote(void **state)
     member.client_urls.count = 0; /* it never started */
     assert_false(cluster_view_may_vote(&view, view.cluster, &member));
     member.client_urls.count = 1;
-    member.is_learner = false; /* a voter by the list: no question */
+    member.is_learner = false; /* listed as a voter, so there is no doubt */
     assert_false(cluster_view_may_vote(&view, view.cluster, &member));
 }
 
-static void a_mistyped_name_is_told_from_a_cluster_that_is_down(void **state)
+static void a_mistyped_name_is_distinguished_from_an_outage(void **state)
 {
-    static const enum reason silences[] = {REASON_ORDER_NO_QUORUM, REASON_WAIT_FOR_CLUSTER};
+    static const enum reason reasons[] = {REASON_ORDER_NO_QUORUM, REASON_WAIT_FOR_CLUSTER};
     struct endpoint_view *second;
 
     (void)state;
     add(0, 0, ENDPOINT_UNKNOWN)->reach = REACH_NO_NAME;
     second = add(0, 0, ENDPOINT_UNREACHABLE);
     for (size_t i = 0; i < 2; i++) {
-        assert_non_null(strstr(cluster_view_remedy(&view, silences[i]), "names in --endpoints"));
-        view.endpoints[0].is_remembered = true; /* nobody typed it */
-        assert_string_equal(cluster_view_remedy(&view, silences[i]), reason_remedy(silences[i]));
+        assert_non_null(strstr(cluster_view_remedy(&view, reasons[i]), "names in --endpoints"));
+        view.endpoints[0].is_remembered = true; /* the user did not configure it */
+        assert_string_equal(cluster_view_remedy(&view, reasons[i]), reason_remedy(reasons[i]));
         view.endpoints[0].is_remembered = false;
-        second->state = ENDPOINT_REFUSES; /* somebody lives: its health is to blame */
-        assert_string_equal(cluster_view_remedy(&view, silences[i]), reason_remedy(silences[i]));
+        second->state = ENDPOINT_REFUSES; /* a member runs, so the problem is its health */
+        assert_string_equal(cluster_view_remedy(&view, reasons[i]), reason_remedy(reasons[i]));
         second->state = ENDPOINT_UNREACHABLE;
     }
     assert_string_equal(cluster_view_remedy(&view, REASON_RECORD_HAS_CLUSTER),
                         reason_remedy(REASON_RECORD_HAS_CLUSTER));
 }
 
-/* Only who serves this cluster tells how far it is, and of several the newest. */
-static void who_knows_less_than_our_data(void **state)
+/* Only serving members of this cluster count, and the highest of their Raft indexes is used. */
+static void the_cluster_is_older_if_all_serving_members_are_behind(void **state)
 {
     (void)state;
-    assert_false(cluster_view_is_older(&view, 5)); /* nobody says how far he is */
+    assert_false(cluster_view_is_older(&view, 5)); /* no member reports a Raft index */
     add(OTHER_CLUSTER, 9, ENDPOINT_SERVING)->raft_index = 9;
     add(CLUSTER, 1, ENDPOINT_NO_QUORUM)->raft_index = 9;
     assert_false(cluster_view_is_older(&view, 10));
@@ -96,14 +96,14 @@ static void who_knows_less_than_our_data(void **state)
     assert_true(cluster_view_is_older(&view, 6));
 }
 
-/* One that was cut off may still think that it leads. */
-static void who_leads(void **state)
+/* A partitioned member may still consider itself the leader. */
+static void the_leader_with_the_highest_term_counts(void **state)
 {
     (void)state;
     add(0, 0, ENDPOINT_UNREACHABLE)->raft_term = 99;
     add(OTHER_CLUSTER, 9, ENDPOINT_SERVING)->leader.value = 9;
     add(CLUSTER, 1, ENDPOINT_SERVING)->leader.value = 2;
-    assert_null(cluster_view_leader(&view)); /* 2 itself has not answered */
+    assert_null(cluster_view_leader(&view)); /* member 2 itself has not responded */
     *add(CLUSTER, 3, ENDPOINT_NO_QUORUM) =
         (struct endpoint_view){.cluster = {CLUSTER}, .member = {3}, .leader = {3}, .raft_term = 4};
     *add(CLUSTER, 2, ENDPOINT_SERVING) =
@@ -111,7 +111,7 @@ static void who_leads(void **state)
     assert_int_equal(cluster_view_leader(&view)->member.value, 2);
     view.endpoints[3].raft_term = 6;
     assert_int_equal(cluster_view_leader(&view)->member.value, 3);
-    view.endpoints[0].cluster.value = CLUSTER; /* nobody is no leader */
+    view.endpoints[0].cluster.value = CLUSTER; /* an unknown member ID is never the leader */
     assert_int_equal(cluster_view_leader(&view)->member.value, 3);
 }
 
@@ -206,16 +206,16 @@ static void a_member_is_found_by_its_exact_version(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(who_answers_as_whom, begin),
-        cmocka_unit_test_setup(who_may_vote, begin),
-        cmocka_unit_test_setup(a_mistyped_name_is_told_from_a_cluster_that_is_down, begin),
-        cmocka_unit_test_setup(who_knows_less_than_our_data, begin),
-        cmocka_unit_test_setup(who_leads, begin),
-        cmocka_unit_test_setup(the_last_endpoint_counts, begin),
-        cmocka_unit_test_setup(a_revision_above_the_raft_index_proves_a_restore, begin),
-        cmocka_unit_test_setup(the_revision_is_the_highest_in_the_cluster_with_the_quorum, begin),
-        cmocka_unit_test_setup(a_member_that_was_never_queried_leaves_the_versions_unknown, begin),
-        cmocka_unit_test_setup(a_member_is_found_by_its_exact_version, begin),
+        cmocka_unit_test_setup(an_endpoint_is_found_by_cluster_and_member_id, set_up),
+        cmocka_unit_test_setup(a_listed_learner_may_be_a_voter, set_up),
+        cmocka_unit_test_setup(a_mistyped_name_is_distinguished_from_an_outage, set_up),
+        cmocka_unit_test_setup(the_cluster_is_older_if_all_serving_members_are_behind, set_up),
+        cmocka_unit_test_setup(the_leader_with_the_highest_term_counts, set_up),
+        cmocka_unit_test_setup(the_last_endpoint_counts, set_up),
+        cmocka_unit_test_setup(a_revision_above_the_raft_index_proves_a_restore, set_up),
+        cmocka_unit_test_setup(the_revision_is_the_highest_in_the_cluster_with_the_quorum, set_up),
+        cmocka_unit_test_setup(a_member_that_was_never_queried_leaves_the_versions_unknown, set_up),
+        cmocka_unit_test_setup(a_member_is_found_by_its_exact_version, set_up),
     };
     return cmocka_run_group_tests_name("cluster_view", tests, NULL, NULL);
 }

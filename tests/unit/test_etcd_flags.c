@@ -1,4 +1,4 @@
-/* Flags of an etcd, as they stand on a command line; and a certificate that one of them names. */
+/* Parsing etcd's flags from a command line or the environment, and reading a certificate that a flag names. */
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <setjmp.h>
@@ -15,10 +15,10 @@
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/util/certificate.h"
 
-static void words_of_a_command_line(void **state)
+static void command_line_arguments_are_parsed(void **state)
 {
     static const struct {
-        const char *word, *next;
+        const char *argument, *next;
         enum etcd_flag flag;
         const char *value;
     } rows[] = {
@@ -37,17 +37,17 @@ static void words_of_a_command_line(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct etcd_flags flags = {0};
-        etcd_flags_parse_argument(&flags, rows[i].word, rows[i].next);
+        etcd_flags_parse_argument(&flags, rows[i].argument, rows[i].next);
         assert_string_equal(etcd_flags_value(&flags, rows[i].flag), rows[i].value);
     }
 }
 
-/* As `etcd --help` of 3.4 to 3.7 has them. */
+/* The values are from `etcd --help` of 3.4 to 3.7. */
 static void each_flag_has_its_name_and_default(void **state)
 {
     static const struct {
         enum etcd_flag flag;
-        const char *name, *usual;
+        const char *name, *default_value;
     } rows[] = {
         {FLAG_HEARTBEAT, "heartbeat-interval", "100"},
         {FLAG_ELECTION, "election-timeout", "1000"},
@@ -67,11 +67,11 @@ static void each_flag_has_its_name_and_default(void **state)
     assert_int_equal(sizeof rows / sizeof rows[0], FLAGS);
     for (size_t i = 0; i < FLAGS; i++) {
         assert_string_equal(etcd_flag_name(rows[i].flag), rows[i].name);
-        assert_string_equal(etcd_flag_default(rows[i].flag), rows[i].usual);
+        assert_string_equal(etcd_flag_default(rows[i].flag), rows[i].default_value);
     }
 }
 
-static void what_is_not_given(void **state)
+static void missing_and_invalid_values_fall_back(void **state)
 {
     struct etcd_flags some = {0}, whole = {.is_whole = true}, other = {.is_whole = true};
     char longest[2 * FLAG_VALUE_BYTES] = "--auth-token=";
@@ -94,7 +94,7 @@ static void what_is_not_given(void **state)
     assert_int_equal(strlen(other.value[FLAG_AUTH_TOKEN]), FLAG_VALUE_BYTES - 1);
 }
 
-static void variables_and_files(void **state)
+static void variables_are_parsed_and_a_config_file_hides_flags(void **state)
 {
     static const struct {
         const char *text;
@@ -122,11 +122,11 @@ static void variables_and_files(void **state)
     assert_string_equal(etcd_flags_value(&file, FLAG_AUTH_TOKEN), "simple");
     etcd_flags_parse_command_line(&file, " --heartbeat-interval=150\t --config-file /etc/etcd.yaml ");
     assert_false(file.is_whole);
-    assert_string_equal(etcd_flags_value(&file, FLAG_HEARTBEAT), ""); /* etcd does not heed it */
+    assert_string_equal(etcd_flags_value(&file, FLAG_HEARTBEAT), ""); /* etcd ignores flags with --config-file */
     assert_int_equal(etcd_flags_quota(&file), 0);
 }
 
-static void how_large_the_database_may_be(void **state)
+static void the_backend_quota_is_parsed(void **state)
 {
     static const struct {
         const char *text;
@@ -143,7 +143,7 @@ static void how_large_the_database_may_be(void **state)
         {"--quota-backend-bytes=999999999999999999", true, INT64_C(999999999999999999)},
         {"--quota-backend-bytes 5", true, 5},
         {" --name a\t --quota-backend-bytes  \t 50 --debug", true, 50},
-        {"--quota-backend-bytes=9999999999999999999", true, 0}, /* more than a number holds */
+        {"--quota-backend-bytes=9999999999999999999", true, 0}, /* overflows int64_t */
     };
 
     (void)state;
@@ -154,26 +154,26 @@ static void how_large_the_database_may_be(void **state)
     }
 }
 
-/* What makes etcd found or find another cluster than the plan's; as etcd reads it, so that what is empty or off means
- * nothing. */
-static void settings_that_mislead(void **state)
+/* Settings that make etcd bootstrap or join a different cluster than the planned one. As in etcd, an empty or disabled
+ * setting has no effect. */
+static void settings_that_override_the_plan_are_detected(void **state)
 {
     static const struct {
-        const char *word, *next;
-        bool misleads;
+        const char *argument, *next;
+        bool overrides_plan;
     } rows[] = {
         {"--force-new-cluster", NULL, true},
-        {"--force-new-cluster", "false", true}, /* a switch takes no second word */
+        {"--force-new-cluster", "false", true}, /* a boolean flag takes no separate value */
         {"--force-new-cluster=false", NULL, false},
         {"-force-new-cluster=0", NULL, false},
         {"--discovery", "https://x/token", true},
         {"--discovery-endpoints", "x", true},
-        {"--discovery-endpoints", "", false}, /* as a chart renders it that has none */
+        {"--discovery-endpoints", "", false}, /* a chart renders an unset value like this */
         {"--discovery=", "x", false},
         {"--discovery-srv=example.org", NULL, true},
         {"--discovery-endpoints=http://x", NULL, true},
         {"--discovery-token=x", NULL, true},
-        {"--discovery-fallback=proxy", NULL, false}, /* nothing by itself */
+        {"--discovery-fallback=proxy", NULL, false}, /* no effect by itself */
         {"--discovery-srv", "", false},
         {"--discovery-token", "", false},
         {"--proxy", "off", false},
@@ -195,10 +195,10 @@ static void settings_that_mislead(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (rows[i].misleads != (strchr(rows[i].word, 'E') != NULL
-                                     ? etcd_variable_overrides_plan(rows[i].word)
-                                     : etcd_flag_overrides_plan(rows[i].word, rows[i].next)))
-            fail_msg("%s", rows[i].word);
+        if (rows[i].overrides_plan != (strchr(rows[i].argument, 'E') != NULL
+                                           ? etcd_variable_overrides_plan(rows[i].argument)
+                                           : etcd_flag_overrides_plan(rows[i].argument, rows[i].next)))
+            fail_msg("%s", rows[i].argument);
     memset(longest + strlen(longest), 'a', sizeof longest - strlen(longest) - 1);
     assert_true(etcd_variable_overrides_plan(longest));
     assert_true(etcd_config_is_planned("/run/x/etcd.json", "/run/x") &&
@@ -208,7 +208,7 @@ static void settings_that_mislead(void **state)
                  etcd_config_is_planned("", "/run/x"));
 }
 
-static void write_certificate(const char *path, const char *names, long lasts_s)
+static void write_certificate(const char *path, const char *names, long valid_for_s)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     X509 *certificate = X509_new();
@@ -218,7 +218,7 @@ static void write_certificate(const char *path, const char *names, long lasts_s)
     assert_true(key != NULL && certificate != NULL && extension != NULL && file != NULL);
     X509_set_version(certificate, 2);
     X509_gmtime_adj(X509_getm_notBefore(certificate), -7200);
-    X509_gmtime_adj(X509_getm_notAfter(certificate), lasts_s);
+    X509_gmtime_adj(X509_getm_notAfter(certificate), valid_for_s);
     X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
                                (const unsigned char *)"common.test", -1, -1, 0);
     X509_set_pubkey(certificate, key);
@@ -230,7 +230,7 @@ static void write_certificate(const char *path, const char *names, long lasts_s)
     EVP_PKEY_free(key);
 }
 
-static void a_certificate(void **state)
+static void a_certificate_reports_its_hosts_and_expiry(void **state)
 {
     static const struct {
         const char *host;
@@ -243,7 +243,7 @@ static void a_certificate(void **state)
         {"10.0.0.1", TRI_YES},
         {"10.0.0.2", TRI_NO},
         {"fd00::1", TRI_YES},
-        {"common.test", TRI_NO}, /* Go does not look at it */
+        {"common.test", TRI_NO}, /* Go ignores the common name */
         {"", TRI_UNKNOWN},
     };
     const char *path = scratch_path("%s/peer.crt", (char *)*state);
@@ -317,12 +317,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_flag_has_its_name_and_default),
-        cmocka_unit_test(words_of_a_command_line),
-        cmocka_unit_test(what_is_not_given),
-        cmocka_unit_test(variables_and_files),
-        cmocka_unit_test(settings_that_mislead),
-        cmocka_unit_test(how_large_the_database_may_be),
-        cmocka_unit_test_setup_teardown(a_certificate, scratch_make, scratch_remove),
+        cmocka_unit_test(command_line_arguments_are_parsed),
+        cmocka_unit_test(missing_and_invalid_values_fall_back),
+        cmocka_unit_test(variables_are_parsed_and_a_config_file_hides_flags),
+        cmocka_unit_test(settings_that_override_the_plan_are_detected),
+        cmocka_unit_test(the_backend_quota_is_parsed),
+        cmocka_unit_test_setup_teardown(a_certificate_reports_its_hosts_and_expiry, scratch_make, scratch_remove),
         cmocka_unit_test(a_later_value_replaces_an_earlier_one),
         cmocka_unit_test(values_of_one_character_are_compared),
         cmocka_unit_test(long_values_are_truncated_and_overlong_variables_ignored),

@@ -1,4 +1,5 @@
-/* Saved facts: what comes back decides the same; a broken file is named by its first bad value. */
+/* Facts saved as JSON: they yield the same decision when read back, and the error for an invalid file names its first
+ * bad value. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,7 @@ static void read_back(const struct join_facts *facts)
     if (!facts_json_write(facts, &text, &err) ||
         !facts_json_read(bounded_text_c(&text), text.length_bytes, &storage, &back, &err))
         fail_msg("%s", err.text);
-    assert_true(facts_json_write(&back, &again, &err)); /* nothing got lost on the way */
+    assert_true(facts_json_write(&back, &again, &err)); /* the round trip loses nothing */
     assert_string_equal(bounded_text_c(&again), bounded_text_c(&text));
     bounded_text_done(&text);
     bounded_text_done(&again);
@@ -65,7 +66,7 @@ static void fill(struct bench *bench)
     permit_list_parse(&bench->record.permits, "forget=c2", PERMIT_FROM_RECORD);
 }
 
-static void full_facts_come_back(void **state)
+static void full_facts_survive_a_round_trip(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -85,8 +86,8 @@ static void full_facts_come_back(void **state)
     free(bench);
 }
 
-/* What a peer sent may be any bytes: the row stays, the decision is the same. */
-static void foreign_bytes_cost_no_row(void **state)
+/* A peer's response may contain any bytes. Its endpoint is still saved, and the decision is the same. */
+static void invalid_utf8_drops_no_endpoint(void **state)
 {
     struct bench *bench = bench_new();
     struct endpoint_view *endpoint = bench_endpoint(bench, 0, 0, ENDPOINT_UNREACHABLE);
@@ -100,8 +101,8 @@ static void foreign_bytes_cost_no_row(void **state)
     free(bench);
 }
 
-/* Two long names that differ only at their ends stay two, or are refused. */
-static void a_long_slot_name_is_not_cut(void **state)
+/* A name that is too long is rejected, because truncation could make two names equal. */
+static void a_long_slot_name_is_not_truncated(void **state)
 {
     struct bounded_text text;
     struct usher_error err = {.text = ""};
@@ -117,7 +118,7 @@ static void a_long_slot_name_is_not_cut(void **state)
     bounded_text_done(&text);
     memset(&back, 0xff, sizeof back);
     assert_false(facts_json_read("[", 1, &storage, &back, &err));
-    assert_true(back.view == NULL && back.wal.state == WAL_UNKNOWN); /* nothing of what stood there before */
+    assert_true(back.view == NULL && back.wal.state == WAL_UNKNOWN); /* the previous contents are cleared */
 }
 
 static void broken_files_name_their_first_bad_value(void **state)
@@ -158,8 +159,9 @@ static void broken_files_name_their_first_bad_value(void **state)
     }
 }
 
-/* Any file of ordinary shape, cut or damaged anywhere: an answer or a refusal, never harm (the sanitizers look on). */
-static void damaged_files_do_no_harm(void **state)
+/* A typical file that is truncated or corrupted at any position is either parsed or rejected. The sanitizers detect
+ * memory errors. */
+static void corrupt_files_are_parsed_safely(void **state)
 {
     struct usher_error err = {.text = ""};
     struct bench *bench = bench_new();
@@ -169,7 +171,7 @@ static void damaged_files_do_no_harm(void **state)
     fill(bench);
     bounded_text_init(&text, 1 << 20);
     assert_true(facts_json_write(&bench->facts, &text, &err));
-    for (size_t i = 0; i + 1 < text.length_bytes; i += 3) { /* without its last newline it is whole */
+    for (size_t i = 0; i + 1 < text.length_bytes; i += 3) { /* only the final newline is optional */
         static const char odd[] = "{}[]\",:0x";
         char kept = text.data[i];
         if (facts_json_read(text.data, i, &storage, &back, &err))
@@ -187,11 +189,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(zeroed_facts_stay_unknown),
-        cmocka_unit_test(full_facts_come_back),
-        cmocka_unit_test(foreign_bytes_cost_no_row),
-        cmocka_unit_test(a_long_slot_name_is_not_cut),
+        cmocka_unit_test(full_facts_survive_a_round_trip),
+        cmocka_unit_test(invalid_utf8_drops_no_endpoint),
+        cmocka_unit_test(a_long_slot_name_is_not_truncated),
         cmocka_unit_test(broken_files_name_their_first_bad_value),
-        cmocka_unit_test(damaged_files_do_no_harm),
+        cmocka_unit_test(corrupt_files_are_parsed_safely),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

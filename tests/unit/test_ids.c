@@ -1,4 +1,5 @@
-/* IDs: zero is unknown, equal to nothing and different from nothing; text as people and etcd write it. */
+/* Member and cluster IDs. Zero means unknown, and is neither equal to nor different from any ID. The text form is
+ * hexadecimal, as in etcd. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +10,7 @@
 
 #include "usher/core/cluster/ids.h"
 
-static void an_unknown_id_is_nobodys(void **state)
+static void an_unknown_id_is_neither_equal_nor_different(void **state)
 {
     const struct member_id unknown = {0}, a = {0xa0}, b = {0xb0};
     const struct cluster_id nowhere = {0}, here = {0xa0}, there = {0xb0};
@@ -27,7 +28,7 @@ static void an_unknown_id_is_nobodys(void **state)
     assert_true(cluster_id_differs(here, there));
 }
 
-static void hex_goes_both_ways(void **state)
+static void hex_survives_a_round_trip(void **state)
 {
     const uint64_t values[] = {1, 0xa0, 0x7fffffffffffffffULL, 0x8000000000000000ULL, UINT64_MAX};
     char text[ID_TEXT_BYTES];
@@ -41,7 +42,7 @@ static void hex_goes_both_ways(void **state)
     }
 }
 
-static void what_is_no_id_is_refused(void **state)
+static void invalid_ids_are_rejected(void **state)
 {
     const char *const bad[] = {"",  "0", "xyz", "-1", " a0", "a0 ", "10000000000000000", "0xa0", "10000000000000001",
                                "G", "@"};
@@ -67,9 +68,9 @@ static void hex_is_read_in_either_case_and_written_in_lower_case(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_unknown_id_is_nobodys),
-        cmocka_unit_test(hex_goes_both_ways),
-        cmocka_unit_test(what_is_no_id_is_refused),
+        cmocka_unit_test(an_unknown_id_is_neither_equal_nor_different),
+        cmocka_unit_test(hex_survives_a_round_trip),
+        cmocka_unit_test(invalid_ids_are_rejected),
         cmocka_unit_test(hex_is_read_in_either_case_and_written_in_lower_case),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

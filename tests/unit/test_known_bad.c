@@ -1,4 +1,4 @@
-/* Versions of etcd that one should not run. */
+/* The etcd versions with known serious bugs, and the upgrades that are recommended for them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,10 +11,10 @@
 #include "usher/core/cluster/known_bad.h"
 #include "usher/core/cluster/version.h"
 
-static void each_version_is_told(void **state)
+static void each_bad_version_names_its_bug(void **state)
 {
     static const struct {
-        const char *version, *words; /* NULL = fine */
+        const char *version, *issue; /* NULL = no known bug */
     } rows[] = {
         {"3.5.0", "13766"},  {"3.5.2", "13766"},   {"3.5.3", "14370"},
         {"3.5.4", "14370"},  {"3.5.5", "14733"},   {"3.5.6", "20653"},
@@ -35,16 +35,16 @@ static void each_version_is_told(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct known_bug *bug = known_bad_etcd(rows[i].version);
-        char said[512] = "nothing";
+        char text[512] = "nothing";
         if (bug != NULL)
-            snprintf(said, sizeof said, "%s; %s", bug->description, bug->remedy);
-        if ((bug == NULL) != (rows[i].words == NULL) || (bug != NULL && strstr(said, rows[i].words) == NULL))
-            fail_msg("%s: %s", rows[i].version, said);
+            snprintf(text, sizeof text, "%s; %s", bug->description, bug->remedy);
+        if ((bug == NULL) != (rows[i].issue == NULL) || (bug != NULL && strstr(text, rows[i].issue) == NULL))
+            fail_msg("%s: %s", rows[i].version, text);
     }
 }
 
-/* Nobody who follows what is advised has to upgrade once more before the next minor version. */
-static void what_is_advised_is_enough(void **state)
+/* The recommended version has no known bug and can be upgraded directly to the next minor version. */
+static void the_recommended_version_needs_no_further_patch(void **state)
 {
     static const char *const versions[] = {"3.4.0", "3.5.0", "3.5.27", "3.6.0", "3.6.8", "3.7.0"};
 
@@ -59,7 +59,7 @@ static void what_is_advised_is_enough(void **state)
     }
 }
 
-static void a_caution_stands_as_long_as_no_release_mends_it(void **state)
+static void a_caution_applies_until_a_release_fixes_it(void **state)
 {
     (void)state;
     assert_non_null(known_caution_etcd("3.4.44"));
@@ -71,9 +71,9 @@ static void a_caution_stands_as_long_as_no_release_mends_it(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_version_is_told),
-        cmocka_unit_test(what_is_advised_is_enough),
-        cmocka_unit_test(a_caution_stands_as_long_as_no_release_mends_it),
+        cmocka_unit_test(each_bad_version_names_its_bug),
+        cmocka_unit_test(the_recommended_version_needs_no_further_patch),
+        cmocka_unit_test(a_caution_applies_until_a_release_fixes_it),
     };
     return cmocka_run_group_tests_name("known_bad", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Which URLs etcd treats as one, and whom a list holds. */
+/* URL comparison as in etcd, and lookups in the member list. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@ static void each_pair(const struct pair *pairs, size_t count, bool (*compare)(co
             fail_msg("\"%s\" and \"%s\"", pairs[i].a, pairs[i].b);
 }
 
-static void a_slash_at_the_end_and_capitals_make_no_other_url(void **state)
+static void url_comparison_ignores_case_and_a_trailing_slash(void **state)
 {
     static const struct pair pairs[] = {
         {"http://a:2380", "http://a:2380", true},
@@ -32,7 +32,7 @@ static void a_slash_at_the_end_and_capitals_make_no_other_url(void **state)
         {"http://a:2380", "http://b:2380", false},
         {"http://a:2380", "http://a:23800", false},
         {"http://a:2380", "", false},
-        {"", "", false}, /* what is not known is not the same */
+        {"", "", false}, /* unknown URLs are never equal */
         {"/", "/", false},
     };
 
@@ -40,7 +40,7 @@ static void a_slash_at_the_end_and_capitals_make_no_other_url(void **state)
     each_pair(pairs, sizeof pairs / sizeof pairs[0], url_equals);
 }
 
-static void the_host_ends_with_its_port(void **state)
+static void host_comparison_ignores_scheme_and_port(void **state)
 {
     static const struct pair pairs[] = {
         {"http://a:2380", "https://A:2379", true},    {"http://a:2380", "http://a", true},
@@ -53,7 +53,7 @@ static void the_host_ends_with_its_port(void **state)
     each_pair(pairs, sizeof pairs / sizeof pairs[0], url_has_host_of);
 }
 
-static void which_port_a_url_names(void **state)
+static void the_port_of_a_url_is_parsed(void **state)
 {
     static const struct {
         const char *url;
@@ -67,8 +67,8 @@ static void which_port_a_url_names(void **state)
         assert_int_equal(url_port(rows[i].url), rows[i].port);
 }
 
-/* One that never started bars the way for all others, wherever it stands. */
-static void which_learner_is_looked_at(void **state)
+/* An unstarted learner blocks all other joins, so it is preferred regardless of its position in the list. */
+static void an_unstarted_learner_is_found_first(void **state)
 {
     static struct member_list list;
 
@@ -114,10 +114,10 @@ static void the_first_member_can_be_a_learner(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_slash_at_the_end_and_capitals_make_no_other_url),
-        cmocka_unit_test(the_host_ends_with_its_port),
-        cmocka_unit_test(which_port_a_url_names),
-        cmocka_unit_test(which_learner_is_looked_at),
+        cmocka_unit_test(url_comparison_ignores_case_and_a_trailing_slash),
+        cmocka_unit_test(host_comparison_ignores_scheme_and_port),
+        cmocka_unit_test(the_port_of_a_url_is_parsed),
+        cmocka_unit_test(an_unstarted_learner_is_found_first),
         cmocka_unit_test(a_member_is_found_by_any_of_its_urls),
         cmocka_unit_test(the_first_member_can_be_a_learner),
     };

@@ -1,5 +1,5 @@
-/* How findings are told: every {word} has something to say, a command holds nothing that a shell would act upon, and
- * when it could not look it says so. */
+/* How preflight reports its findings: every {placeholder} is expanded, suggested commands contain no shell
+ * metacharacters, and a failed poll is reported as an error. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +24,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.silence_ms = 3000; /* a person waits */
+    fake.silence_ms = 3000; /* the timeout of an admin command */
     preflight = calloc(1, sizeof *preflight);
     preflight_init(preflight, &fake.settings, &fake.world, NULL);
     preflight->admin.usher.view = fake.view;
@@ -51,19 +51,19 @@ static void fill(const char *text, bool for_shell, char *out, size_t out_bytes)
     bounded_text_done(&filled);
 }
 
-/* Each {word} of the text becomes something else. */
-static void must_be_known(const char *name, const char *text)
+/* Fails unless every {placeholder} in the text is expanded. */
+static void assert_placeholders_expand(const char *name, const char *text)
 {
     for (text = strchr(text, '{'); text != NULL; text = strchr(text + 1, '{')) {
-        char word[64], out[8192];
-        snprintf(word, sizeof word, "%.*s", (int)strcspn(text, "}") + 1, text);
-        fill(word, false, out, sizeof out);
-        if (text[1] != '{' && strcmp(word, out) == 0) /* helm writes its lists so */
-            fail_msg("%s: %s", name, word);
+        char placeholder[64], out[8192];
+        snprintf(placeholder, sizeof placeholder, "%.*s", (int)strcspn(text, "}") + 1, text);
+        fill(placeholder, false, out, sizeof out);
+        if (text[1] != '{' && strcmp(placeholder, out) == 0) /* Helm's list syntax also uses braces */
+            fail_msg("%s: %s", name, placeholder);
     }
 }
 
-static void each_word_is_known(void **state)
+static void every_placeholder_is_expanded(void **state)
 {
     static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                            &preflight_limit_rows};
@@ -71,14 +71,14 @@ static void each_word_is_known(void **state)
     (void)state;
     for (size_t t = 0; t < 3; t++)
         for (size_t i = 0; i < tables[t]->count; i++) {
-            must_be_known(tables[t]->rows[i].name, tables[t]->rows[i].seen);
-            must_be_known(tables[t]->rows[i].name, tables[t]->rows[i].fix);
+            assert_placeholders_expand(tables[t]->rows[i].name, tables[t]->rows[i].seen);
+            assert_placeholders_expand(tables[t]->rows[i].name, tables[t]->rows[i].fix);
         }
-    must_be_known("reach", "{urls}");
+    assert_placeholders_expand("reach", "{urls}");
 }
 
-/* A member's URL is what somebody else wrote into the list. */
-static void what_others_chose_runs_nothing(void **state)
+/* A member's URL is untrusted input: another client wrote it to the member list. */
+static void untrusted_urls_are_sanitized_for_the_shell(void **state)
 {
     struct member *member = &preflight->admin.usher.view.list.members[0];
     char out[1024];
@@ -104,8 +104,8 @@ static void own_hosts_include_a_whole_ipv6_address(void **state)
     assert_string_equal(out, "fd00::1,etcd-0.etcd");
 }
 
-/* What they have is told as it is; what is to be typed fits the distance. */
-static void flags_of_the_others(void **state)
+/* The other members' flags are reported unchanged, but the suggested flags are adjusted to the round-trip time. */
+static void suggested_flags_follow_the_members_and_the_round_trip(void **state)
 {
     struct preflight_member *member = &preflight->facts.members[0];
     char out[1024];
@@ -122,7 +122,7 @@ static void flags_of_the_others(void **state)
     assert_string_equal(out, "--quota-backend-bytes=5 --heartbeat-interval=120 --election-timeout=1200");
     fill("{their-flags}", false, out, sizeof out);
     assert_string_equal(out, "--quota-backend-bytes=5 --election-timeout=500");
-    preflight->admin.usher.view.list.count = 2; /* two others, and no way from here to ourselves */
+    preflight->admin.usher.view.list.count = 2; /* our own member is listed, and its round-trip time is ignored */
     preflight->facts.members[1].round_trip_ms = 1;
     preflight->facts.ours = preflight->admin.usher.view.list.members[1].id;
     member->settings.ways.count = 1;
@@ -134,7 +134,7 @@ static void flags_of_the_others(void **state)
     assert_non_null(strstr(out, "130 ms between them"));
 }
 
-static void a_report(void **state)
+static void findings_are_reported_as_text_and_json(void **state)
 {
     static const struct finding findings[] = {
         {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1, false},
@@ -172,32 +172,32 @@ static void a_report(void **state)
     bounded_text_done(&text);
 }
 
-static bool cannot_look(void *self, const struct poll_request *request, struct deadline deadline,
-                        struct cluster_view *out, struct usher_error *err)
+static bool failing_poll(void *self, const struct poll_request *request, struct deadline deadline,
+                         struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)request, (void)deadline, (void)out;
     return usher_error_set(err, "no sockets");
 }
 
-static bool stops(void *self)
+static bool is_stopping(void *self)
 {
     (void)self;
     return true;
 }
 
-static void no_look_is_no_verdict(void **state)
+static void a_failed_poll_yields_no_findings(void **state)
 {
     struct usher_error err = {0};
 
     (void)state;
-    fake.world.etcd.poll = cannot_look;
+    fake.world.etcd.poll = failing_poll;
     assert_int_equal(preflight_run(preflight, &err), USHER_EXIT_FAILED);
     assert_true(preflight->finding_count == 0 && err.text[0] != '\0');
-    fake.world.clock.is_stopping = stops;
+    fake.world.clock.is_stopping = is_stopping;
     assert_int_equal(preflight_run(preflight, &err), USHER_EXIT_TIMEOUT);
 }
 
-static bool has_found(const char *name)
+static bool has_finding(const char *name)
 {
     for (size_t i = 0; i < preflight->finding_count; i++)
         if (strcmp(preflight->findings[i].name, name) == 0)
@@ -205,35 +205,36 @@ static bool has_found(const char *name)
     return false;
 }
 
-/* The room on a node is neither too little for a member to come nor enough: its volume is another one. */
-static void a_pod_that_stands_in_has_another_volume(void **state)
+/* If preflight runs in a helper pod, its free space says nothing about the future member, which will use another
+ * volume. */
+static void free_space_is_unknown_in_a_helper_pod(void **state)
 {
     struct usher_error err = {0};
 
     (void)state;
     fake.own_pod.answer = API_FOUND;
     (void)preflight_run(preflight, &err);
-    assert_false(has_found("free-space-unknown"));
+    assert_false(has_finding("free-space-unknown"));
     fake.own_pod.answer = API_NOT_FOUND;
     (void)preflight_run(preflight, &err);
-    assert_true(has_found("free-space-unknown"));
+    assert_true(has_finding("free-space-unknown"));
 }
 
-/* A flag goes before its variable, and only a whole command line says what is left at its default. */
-static void tell_flags(void *self, struct deadline deadline, struct etcd_flags *out)
+/* A flag overrides its environment variable. Defaults are assumed only if the complete command line is known. */
+static void read_etcd_flags(void *self, struct deadline deadline, struct etcd_flags *out)
 {
     (void)self, (void)deadline;
     etcd_flags_parse_variable(out, "ETCD_HEARTBEAT_INTERVAL=150");
     etcd_flags_parse_variable(out, "ETCD_ELECTION_TIMEOUT=1500");
 }
 
-static void the_flags_of_our_etcd(void **state)
+static void our_flags_override_our_variables(void **state)
 {
     const struct etcd_flags *flags = &preflight->facts.flags;
     struct usher_error err = {0};
 
     (void)state;
-    fake.world.host.read_etcd_flags = tell_flags;
+    fake.world.host.read_etcd_flags = read_etcd_flags;
     (void)preflight_run(preflight, &err);
     assert_string_equal(etcd_flags_value(flags, FLAG_HEARTBEAT), "150");
     assert_string_equal(etcd_flags_value(flags, FLAG_MAX_REQUEST), "");
@@ -248,14 +249,14 @@ static void the_flags_of_our_etcd(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_word_is_known, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_others_chose_runs_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(every_placeholder_is_expanded, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(untrusted_urls_are_sanitized_for_the_shell, set_up, tear_down),
         cmocka_unit_test_setup_teardown(own_hosts_include_a_whole_ipv6_address, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_report, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(flags_of_the_others, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(no_look_is_no_verdict, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_pod_that_stands_in_has_another_volume, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_flags_of_our_etcd, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(findings_are_reported_as_text_and_json, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(suggested_flags_follow_the_members_and_the_round_trip, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_failed_poll_yields_no_findings, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(free_space_is_unknown_in_a_helper_pod, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(our_flags_override_our_variables, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

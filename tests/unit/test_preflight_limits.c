@@ -98,7 +98,7 @@ static void very_far_with_their_defaults(void)
 
 /* clang-format off */
 static const struct check_case cases[] = {
-    {"a volume with room for the log alone", small_volume, {"volume-too-small"}, SEVERITY_STOP},
+    {"a volume with space only for the WAL", small_volume, {"volume-too-small"}, SEVERITY_STOP},
     {"no volume here", no_volume, {"free-space-unknown"}, SEVERITY_NOTE},
     {"a quota as large as the database", small_quota, {"quota-below-database"}, SEVERITY_STOP},
     {"a small quota during a NOSPACE alarm", small_quota_during_alarm, {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},
@@ -233,7 +233,7 @@ static void the_longest_round_trip_names_its_members(void **state)
     assert_true(from == 2 && to == SECOND);
 }
 
-static void the_shortest_timeouts_count_whoever_has_them(void **state)
+static void the_shortest_timeouts_of_any_member_count(void **state)
 {
     struct etcd_flags *const holders[] = {&facts.flags, &facts.members[0].settings.flags,
                                           &facts.members[2].settings.flags};
@@ -355,7 +355,7 @@ int main(void)
         TEST(a_database_is_near_a_known_quota_from_80_percent),
         TEST(an_assumed_default_only_warns),
         TEST(the_longest_round_trip_names_its_members),
-        TEST(the_shortest_timeouts_count_whoever_has_them),
+        TEST(the_shortest_timeouts_of_any_member_count),
         TEST(timing_is_short_long_or_suitable),
         TEST(timing_is_confirmed_only_if_both_of_our_timeouts_are_known),
         TEST(a_members_timing_is_unknown_if_either_timeout_is),

@@ -1,5 +1,5 @@
-/* What the record notes of its slots and of a move: there and back through a file's JSON and through a ConfigMap, whose
- * values are text. */
+/* The set record's markers for slots and for a migration, and its last snapshot. They survive a round trip through a
+ * JSON file and through a ConfigMap, whose values are strings. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ static void through_a_file(void)
     bounded_text_done(&text);
 }
 
-/* The same ConfigMap each time: what stood there before must not shine through. */
+/* The ConfigMap is reused, to check that no earlier value survives. */
 static void through_a_config_map(void)
 {
     static json_t *map;
@@ -37,20 +37,20 @@ static void through_a_config_map(void)
     assert_true(kube_record_from_json(map, &back, &err));
 }
 
-static void marks_come_back(void **state)
+static void markers_survive_a_round_trip(void **state)
 {
-    static void (*const ways[])(void) = {through_a_file, through_a_config_map};
+    static void (*const round_trips[])(void) = {through_a_file, through_a_config_map};
 
     (void)state;
     record.state = RECORD_EMPTY;
     assert_true(set_record_adopt(&record, (struct cluster_id){0xc1}, "etcd-0", (struct member_id){0xa0}, NULL));
     assert_true(set_record_adopt(&record, (struct cluster_id){0xc1}, "etcd-1", (struct member_id){0xa1}, NULL));
-    for (size_t way = 0; way < 2; way++)
-        for (unsigned turn = 0; turn < 3; turn++) {
-            bool is_marked = turn == 1;
+    for (size_t store = 0; store < 2; store++)
+        for (unsigned pass = 0; pass < 3; pass++) {
+            bool is_marked = pass == 1;
             record.slots[0].has_left = record.slots[1].is_empty = record.has_others = is_marked;
-            record.slots[1].has_left = record.has_migrated_away = turn == 1 && way == 1;
-            ways[way]();
+            record.slots[1].has_left = record.has_migrated_away = pass == 1 && store == 1;
+            round_trips[store]();
             assert_int_equal(back.slots[0].has_left, is_marked);
             assert_int_equal(back.slots[1].is_empty, is_marked);
             assert_int_equal(back.has_migrated_away, record.has_migrated_away);
@@ -59,15 +59,15 @@ static void marks_come_back(void **state)
         }
 }
 
-static bool reads(const char *text)
+static bool parses(const char *text)
 {
     struct usher_error err = {0};
     return record_json_read(text, strlen(text), &back, &err);
 }
 
-/* etcd-usher was rolled back to a version that knows no marks, for as long as it took etcd-1 to join anew; then the
- * first volume was lost. */
-static void a_mark_ends_with_its_member(void **state)
+/* etcd-usher was rolled back to a version without markers, and etcd-1 rejoined during that time. Then the first volume
+ * was lost. */
+static void a_marker_applies_only_to_the_member_it_was_set_for(void **state)
 {
     static const char *const marks = "\"left\":[\"etcd-0\"],\"empty\":[\"etcd-1\",\"etcd-2\"],\"moved-away\":\"true\"";
     static const struct {
@@ -87,40 +87,40 @@ static void a_mark_ends_with_its_member(void **state)
         char text[512];
         snprintf(text, sizeof text, "{\"cluster-id\":\"c1\",\"slots\":%s,\"marked\":%s,%s}", cases[i].slots,
                  cases[i].marked, marks);
-        assert_true(reads(text));
+        assert_true(parses(text));
         assert_int_equal(back.slot_count, cases[i].slot_count);
         assert_int_equal(back.slots[0].has_left, cases[i].has_left);
         assert_int_equal(back.slot_count > 1 && back.slots[1].is_empty, cases[i].is_empty);
         assert_int_equal(back.has_migrated_away, cases[i].has_migrated_away);
     }
-    assert_false(reads("{\"marked\":[]}"));
-    assert_false(reads("{\"marked\":7}"));
+    assert_false(parses("{\"marked\":[]}"));
+    assert_false(parses("{\"marked\":7}"));
 }
 
-static void marks_of_a_wrong_kind_are_refused(void **state)
+static void markers_of_the_wrong_type_are_rejected(void **state)
 {
     (void)state;
-    assert_true(reads("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_migrated_away &&
+    assert_true(parses("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_migrated_away &&
                 !back.slots[0].has_left);
     assert_true(
-        reads("{\"slots\":{\"etcd-0\":\"a0\"},\"left\":[\"etcd-0\",\"etcd-9\"],\"empty\":\"\",\"moved-away\":true}"));
+        parses("{\"slots\":{\"etcd-0\":\"a0\"},\"left\":[\"etcd-0\",\"etcd-9\"],\"empty\":\"\",\"moved-away\":true}"));
     assert_true(back.has_migrated_away && back.slots[0].has_left);
     assert_int_equal(back.slot_count, 1);
-    assert_true(reads("{\"slots\":{\"etcd-0\":\"a0\"},\"empty\":[\"etcd-1\"]}") && back.slot_count == 2);
+    assert_true(parses("{\"slots\":{\"etcd-0\":\"a0\"},\"empty\":[\"etcd-1\"]}") && back.slot_count == 2);
     assert_true(back.slots[1].is_empty && back.slots[1].id.value == 0 && strcmp(back.slots[1].name, "etcd-1") == 0);
-    assert_true(reads("{\"moved-away\":\"true\",\"empty\":null}") && back.has_migrated_away);
-    assert_false(reads("{\"moved-away\":\"yes\"}"));
-    assert_false(reads("{\"moved-away\":1}"));
-    assert_true(reads("{\"others\":\"true\"}") && back.has_others);
-    assert_false(reads("{\"others\":\"some\"}"));
-    assert_false(reads("{\"left\":[1]}"));
-    assert_false(reads("{\"left\":\"etcd-0\"}"));
-    assert_false(reads("{\"empty\":{\"etcd-0\":true}}"));
+    assert_true(parses("{\"moved-away\":\"true\",\"empty\":null}") && back.has_migrated_away);
+    assert_false(parses("{\"moved-away\":\"yes\"}"));
+    assert_false(parses("{\"moved-away\":1}"));
+    assert_true(parses("{\"others\":\"true\"}") && back.has_others);
+    assert_false(parses("{\"others\":\"some\"}"));
+    assert_false(parses("{\"left\":[1]}"));
+    assert_false(parses("{\"left\":\"etcd-0\"}"));
+    assert_false(parses("{\"empty\":{\"etcd-0\":true}}"));
 }
 
-static void the_last_snapshot_comes_back(void **state)
+static void the_last_snapshot_survives_a_round_trip(void **state)
 {
-    static void (*const ways[])(void) = {through_a_file, through_a_config_map};
+    static void (*const round_trips[])(void) = {through_a_file, through_a_config_map};
     const struct taken_snapshot taken = {.at_s = 1797801027,
                                          .revision = 4711,
                                          .bytes = 20512,
@@ -133,9 +133,9 @@ static void the_last_snapshot_comes_back(void **state)
     record = (struct set_record){.cluster = {0xc1}};
     set_record_update_state(&record);
     assert_true(set_record_note_snapshot(&record, &taken));
-    for (size_t way = 0; way < 2; way++) {
+    for (size_t store = 0; store < 2; store++) {
         back.snapshot = (struct taken_snapshot){0};
-        ways[way]();
+        round_trips[store]();
         assert_int_equal(back.snapshot.at_s, taken.at_s);
         assert_int_equal(back.snapshot.revision, taken.revision);
         assert_int_equal(back.snapshot.bytes, taken.bytes);
@@ -148,8 +148,8 @@ static void the_last_snapshot_comes_back(void **state)
     assert_false(set_record_note_snapshot(&record, &taken));
 }
 
-/* It speaks for no member and against none: whatever stands there, the record is read. */
-static void a_garbled_snapshot_is_none(void **state)
+/* No membership decision depends on the snapshot entry, so an invalid entry does not make the record unreadable. */
+static void an_invalid_snapshot_entry_is_ignored(void **state)
 {
     static const char *const values[] = {
         "7",
@@ -167,7 +167,7 @@ static void a_garbled_snapshot_is_none(void **state)
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         char text[512];
         snprintf(text, sizeof text, "{\"cluster-id\":\"c1\",\"snapshot\":%s}", values[i]);
-        if (!reads(text) || back.state != RECORD_CLUSTER || back.snapshot.at_s != 0)
+        if (!parses(text) || back.state != RECORD_CLUSTER || back.snapshot.at_s != 0)
             fail_msg("%s", values[i]);
     }
 }
@@ -175,11 +175,11 @@ static void a_garbled_snapshot_is_none(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(marks_come_back),
-        cmocka_unit_test(a_mark_ends_with_its_member),
-        cmocka_unit_test(marks_of_a_wrong_kind_are_refused),
-        cmocka_unit_test(the_last_snapshot_comes_back),
-        cmocka_unit_test(a_garbled_snapshot_is_none),
+        cmocka_unit_test(markers_survive_a_round_trip),
+        cmocka_unit_test(a_marker_applies_only_to_the_member_it_was_set_for),
+        cmocka_unit_test(markers_of_the_wrong_type_are_rejected),
+        cmocka_unit_test(the_last_snapshot_survives_a_round_trip),
+        cmocka_unit_test(an_invalid_snapshot_entry_is_ignored),
     };
     return cmocka_run_group_tests_name("record_marks", tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void it_passes_through_its_phases_once(void **state)
+static void a_request_passes_through_its_phases_once(void **state)
 {
     (void)state;
     assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
@@ -52,7 +52,7 @@ static void it_passes_through_its_phases_once(void **state)
     assert_false(set_record_note_lost(record, "pod-2"));
 }
 
-static void nothing_stays_armed(void **state)
+static void a_stale_request_has_no_effect(void **state)
 {
     (void)state;
     scene_restored(bench, 1);
@@ -67,7 +67,7 @@ static void nothing_stays_armed(void **state)
     assert_int_equal(set_record_restore_phase(NULL), RESTORE_PHASE_NONE);
 }
 
-static void it_waits_for_every_slot_that_may_hold_data(void **state)
+static void a_restore_waits_for_every_slot_that_may_hold_data(void **state)
 {
     (void)state;
     scene_request(bench, "pod-0");
@@ -149,7 +149,7 @@ static void a_site_joins_the_restored_cluster(void **state)
     assert_int_equal(set_record_successor(record, unrelated).value, unrelated.value);
 }
 
-static void it_survives_a_config_map(void **state)
+static void a_request_survives_a_config_map(void **state)
 {
     json_t *config_map = json_pack("{s:s, s:{s:s}}", "kind", "ConfigMap", "metadata", "resourceVersion", "1");
     static struct set_record again;
@@ -161,7 +161,7 @@ static void it_survives_a_config_map(void **state)
     record->restore.accepts_newer_data = true;
     record->restore.old_endpoint_count = 1;
     assert_true(set_record_note_stopped(record, "pod-0", 70) && set_record_note_lost(record, "pod-2"));
-    for (size_t i = 0; i + 2 < sizeof why; i += 2) /* it is cut between two characters */
+    for (size_t i = 0; i + 2 < sizeof why; i += 2) /* truncated at a UTF-8 character boundary */
         memcpy(why + i, "\xc3\xa4", 3);
     assert_true(set_record_withdraw_restore(record, why));
     assert_true(kube_record_onto_json(record, config_map, NULL) && kube_record_from_json(config_map, &again, NULL));
@@ -180,7 +180,7 @@ static void it_survives_a_config_map(void **state)
     json_decref(config_map);
 }
 
-static void a_request_that_cannot_be_read_is_not_none(void **state)
+static void an_invalid_request_makes_the_record_unreadable(void **state)
 {
     static const char *const texts[] = {
         "{\"restore\": \"{\"}",
@@ -349,14 +349,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(it_passes_through_its_phases_once),
-        TEST(nothing_stays_armed),
-        TEST(it_waits_for_every_slot_that_may_hold_data),
+        TEST(a_request_passes_through_its_phases_once),
+        TEST(a_stale_request_has_no_effect),
+        TEST(a_restore_waits_for_every_slot_that_may_hold_data),
         TEST(the_minimum_revision_never_decreases),
         TEST(an_unfinished_restore_is_superseded),
         TEST(a_site_joins_the_restored_cluster),
-        TEST(it_survives_a_config_map),
-        TEST(a_request_that_cannot_be_read_is_not_none),
+        TEST(a_request_survives_a_config_map),
+        TEST(an_invalid_request_makes_the_record_unreadable),
         TEST(a_minimum_revision_alone_can_be_read_again),
         TEST(the_phase_needs_a_readable_record_and_a_request_id),
         TEST(a_request_needs_an_id_and_the_recorded_cluster),

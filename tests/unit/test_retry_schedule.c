@@ -1,5 +1,5 @@
-/* When to ask again: an unknown outcome reads first, waits are bounded, never early, and never at the same time for
- * all. */
+/* The retry schedule. After an unknown outcome the state is read first. Delays are bounded, never shorter than their
+ * base, and jittered. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static const struct row rows[] = {
     {CALL_NOT_SENT, REFUSAL_UNKNOWN, RETRY_GENERAL},
 };
 
-static void each_answer_has_its_class(void **state)
+static void each_response_has_its_retry_class(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -69,7 +69,7 @@ static void delays_grow_to_a_limit_and_are_never_early(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_answer_has_its_class),
+        cmocka_unit_test(each_response_has_its_retry_class),
         cmocka_unit_test(delays_grow_to_a_limit_and_are_never_early),
     };
     return cmocka_run_group_tests_name("retry_schedule", tests, NULL, NULL);

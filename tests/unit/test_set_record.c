@@ -1,4 +1,4 @@
-/* The set record as a value: who may claim it, what adopts, what is forgotten. */
+/* The set record as a value: claiming it, adopting a cluster, and forgetting a cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -38,7 +38,7 @@ static void only_an_empty_record_is_claimed(void **state)
         if (s != RECORD_EMPTY)
             assert_false(set_record_claim(record, "pod-0", "n1", ""));
     }
-    record->claim.slot[0] = 'p'; /* the half of a claim is one */
+    record->claim.slot[0] = 'p'; /* a partial claim counts as a claim */
     set_record_update_state(record);
     assert_int_equal(record->state, RECORD_CLAIMED);
     memset(&record->claim, 0, sizeof record->claim);
@@ -85,7 +85,7 @@ static void another_cluster_is_left_alone(void **state)
     assert_true(set_record_slot(record, "pod-0").value == 0xa0);
 }
 
-static void what_is_not_known_is_not_adopted(void **state)
+static void nothing_is_adopted_if_the_cluster_or_the_record_is_unknown(void **state)
 {
     static const enum record_state states[] = {RECORD_UNKNOWN, RECORD_NOT_CONFIGURED, RECORD_UNREADABLE};
     struct set_record *record = *state;
@@ -110,7 +110,7 @@ static void endpoints_follow_the_list_but_are_never_emptied(void **state)
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list));
     assert_int_equal(record->endpoint_count, 1);
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list));
-    snprintf(list->members[1].client_urls.url[0], URL_BYTES, "http://b:2379"); /* it has moved */
+    snprintf(list->members[1].client_urls.url[0], URL_BYTES, "http://b:2379"); /* its URL has changed */
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list));
     list->members[1].client_urls.count = 0;
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list));
@@ -118,7 +118,7 @@ static void endpoints_follow_the_list_but_are_never_emptied(void **state)
     free(list);
 }
 
-/* Forgetting drops everything of that cluster and remembers its ID, so that an old volume cannot bring it back. */
+/* Forgetting a cluster drops all of its entries but keeps its ID, so that an old volume cannot bring it back. */
 static void forgetting_remembers_the_id(void **state)
 {
     struct set_record *record = *state;
@@ -149,7 +149,7 @@ static void a_forgotten_claim_leaves_no_id(void **state)
     assert_true(set_record_claim(record, "pod-1", "n2", ""));
 }
 
-static void many_forgotten_keep_the_newest(void **state)
+static void a_full_forgotten_list_keeps_the_newest_ids(void **state)
 {
     struct set_record *record = *state;
 
@@ -162,7 +162,7 @@ static void many_forgotten_keep_the_newest(void **state)
     assert_true(set_record_forgot(record, (struct cluster_id){FORGOTTEN_MAX + 1}));
 }
 
-static void a_used_permit_is_taken_out(void **state)
+static void a_used_permit_is_removed(void **state)
 {
     struct set_record *record = *state;
     struct permit permit;
@@ -199,8 +199,8 @@ static struct member_list *list_of(const uint64_t *ids, size_t count)
     return list;
 }
 
-/* Machines that are replaced under new names: whose member left makes room, and nobody else does. */
-static void who_left_makes_room(void **state)
+/* Machines are replaced under new names. In a full record, only a slot whose member has left is reused. */
+static void a_full_record_reuses_the_slot_of_a_former_member(void **state)
 {
     static const uint64_t ids[] = {1, 2, 0xff};
     struct set_record *record = *state;
@@ -215,7 +215,7 @@ static void who_left_makes_room(void **state)
     free(list);
 }
 
-/* A slot that changed its name takes its member along. In an older record both stand: then the member is nobody's. */
+/* A renamed slot keeps its member. An older record may list both names; then the member belongs to neither. */
 static void a_member_has_one_slot(void **state)
 {
     struct set_record *record = *state;
@@ -232,15 +232,15 @@ static void a_member_has_one_slot(void **state)
     assert_true(set_record_slot(record, "pod-7").value == 0xa2);
 }
 
-/* Nobody is left to bring the cluster back only when each slot but ours left it or came up empty. */
-static void data_is_lost_when_every_slot_says_so(void **state)
+/* The cluster's data counts as lost only if every other slot has left the cluster or started with an empty volume. */
+static void data_is_lost_only_if_every_other_slot_left_or_is_empty(void **state)
 {
     static const uint64_t ids[] = {0xa0, 0xa1, 0xa2};
     struct set_record *record = *state;
     struct member_list *list = list_of(ids, 3);
 
     assert_false(set_record_note_empty(record, "pod-0"));
-    assert_false(set_record_is_orphaned(record, "pod-0", &no_permits)); /* a record that knows nobody */
+    assert_false(set_record_is_orphaned(record, "pod-0", &no_permits)); /* the record has no slots */
     for (int i = 0; i < 4; i++) {
         char name[16];
         snprintf(name, sizeof name, "pod-%d", i);
@@ -258,23 +258,23 @@ static void data_is_lost_when_every_slot_says_so(void **state)
     assert_true(set_record_note_empty(record, "pod-2"));
     assert_true(set_record_is_orphaned(record, "pod-0", &no_permits));
     assert_false(set_record_is_orphaned(record, "pod-1", &no_permits)); /* pod-0 has not been seen */
-    record->endpoint_count = 4; /* three members of ours, and somebody outside the set */
+    record->endpoint_count = 4; /* three of our members, and one outside the StatefulSet */
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     record->endpoint_count = 3;
-    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-2", (struct member_id){0xa2},
-                                 NULL)); /* the right volume again */
+    /* Its original volume is back. */
+    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-2", (struct member_id){0xa2}, NULL));
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     free(list);
 }
 
-/* A set that was about to join others' cluster in an outage: none of its volumes ever held the data, and the others
- * have it. */
-static void who_only_joins_has_lost_nothing(void **state)
+/* A StatefulSet was joining another site's cluster when an outage began. None of its volumes ever held the data; the
+ * other site has it. */
+static void a_joining_set_has_lost_no_data(void **state)
 {
     static const uint64_t ids[] = {0xa0, 0xb0};
     struct set_record *record = *state;
     struct member_list *list =
-        list_of(ids, 2); /* a voter of the other side, and our first learner, which never started */
+        list_of(ids, 2); /* a voter of the other site, and our first learner, which never started */
 
     list->members[0].client_urls.count = 1;
     snprintf(list->members[0].client_urls.url[0], URL_BYTES, "http://west:2379");
@@ -282,15 +282,15 @@ static void who_only_joins_has_lost_nothing(void **state)
     assert_true(record->endpoint_count == 1 && record->has_others);
     assert_true(set_record_note_empty(record, "pod-1"));
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
-    list->members[0].id.value = 0xb1; /* in the end the set is alone */
+    list->members[0].id.value = 0xb1; /* finally only our members remain */
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xb1}, list));
     assert_false(record->has_others);
     free(list);
 }
 
-/* Its pod may have joined while the record could not be written, or never: it is no member of ours whose data is lost.
- */
-static void a_slot_that_never_told_its_member_can_be_empty(void **state)
+/* The pod may have joined while the record was not writable, or may never have joined. It does not count as one of our
+ * members that lost its data. */
+static void a_slot_without_a_recorded_member_can_be_empty(void **state)
 {
     static const uint64_t ids[] = {0xa0, 0xa2};
     struct set_record *record = *state;
@@ -300,7 +300,7 @@ static void a_slot_that_never_told_its_member_can_be_empty(void **state)
     assert_true(set_record_note_empty(record, "pod-1") && !set_record_note_empty(record, "pod-1"));
     assert_true(record->slot_count == 2 && record->slots[1].is_empty && record->slots[1].id.value == 0);
     assert_true(set_record_note_empty(record, "pod-0"));
-    record->endpoint_count = 2; /* ours, and somebody's who may have the data */
+    record->endpoint_count = 2; /* ours, and that of a member that may have the data */
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     (void)set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list);
     assert_false(record->slots[1].has_left);
@@ -309,9 +309,9 @@ static void a_slot_that_never_told_its_member_can_be_empty(void **state)
     free(list);
 }
 
-/* Somebody emptied the record, and one of four started in the outage: the others' volumes are not in it, and may hold
- * everything. */
-static void who_starts_in_an_outage_does_not_stand_for_all(void **state)
+/* The record was emptied, and one of four members started during an outage. The other members' volumes are not in the
+ * record and may hold all the data. */
+static void a_record_written_without_a_member_list_is_incomplete(void **state)
 {
     static const uint64_t ids[] = {0xa0};
     struct set_record *record = *state;
@@ -326,8 +326,8 @@ static void who_starts_in_an_outage_does_not_stand_for_all(void **state)
     free(list);
 }
 
-/* Machines that burned down come up no more: a person says of each member that its volume is lost. */
-static void a_person_speaks_for_who_never_comes_back(void **state)
+/* Destroyed machines never start again, so the user declares each member's volume lost with a permit. */
+static void permits_declare_volumes_lost(void **state)
 {
     struct set_record *record = *state;
     struct permit_list in_file = {0};
@@ -342,8 +342,8 @@ static void a_person_speaks_for_who_never_comes_back(void **state)
     permit_list_parse(&record->permits, "replace=a1", PERMIT_FROM_RECORD);
     assert_false(set_record_is_orphaned(record, "pod-0", &in_file));
     permit_list_parse(&in_file, "replace=a2", PERMIT_FROM_FILE);
-    assert_false(set_record_is_orphaned(
-        record, "pod-0", &in_file)); /* each may be left over from the day when that one volume was lost */
+    /* Without forget=, each permit may be left over from the loss of a single volume. */
+    assert_false(set_record_is_orphaned(record, "pod-0", &in_file));
     permit_list_parse(&in_file, "forget=c1,replace=a2", PERMIT_FROM_FILE);
     assert_true(set_record_is_orphaned(record, "pod-0", &in_file));
     in_file.count = 0;
@@ -351,8 +351,8 @@ static void a_person_speaks_for_who_never_comes_back(void **state)
     assert_false(set_record_is_orphaned(record, "pod-0", &in_file));
 }
 
-/* It was typed when it did no harm; the next outage must not find it. */
-static void a_permit_to_forget_a_living_cluster_goes(void **state)
+/* The permit was given while it had no effect. It must be gone before the next outage. */
+static void a_permit_to_forget_a_running_cluster_is_dropped(void **state)
 {
     struct set_record *record = *state;
 
@@ -364,8 +364,8 @@ static void a_permit_to_forget_a_living_cluster_goes(void **state)
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL));
 }
 
-/* A quorum came back before anything was given up: the next power cut must not take the set back to a snapshot of
- * today. While none is there the permit waits. */
+/* If the quorum returns before the cluster is abandoned, the permit is dropped, so that the next power cut does not
+ * restore an old snapshot. The permit remains while there is no quorum. */
 static void a_permit_to_restore_ends_with_the_outage(void **state)
 {
     static const uint64_t ids[] = {0xa0};
@@ -381,7 +381,7 @@ static void a_permit_to_restore_ends_with_the_outage(void **state)
     free(list);
 }
 
-static void who_joins_again_has_not_moved_away(void **state)
+static void rejoining_clears_the_migration_marker(void **state)
 {
     struct set_record *record = *state;
 
@@ -399,23 +399,23 @@ int main(void)
         TEST(only_an_empty_record_is_claimed),
         TEST(adopting_fills_an_empty_or_claimed_record),
         TEST(another_cluster_is_left_alone),
-        TEST(what_is_not_known_is_not_adopted),
+        TEST(nothing_is_adopted_if_the_cluster_or_the_record_is_unknown),
         TEST(endpoints_follow_the_list_but_are_never_emptied),
         TEST(forgetting_remembers_the_id),
         TEST(a_forgotten_claim_leaves_no_id),
-        TEST(many_forgotten_keep_the_newest),
-        TEST(a_used_permit_is_taken_out),
+        TEST(a_full_forgotten_list_keeps_the_newest_ids),
+        TEST(a_used_permit_is_removed),
         TEST(too_many_slots_change_nothing),
-        TEST(who_left_makes_room),
+        TEST(a_full_record_reuses_the_slot_of_a_former_member),
         TEST(a_member_has_one_slot),
-        TEST(data_is_lost_when_every_slot_says_so),
-        TEST(who_only_joins_has_lost_nothing),
-        TEST(a_slot_that_never_told_its_member_can_be_empty),
-        TEST(who_starts_in_an_outage_does_not_stand_for_all),
-        TEST(a_person_speaks_for_who_never_comes_back),
-        TEST(a_permit_to_forget_a_living_cluster_goes),
+        TEST(data_is_lost_only_if_every_other_slot_left_or_is_empty),
+        TEST(a_joining_set_has_lost_no_data),
+        TEST(a_slot_without_a_recorded_member_can_be_empty),
+        TEST(a_record_written_without_a_member_list_is_incomplete),
+        TEST(permits_declare_volumes_lost),
+        TEST(a_permit_to_forget_a_running_cluster_is_dropped),
         TEST(a_permit_to_restore_ends_with_the_outage),
-        TEST(who_joins_again_has_not_moved_away),
+        TEST(rejoining_clears_the_migration_marker),
     };
     return cmocka_run_group_tests_name("set_record", tests, NULL, NULL);
 }

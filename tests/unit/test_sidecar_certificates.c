@@ -1,4 +1,4 @@
-/* A certificate that ends soon is told once, with its date and where it is shown. */
+/* A certificate that expires soon is reported once, with its expiry date and the URL that serves it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -43,7 +43,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void turns(unsigned count)
+static void run_hours(unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         fake_world_take(&sidecar, &task_certificates);
@@ -51,29 +51,30 @@ static void turns(unsigned count)
     }
 }
 
-static void one_that_ends_soon_is_told_once(void **state)
+static void an_expiring_certificate_is_reported_once(void **state)
 {
     (void)state;
     peer_left_s = 100 * DAY_S;
-    turns(20);
+    run_hours(20);
     assert_int_equal(fake.events, 0);
     assert_string_equal(sidecar.report.certificate_warning->text, "");
     assert_in_range(sidecar.report.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
     peer_left_s = 3 * DAY_S;
-    turns(30);
-    assert_in_range(fake.events, 1, 2); /* its end is counted from now: a second may pass between two looks */
+    run_hours(30);
+    /* The fake expiry is relative to now, and a second may pass between two checks. */
+    assert_in_range(fake.events, 1, 2);
     assert_string_equal(fake.last_event, "CertificateEnds");
     assert_non_null(strstr(fake.last_event_text, "peer certificate (https://etcd-0.peers:2380) expires on 2"));
     peer_left_s = 365 * DAY_S; /* renewed */
-    turns(20);
+    run_hours(20);
     assert_string_equal(sidecar.report.certificate_warning->text, "");
 }
 
-static void one_that_has_ended_is_told_as_well(void **state)
+static void an_expired_certificate_is_reported(void **state)
 {
     (void)state;
     peer_left_s = -DAY_S;
-    turns(1);
+    run_hours(1);
     assert_non_null(strstr(fake.last_event_text, " expired on 2"));
 }
 
@@ -81,8 +82,8 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(one_that_ends_soon_is_told_once),
-        TEST(one_that_has_ended_is_told_as_well),
+        TEST(an_expiring_certificate_is_reported_once),
+        TEST(an_expired_certificate_is_reported),
     };
     return cmocka_run_group_tests_name("sidecar_certificates", tests, NULL, NULL);
 }

@@ -24,20 +24,20 @@ static int set_up(void **state)
     return 0;
 }
 
-/* Nothing outside the founder's volume remembers the cluster, once others carry it, too. */
-static void who_may_still_found_is_told(void **state)
+/* Other voters have joined, but only the bootstrap member's own volume prevents it from bootstrapping again. */
+static void a_member_that_could_bootstrap_again_warns(void **state)
 {
     static const struct {
         const char *what, *bootstrapper;
         enum bootstrap_mode bootstrap;
         size_t voters;
-        bool has_record, is_told;
+        bool has_record, warns;
     } rows[] = {
-        {"the founder, among three", "etcd-0", BOOTSTRAP_ONCE, 3, false, true},
-        {"it was told better", "etcd-0", BOOTSTRAP_NEVER, 3, false, false},
-        {"another one founds", "etcd-9", BOOTSTRAP_ONCE, 3, false, false},
-        {"the founder alone", "etcd-0", BOOTSTRAP_ONCE, 1, false, false},
-        {"a set record remembers", "etcd-0", BOOTSTRAP_ONCE, 3, true, false},
+        {"the bootstrap member, with three voters", "etcd-0", BOOTSTRAP_ONCE, 3, false, true},
+        {"bootstrapping was disabled", "etcd-0", BOOTSTRAP_NEVER, 3, false, false},
+        {"another member bootstraps", "etcd-9", BOOTSTRAP_ONCE, 3, false, false},
+        {"the bootstrap member is the only voter", "etcd-0", BOOTSTRAP_ONCE, 1, false, false},
+        {"a set record exists", "etcd-0", BOOTSTRAP_ONCE, 3, true, false},
     };
 
     (void)state;
@@ -49,7 +49,7 @@ static void who_may_still_found_is_told(void **state)
         snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "%s", rows[i].bootstrapper);
         sidecar.usher.view.list.count = rows[i].voters;
         fake_world_take(&sidecar, &task_clusters);
-        if (sidecar.report.may_bootstrap_again != rows[i].is_told)
+        if (sidecar.report.may_bootstrap_again != rows[i].warns)
             fail_msg("%s", rows[i].what);
     }
 }
@@ -58,7 +58,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(who_may_still_found_is_told),
+        TEST(a_member_that_could_bootstrap_again_warns),
     };
     return cmocka_run_group_tests_name("sidecar_clusters", tests, NULL, NULL);
 }

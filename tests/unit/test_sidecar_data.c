@@ -1,5 +1,5 @@
-/* An etcd that should run and does not: when its data is read, and what is said about it. What follows is in
- * test_damage_decision.c. */
+/* An etcd that should be running but is not: when the sidecar checks its data, and what it reports. The resulting
+ * decision is tested in test_damage_decision.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static enum data_health read_data(const char *data_dir, const char *wal_dir, str
     return health;
 }
 
-/* Its WAL is of a cluster that nobody answers for: nobody can spare this data. */
+/* No member of the WAL's cluster responds, so this data must not be discarded. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -48,18 +48,18 @@ static int set_up(void **state)
     return 0;
 }
 
-static void turns(int seconds)
+static void run_seconds(int seconds)
 {
     for (int i = 0; i < seconds; i++, fake.jumped_ms += 1000)
         fake_world_take(&sidecar, &task_data);
 }
 
-static void damage_is_told_once(void **state)
+static void corruption_is_reported_once(void **state)
 {
     (void)state;
-    turns(20); /* it may replay a long log */
+    run_seconds(20); /* etcd may be replaying a long WAL */
     assert_int_equal(reads, 0);
-    turns(60);
+    run_seconds(60);
     assert_int_equal(reads, 1);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "EtcdDoesNotComeUp");
@@ -67,31 +67,31 @@ static void damage_is_told_once(void **state)
     assert_int_equal(sidecar.last.reason, REASON_DATA_DAMAGED_WAIT);
 }
 
-static void the_next_silence_is_another_one(void **state)
+static void each_outage_is_checked_separately(void **state)
 {
     (void)state;
-    turns(30);
+    run_seconds(30);
     sidecar.iteration.own.answered = true;
-    turns(1);
+    run_seconds(1);
     sidecar.iteration.own.answered = false;
-    turns(20);
+    run_seconds(20);
     assert_int_equal(reads, 1);
-    turns(10);
+    run_seconds(10);
     assert_true(reads == 2 && fake.events == 2);
 }
 
-static void sound_data_and_a_pod_that_ends_are_no_news(void **state)
+static void intact_data_and_a_terminating_pod_cause_no_event(void **state)
 {
     (void)state;
     health = DATA_INTACT;
-    turns(60);
+    run_seconds(60);
     assert_int_equal(reads, 1);
     sidecar.iteration.is_stopping = true;
-    turns(60);
+    run_seconds(60);
     assert_true(reads == 1 && fake.events == 0);
 }
 
-static void leave(const char *name, const char *text)
+static void write_plan_file(const char *name, const char *text)
 {
     char path[PATH_BYTES + 32];
 
@@ -99,35 +99,36 @@ static void leave(const char *name, const char *text)
     assert_true(text_file_write(path, text, strlen(text), 0644, false, NULL));
 }
 
-/* Its log may be in a container that is gone: what it said last is quoted, and again when that changes. */
-static void its_last_words_are_told(void **state)
+/* etcd's log may have been deleted with its container. The event quotes its last log line, and is repeated when that
+ * line changes. */
+static void the_last_log_line_is_reported(void **state)
 {
     (void)state;
     health = DATA_INTACT;
-    leave(ETCD_END_FILE,
-          "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
-    turns(60);
+    write_plan_file(ETCD_END_FILE,
+                    "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
+    run_seconds(60);
     assert_true(fake.events == 1 && sidecar.last.reason == REASON_ETCD_ENDS);
     assert_non_null(strstr(fake.last_event_text, ": failed to create WAL: no space left on device. Next: "));
-    leave(ETCD_END_FILE, "2026-01-01 00:00:00.000000 C | etcdmain: open /x");
-    turns(20);
+    write_plan_file(ETCD_END_FILE, "2026-01-01 00:00:00.000000 C | etcdmain: open /x");
+    run_seconds(20);
     assert_true(fake.events == 2 && strstr(fake.last_event_text, ": etcdmain: open /x. Next: ") != NULL);
-    leave(ETCD_STARTS_FILE, "");
+    write_plan_file(ETCD_STARTS_FILE, "");
     sidecar.iteration.own.answered = true;
-    turns(1);
+    run_seconds(1);
     sidecar.iteration.own.answered = false;
-    turns(60);
-    assert_int_equal(fake.events, 2); /* it served since */
+    run_seconds(60);
+    assert_int_equal(fake.events, 2); /* etcd has served since it logged that line */
 }
 
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(damage_is_told_once),
-        TEST(the_next_silence_is_another_one),
-        TEST(sound_data_and_a_pod_that_ends_are_no_news),
-        TEST(its_last_words_are_told),
+        TEST(corruption_is_reported_once),
+        TEST(each_outage_is_checked_separately),
+        TEST(intact_data_and_a_terminating_pod_cause_no_event),
+        TEST(the_last_log_line_is_reported),
     };
     return cmocka_run_group_tests_name("sidecar_data", tests, NULL, NULL);
 }

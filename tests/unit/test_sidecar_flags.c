@@ -1,4 +1,4 @@
-/* Who has just joined says, once, what its etcd was started with and the others were not. */
+/* After a join, the sidecar reports once which flags of its etcd differ from those of the other members. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,14 +13,14 @@
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static const char *ours, *theirs; /* command lines; NULL = it tells nothing */
+static const char *ours, *theirs; /* command lines; NULL = not reported */
 static unsigned calls;
 
 static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                               struct member_settings *out)
 {
     (void)self, (void)addresses, (void)deadline;
-    assert_int_equal(count, 3); /* our own etcd is asked at home */
+    assert_int_equal(count, 3); /* includes our own etcd, at its local endpoint */
     calls++;
     for (size_t i = 0; i < count; i++) {
         const char *text = i == 0 ? ours : theirs;
@@ -43,7 +43,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void turns_as(enum membership membership, unsigned count)
+static void run_as(enum membership membership, unsigned count)
 {
     sidecar.iteration.membership = membership;
     for (unsigned i = 0; i < count; i++) {
@@ -52,13 +52,13 @@ static void turns_as(enum membership membership, unsigned count)
     }
 }
 
-static void a_difference_is_told_once(void **state)
+static void a_difference_is_reported_once(void **state)
 {
     (void)state;
     theirs = "--heartbeat-interval=150 --quota-backend-bytes=4294967296";
-    turns_as(MEMBERSHIP_LEARNER, 3);
-    assert_int_equal(calls, 0); /* it has better things to do */
-    turns_as(MEMBERSHIP_VOTER, 3);
+    run_as(MEMBERSHIP_LEARNER, 3);
+    assert_int_equal(calls, 0); /* a learner does not compare flags */
+    run_as(MEMBERSHIP_VOTER, 3);
     assert_int_equal(calls, 1);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "FlagsDiffer");
@@ -67,34 +67,34 @@ static void a_difference_is_told_once(void **state)
         strstr(fake.last_event_text, " has --quota-backend-bytes=4294967296, but this member has 2147483648. Next: "));
 }
 
-static void the_same_flags_are_no_news(void **state)
+static void equal_flags_cause_no_event(void **state)
 {
     (void)state;
-    turns_as(MEMBERSHIP_LEARNER, 1);
-    turns_as(MEMBERSHIP_VOTER, 3);
+    run_as(MEMBERSHIP_LEARNER, 1);
+    run_as(MEMBERSHIP_VOTER, 3);
     assert_int_equal(calls, 1);
-    theirs = NULL; /* and neither is silence */
+    theirs = NULL; /* unreported flags cause no event either */
     fake_world_sidecar(&fake, &sidecar);
-    turns_as(MEMBERSHIP_LEARNER, 1);
-    turns_as(MEMBERSHIP_VOTER, 3);
+    run_as(MEMBERSHIP_LEARNER, 1);
+    run_as(MEMBERSHIP_VOTER, 3);
     assert_int_equal(calls, 2);
     assert_int_equal(fake.events, 0);
 }
 
-static void our_own_etcd_is_asked_a_few_times(void **state)
+static void reading_our_own_flags_is_tried_five_times(void **state)
 {
     (void)state;
     ours = NULL;
-    turns_as(MEMBERSHIP_LEARNER, 1);
-    turns_as(MEMBERSHIP_VOTER, 20);
+    run_as(MEMBERSHIP_LEARNER, 1);
+    run_as(MEMBERSHIP_VOTER, 20);
     assert_int_equal(calls, 5);
 }
 
 static void a_restart_compares_nothing(void **state)
 {
     (void)state;
-    theirs = "--heartbeat-interval=150"; /* as in the midst of a roll-out */
-    turns_as(MEMBERSHIP_VOTER, 3);
+    theirs = "--heartbeat-interval=150"; /* as during a rolling update */
+    run_as(MEMBERSHIP_VOTER, 3);
     assert_int_equal(calls, 0);
 }
 
@@ -102,9 +102,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_difference_is_told_once),
-        TEST(the_same_flags_are_no_news),
-        TEST(our_own_etcd_is_asked_a_few_times),
+        TEST(a_difference_is_reported_once),
+        TEST(equal_flags_cause_no_event),
+        TEST(reading_our_own_flags_is_tried_five_times),
         TEST(a_restart_compares_nothing),
     };
     return cmocka_run_group_tests_name("sidecar_flags", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* A sidecar beside a learner: its own on the way to voter, and one of somebody else that blocks the next join. */
+/* The sidecar and learners: promoting its own learner, and handling another learner that blocks the next join. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,12 +17,12 @@ enum {
     POLL_MS = 50,
     SECOND_MS = 1000,
     POLLS_TO_VOTER = 6
-}; /* for a quarter of a second the others have to reach it */
+}; /* the voters must be connected to the learner for 250 ms */
 
 static struct fake_world fake;
 static struct sidecar sidecar;
 
-/* Two voters that lead and follow, and a third member that is a learner: ours in `a_learner`. */
+/* A leader, a follower and a learner. become_learner() makes the learner our own member. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -41,7 +41,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void a_learner(void)
+static void become_learner(void)
 {
     snprintf(fake.settings.local_endpoint, URL_BYTES, "http://2");
     sidecar.iteration.id.value = OURS + 1;
@@ -58,10 +58,10 @@ static void poll_own(int times)
     }
 }
 
-static void a_learner_that_the_leader_hears_is_promoted(void **state)
+static void a_learner_connected_to_the_leader_is_promoted(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     poll_own(2);
     assert_int_equal(fake.promotions, 0);
     poll_own(POLLS_TO_VOTER);
@@ -69,15 +69,16 @@ static void a_learner_that_the_leader_hears_is_promoted(void **state)
     assert_int_equal(fake.promoted.value, OURS + 1);
 }
 
-/* It dials the others, and is heard; a wrong name in its peer URL, or a flawed certificate, and nobody can dial it. */
-static void one_that_nobody_reaches_is_not(void **state)
+/* The learner connects to its peers, and they receive its traffic. But they cannot connect to it, because of a wrong
+ * name in its peer URL or an invalid certificate. */
+static void an_unreachable_learner_is_not_promoted(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.shows_connected = false;
     poll_own(390);
     assert_null(strstr(sidecar.last.message.text, "unreachable from"));
-    poll_own(20); /* for 20 s by now: a person wants to know more */
+    poll_own(20); /* after 20 s, the message includes details */
     assert_int_equal(fake.promotions, 0);
     assert_int_equal(sidecar.report.promote.reason, REASON_LEARNER_UNREACHED);
     assert_non_null(strstr(sidecar.last.message.text, " connect to http://"));
@@ -88,23 +89,23 @@ static void one_that_nobody_reaches_is_not(void **state)
     assert_int_not_equal(fake.promotions, 0);
 }
 
-/* Each call for raft's next entry gives it one, which all apply who are not cut off. */
-static void poll_beside_an_idle_cluster(int times, bool is_cut_off)
+/* Each no-op proposal appends a Raft entry, which all members apply unless they are partitioned. */
+static void poll_beside_an_idle_cluster(int times, bool is_partitioned)
 {
     for (int i = 0; i < times; i++) {
         unsigned before = fake.nudges;
         poll_own(1);
-        for (size_t k = 0; fake.nudges > before && k < (is_cut_off ? OURS : OURS + 1); k++)
+        for (size_t k = 0; fake.nudges > before && k < (is_partitioned ? OURS : OURS + 1); k++)
             fake.raft_index[k]++;
     }
 }
 
-/* The leader lives, and its client URL leads nowhere from here: a voter tells what is committed, and new entries tell
- * that the leader goes on sending. */
-static void a_leader_that_cannot_be_asked_holds_nobody(void **state)
+/* The leader is running, but its client URL is unreachable from here. Another voter reports the commit index, and new
+ * entries prove that the leader still replicates to the learner. */
+static void an_unreachable_leader_client_url_does_not_block_promotion(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
     fake.answers_status[0] = false;
     sidecar.usher.view = fake.view;
@@ -115,11 +116,11 @@ static void a_leader_that_cannot_be_asked_holds_nobody(void **state)
     assert_int_not_equal(fake.promotions, 0);
 }
 
-/* Its indices are the leader's, as they stay when an idle cluster's learner is cut off. */
-static void one_that_the_leader_does_not_hear_is_not(void **state)
+/* The learner's indexes equal the leader's, but in an idle cluster that is also true of a partitioned learner. */
+static void a_learner_without_traffic_to_the_leader_is_not_promoted(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.bytes_a_read = 0;
     poll_own(100);
     assert_int_equal(fake.promotions, 0);
@@ -129,11 +130,11 @@ static void one_that_the_leader_does_not_hear_is_not(void **state)
     assert_int_equal(fake.promotions, 1);
 }
 
-/* A poll that sees nothing in between is no sign of life. */
-static void a_gap_does_not_end_a_stall(void **state)
+/* A poll that fails in between does not count as progress. */
+static void a_failed_poll_does_not_end_a_stall(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.bytes_a_read = 0;
     poll_own(10);
     fake.answers_status[0] = false; /* the leader */
@@ -144,46 +145,46 @@ static void a_gap_does_not_end_a_stall(void **state)
     assert_int_equal(fake.promotions, 0);
 }
 
-/* Heartbeats may be rarer than polls. */
-static void an_answer_counts_for_a_second(void **state)
+/* Heartbeats may be less frequent than polls. */
+static void received_traffic_counts_for_a_second(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.settings.promote_samples = 12;
     fake.received_bytes = 1;
-    poll_own(2); /* heard at the second read */
+    poll_own(2); /* the second read shows new traffic */
     fake.bytes_a_read = 0;
     poll_own(10);
     assert_int_equal(fake.promotions, 1);
 }
 
-static void what_was_heard_long_ago_does_not_count(void **state)
+static void old_traffic_does_not_count(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake_world_take(&sidecar, &task_promote); /* the first read */
     fake.jumped_ms += 6 * SECOND_MS;
-    fake_world_take(&sidecar, &task_promote); /* more bytes than six seconds ago: when? */
+    fake_world_take(&sidecar, &task_promote); /* the new bytes may be up to six seconds old */
     assert_int_equal(fake.promotions, 0);
     fake.jumped_ms += POLL_MS;
     poll_own(POLLS_TO_VOTER);
     assert_int_not_equal(fake.promotions, 0);
 }
 
-/* etcd's metrics may be served elsewhere: that must not keep a learner for ever. */
-static void gauges_that_cannot_be_read_do_not_hold(void **state)
+/* etcd may serve its metrics at another address. That must not block the promotion forever. */
+static void unreadable_peer_metrics_do_not_block_promotion(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.gauges_unread = true;
     poll_own(REACHED_UNASKED_MS / POLL_MS + 1);
     assert_int_not_equal(fake.promotions, 0);
 }
 
-static void a_stall_is_told_once_with_name_and_age(void **state)
+static void a_stall_is_reported_once_with_name_and_age(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.raft_index[OURS] = 40;
     poll_own(1);
     fake.jumped_ms += PROMOTE_STALLED_AFTER_MS - SECOND_MS;
@@ -201,11 +202,11 @@ static void a_stall_is_told_once_with_name_and_age(void **state)
     assert_int_equal(fake.promotions, 0);
 }
 
-/* Its etcd is down: nobody is asked, and the time runs. */
+/* While the learner's etcd is down, no member is queried, but the stall timer keeps running. */
 static void a_learner_whose_etcd_is_down_stalls(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     poll_own(1);
     fake.jumped_ms += PROMOTE_STALLED_AFTER_MS;
@@ -239,26 +240,27 @@ static void a_learner_that_never_started_is_named(void **state)
     assert_non_null(strstr(fake.last_event_text,
                            "learner 3 (etcd-2, http://etcd-2.peers:2380) was added but never started, seen for 30 s"));
     assert_non_null(strstr(fake.last_event_text, "`etcd-usher remove-member 3`"));
-    sidecar.usher.record.slots[OURS].id.value = 77; /* of another set: its name is not known */
+    sidecar.usher.record.slots[OURS].id.value = 77; /* the learner belongs to another set, so its name is unknown */
     char text[LEARNER_TEXT_BYTES];
     usher_describe_learner(&sidecar.usher, text, sizeof text);
     assert_non_null(strstr(text, "(unnamed, "));
 }
 
-static void only_the_leaders_sidecar_makes_the_event(void **state)
+static void only_the_leaders_sidecar_emits_the_event(void **state)
 {
     (void)state;
     fake.view.list.members[OURS].client_urls.count = 0;
     sidecar.iteration.own.leader.value = 2;
     watch_for(40);
     assert_int_equal(fake.events, 0);
-    sidecar.iteration.own.leader.value = 1; /* it was said, if in the log alone: no news for who leads later */
+    sidecar.iteration.own.leader.value = 1; /* already logged, so a later leader emits no event */
     watch_for(10);
     assert_int_equal(fake.events, 0);
 }
 
-/* A cluster that cannot be read for a while makes no learner younger; one that is gone is forgotten. */
-static void its_age_survives_a_gap(void **state)
+/* A learner's age is not reset while the cluster is unreadable. It is forgotten once it is no longer listed as a
+ * learner. */
+static void a_learners_age_survives_a_quorum_loss(void **state)
 {
     (void)state;
     watch_for(10);
@@ -274,7 +276,7 @@ static void its_age_survives_a_gap(void **state)
     assert_int_equal(sidecar.usher.other_learner.id.value, 0);
 }
 
-static void an_orphan_that_is_not_heard_stays_a_learner(void **state)
+static void another_learner_without_traffic_is_not_promoted(void **state)
 {
     (void)state;
     fake.bytes_a_read = 0;
@@ -286,17 +288,17 @@ static void an_orphan_that_is_not_heard_stays_a_learner(void **state)
     assert_int_equal(fake.promoted.value, OURS + 1);
 }
 
-/* An idle cluster gives raft's log no next entry, for which the etcd of a learner with a fresh snapshot may wait. */
-static void a_learner_without_progress_asks_for_an_entry(void **state)
+/* An idle cluster appends no Raft entries, but a learner that has just received a snapshot may be waiting for one. */
+static void a_learner_without_progress_triggers_a_noop_proposal(void **state)
 {
     (void)state;
-    a_learner();
+    become_learner();
     fake.raft_index[OURS] = 40;
     poll_own(5);
     assert_int_equal(fake.nudges, 0);
     poll_own(10);
     assert_int_equal(fake.nudges, 1);
-    for (int i = 0; i < 600; i++) { /* ten minutes: ever more rarely */
+    for (int i = 0; i < 600; i++) { /* ten minutes, with a growing interval */
         fake.jumped_ms += SECOND_MS;
         poll_own(1);
     }
@@ -304,7 +306,7 @@ static void a_learner_without_progress_asks_for_an_entry(void **state)
 }
 
 /* Its slot was written after the voters had read the record. */
-static void a_learner_that_the_record_lacks_has_it_read_again(void **state)
+static void an_unrecorded_learner_triggers_a_record_read(void **state)
 {
     (void)state;
     sidecar.usher.record.slots[OURS].id.value = 77;
@@ -320,22 +322,22 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(a_learner_that_the_leader_hears_is_promoted),
-        TEST(one_that_nobody_reaches_is_not),
-        TEST(a_leader_that_cannot_be_asked_holds_nobody),
-        TEST(a_learner_without_progress_asks_for_an_entry),
-        TEST(a_learner_that_the_record_lacks_has_it_read_again),
-        TEST(one_that_the_leader_does_not_hear_is_not),
-        TEST(a_gap_does_not_end_a_stall),
-        TEST(an_answer_counts_for_a_second),
-        TEST(what_was_heard_long_ago_does_not_count),
-        TEST(gauges_that_cannot_be_read_do_not_hold),
-        TEST(a_stall_is_told_once_with_name_and_age),
+        TEST(a_learner_connected_to_the_leader_is_promoted),
+        TEST(an_unreachable_learner_is_not_promoted),
+        TEST(an_unreachable_leader_client_url_does_not_block_promotion),
+        TEST(a_learner_without_progress_triggers_a_noop_proposal),
+        TEST(an_unrecorded_learner_triggers_a_record_read),
+        TEST(a_learner_without_traffic_to_the_leader_is_not_promoted),
+        TEST(a_failed_poll_does_not_end_a_stall),
+        TEST(received_traffic_counts_for_a_second),
+        TEST(old_traffic_does_not_count),
+        TEST(unreadable_peer_metrics_do_not_block_promotion),
+        TEST(a_stall_is_reported_once_with_name_and_age),
         TEST(a_learner_whose_etcd_is_down_stalls),
         TEST(a_learner_that_never_started_is_named),
-        TEST(only_the_leaders_sidecar_makes_the_event),
-        TEST(its_age_survives_a_gap),
-        TEST(an_orphan_that_is_not_heard_stays_a_learner),
+        TEST(only_the_leaders_sidecar_emits_the_event),
+        TEST(a_learners_age_survives_a_quorum_loss),
+        TEST(another_learner_without_traffic_is_not_promoted),
     };
     return cmocka_run_group_tests_name("sidecar_learner", tests, NULL, NULL);
 }

@@ -20,18 +20,18 @@
 static struct fake_world fake;
 static struct sidecar sidecar;
 static int launcher;
-static enum { SILENT, ANSWERS, REFUSES } etcd;
+static enum { UNRESPONSIVE, RESPONDS, REFUSES } etcd;
 
 static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                      struct etcd_status *out_statuses, bool *out_known)
 {
     (void)self, (void)addresses, (void)count, (void)out_statuses;
-    *out_known = etcd == ANSWERS;
-    if (etcd == SILENT)
+    *out_known = etcd == RESPONDS;
+    if (etcd == UNRESPONSIVE)
         fake_world_let_pass(deadline_left_ms(deadline) + 1);
 }
 
-/* A silent learner whose database lists it, under a launcher that can restart it. */
+/* An unresponsive learner that is listed in its own database, under a launcher that can restart it. */
 static int set_up(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -49,7 +49,7 @@ static int set_up(void **state)
     sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     sidecar.iteration.plan = PLAN_START;
     sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_YES};
-    etcd = SILENT;
+    etcd = UNRESPONSIVE;
     snprintf(address.sun_path, sizeof address.sun_path, "%.80s/" ETCD_RESTART_SOCKET, fake.settings.plan_dir);
     launcher = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
     return launcher < 0 ? -1 : bind(launcher, (const struct sockaddr *)&address, sizeof address);
@@ -69,16 +69,16 @@ static bool is_restarted(void)
     return recv(launcher, &byte, 1, 0) == 1;
 }
 
-static void a_silent_learner_with_its_data_is_restarted(void **state)
+static void an_unresponsive_learner_with_its_data_is_restarted(void **state)
 {
     (void)state;
     assert_true(is_restarted());
 }
 
-static void an_etcd_that_answers_or_refuses_is_left_alone(void **state)
+static void an_etcd_that_responds_or_refuses_is_left_alone(void **state)
 {
     (void)state;
-    etcd = ANSWERS;
+    etcd = RESPONDS;
     assert_false(is_restarted());
     etcd = REFUSES;
     assert_false(is_restarted());
@@ -115,8 +115,8 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
-        TEST(a_silent_learner_with_its_data_is_restarted),
-        TEST(an_etcd_that_answers_or_refuses_is_left_alone),
+        TEST(an_unresponsive_learner_with_its_data_is_restarted),
+        TEST(an_etcd_that_responds_or_refuses_is_left_alone),
         TEST(a_voter_or_a_possible_voter_is_left_alone),
         TEST(a_large_database_is_left_alone),
         TEST(a_learner_that_still_receives_its_data_is_left_alone),

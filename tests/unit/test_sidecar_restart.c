@@ -1,4 +1,5 @@
-/* A pod that ends and comes back, while others are down, end as well, or look to us as their leader. */
+/* The preStop hook of a restarting pod, while other members are down or also terminating, or while our member is the
+ * leader. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +42,7 @@ static void comes_back(size_t at)
     sidecar.usher.view.endpoints[at] = fake.view.endpoints[at];
 }
 
-static void of_a_healthy_set_it_is_quick(void **state)
+static void a_healthy_cluster_releases_the_pod_at_once(void **state)
 {
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
@@ -49,18 +50,18 @@ static void of_a_healthy_set_it_is_quick(void **state)
     assert_int_equal(fake.moves, 0);
 }
 
-static int seconds_until_it_goes(void)
+static int seconds_until_release(void)
 {
     int64_t began_ms = fake.world.clock.now_ms(&fake);
 
-    for (int turns = 0; turns < 200 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); turns++) {
+    for (int iterations = 0; iterations < 200 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); iterations++) {
         fake.jumped_ms += 1000;
         sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     }
     return (int)((fake.world.clock.now_ms(&fake) - began_ms) / 1000);
 }
 
-static void it_waits_for_who_is_down_and_names_him(void **state)
+static void a_voter_that_is_down_is_waited_for_and_named(void **state)
 {
     (void)state;
     goes_down(2);
@@ -76,12 +77,12 @@ static void it_waits_for_who_is_down_and_names_him(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
-/* The kubelet's clock runs: etcd has its own time to stop cleanly. */
-static void it_waits_no_longer_than_the_grace_period(void **state)
+/* The hook returns before the grace period ends, so that etcd has time to shut down cleanly. */
+static void the_wait_ends_within_the_grace_period(void **state)
 {
     (void)state;
     goes_down(2);
-    assert_in_range(seconds_until_it_goes(), 55, 57);
+    assert_in_range(seconds_until_release(), 55, 57);
     assert_int_equal(fake.verdicts, 1);
     assert_int_equal(fake.events, 3); /* RestartHeld, RestartHoldExpired, Stayed */
 }
@@ -92,13 +93,13 @@ static void an_etcd_that_is_restarted_alone_is_not_held(void **state)
     fake.own_pod.is_deleted = false;
     goes_down(2);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    fake.settings.leave = LEAVE_ASKED; /* which needs no proof, and asks for none */
+    fake.settings.leave = LEAVE_ASKED; /* this policy neither needs nor requests proof */
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     fake.settings.leave = LEAVE_NEVER;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
 }
 
-static void each_policy_holds(void **state)
+static void every_leave_policy_holds_the_pod(void **state)
 {
     (void)state;
     goes_down(2);
@@ -108,7 +109,7 @@ static void each_policy_holds(void **state)
     }
 }
 
-static void a_set_that_is_stopped_is_not_held(void **state)
+static void a_deleted_stateful_set_is_not_held(void **state)
 {
     (void)state;
     goes_down(2);
@@ -116,8 +117,8 @@ static void a_set_that_is_stopped_is_not_held(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
-/* Both see each other healthy. The others' ordinals are higher than ours: they go first. */
-static void of_two_that_end_at_once_one_waits(void **state)
+/* Each pod sees the other as healthy. The other pods have higher ordinals, so they restart first. */
+static void one_of_two_terminating_pods_waits(void **state)
 {
     (void)state;
     fake.other_pod.is_deleted = true;
@@ -128,8 +129,8 @@ static void of_two_that_end_at_once_one_waits(void **state)
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
-/* Nothing but its seat hangs on --leave. */
-static void whatever_the_policy(void **state)
+/* --leave affects only the membership, not the order of restarts. */
+static void the_restart_order_ignores_the_leave_policy(void **state)
 {
     (void)state;
     fake.other_pod.is_deleted = true;
@@ -138,14 +139,14 @@ static void whatever_the_policy(void **state)
 }
 
 /* A ResourceQuota or an admission webhook can delay a pod for any time. */
-static void it_waits_for_a_pod_that_is_created_late(void **state)
+static void a_pod_that_is_created_late_is_waited_for(void **state)
 {
     (void)state;
     goes_down(2);
     fake.other_pod.answer = API_NOT_FOUND;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     assert_non_null(strstr(fake.last_event_text, "etcd-2 (3), which has no pod;"));
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
 static void orphaned_pods_do_not_wait_for_each_other(void **state)
@@ -154,7 +155,7 @@ static void orphaned_pods_do_not_wait_for_each_other(void **state)
     goes_down(2);
     fake.other_pod.answer = API_NOT_FOUND;
     fake.own_pod.set_name[0] = fake.own_pod.set_uid[0] = '\0';
-    assert_in_range(seconds_until_it_goes(), 9, 13);
+    assert_in_range(seconds_until_release(), 9, 13);
 }
 
 static enum reach peer_port;
@@ -188,100 +189,100 @@ static void the_cause_is_named_and_kept_current(void **state)
     assert_held_because("outdated DNS record) at http");
 }
 
-/* `kubectl delete namespace`: our pod's rights go first, and the StatefulSet cannot be asked about any more. */
-static void nor_when_its_rights_are_gone(void **state)
+/* `kubectl delete namespace` removes our pod's RBAC permissions first, so the StatefulSet can no longer be read. */
+static void losing_rbac_permissions_ends_the_wait(void **state)
 {
     (void)state;
     goes_down(2);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     fake.own_pod.answer = fake.other_pod.answer = fake.set.answer = API_UNKNOWN;
     fake.own_pod.is_forbidden = fake.other_pod.is_forbidden = fake.set.is_forbidden = true;
-    assert_in_range(seconds_until_it_goes(), 9, 15);
+    assert_in_range(seconds_until_release(), 9, 15);
 }
 
-/* The others end, too, and go first; then the API fails. */
-static void an_api_that_fails_takes_no_end_back(void **state)
+/* The other pods are also terminating and restart first. Then the API server fails. */
+static void an_api_failure_keeps_known_terminations(void **state)
 {
     (void)state;
     fake.other_pod.is_deleted = true;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     fake.own_pod.answer = fake.other_pod.answer = fake.set.answer = API_UNKNOWN;
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
-/* The controller makes the lowest first, and none while that ends. */
+/* The controller creates the lowest ordinal first, and creates no pod while that one is terminating. */
 static void under_ordered_ready_the_lowest_goes_first(void **state)
 {
     (void)state;
     fake.set.is_ordered = true;
     fake.other_pod.is_deleted = true;
-    assert_in_range(seconds_until_it_goes(), 2,
-                    4); /* we are the lowest; the others may have been let go before they saw us */
+    /* We have the lowest ordinal, but the others may have been released before they saw our termination. */
+    assert_in_range(seconds_until_release(), 2, 4);
 }
 
-/* etcd-2 is of another set, in another Kubernetes cluster: its etcd-usher tells. */
-static struct termination_report far_pod;
+/* etcd-2 belongs to a StatefulSet in another Kubernetes cluster. Its agent reports whether it is terminating. */
+static struct termination_report remote_pod;
 
 static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
                               struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
-    assert_true(sidecar.report.end.is_ending); /* whoever asks can be seen, too */
+    assert_true(sidecar.report.end.is_ending); /* our own termination is published before we query the others */
     assert_string_equal(sidecar.report.end.set_uid, "set-uid");
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_int_equal(list->members[2].id.value, 3);
-    out[2] = far_pod;
+    out[2] = remote_pod;
 }
 
-static void beside_another_set(const char *set_uid, bool is_ending)
+static void beside_another_set(const char *set_uid, bool is_terminating)
 {
     fake.record.slot_count = sidecar.usher.record.slot_count = 2;
     fake.world.agents.read_terminations = read_terminations;
-    far_pod = (struct termination_report){.was_heard = true, .end = {.is_ending = is_ending}};
-    snprintf(far_pod.end.set_uid, sizeof far_pod.end.set_uid, "%s", set_uid);
+    remote_pod = (struct termination_report){.was_heard = true, .end = {.is_ending = is_terminating}};
+    snprintf(remote_pod.end.set_uid, sizeof remote_pod.end.set_uid, "%s", set_uid);
 }
 
-static void a_set_that_goes_first_is_waited_for(void **state)
+static void a_set_that_restarts_first_is_waited_for(void **state)
 {
     (void)state;
     beside_another_set("a-set", true);
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
-static void a_set_that_goes_later_is_not(void **state)
+static void a_set_that_restarts_later_is_not_waited_for(void **state)
 {
     (void)state;
     beside_another_set("z-set", true);
-    assert_in_range(seconds_until_it_goes(), 2, 5); /* it may have been let go before it saw us */
+    assert_in_range(seconds_until_release(), 2, 5); /* it may have been released before it saw our termination */
 }
 
-static void nor_is_one_whose_pod_stays(void **state)
+static void a_set_without_a_terminating_pod_is_not_waited_for(void **state)
 {
     (void)state;
     beside_another_set("a-set", false);
-    assert_in_range(seconds_until_it_goes(), 1, 1); /* the turn in which our own end is shown */
+    assert_in_range(seconds_until_release(), 1, 1); /* one iteration to publish our own termination */
 }
 
 /* Its pod may be pulling an image or attaching a volume. */
-static void a_silent_site_is_waited_for_until_the_deadline(void **state)
+static void an_unresponsive_site_is_waited_for_until_the_deadline(void **state)
 {
     (void)state;
     beside_another_set("", false);
-    far_pod.was_heard = false;
+    remote_pod.was_heard = false;
     goes_down(2);
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
-/* Heard once, it comes back: a restart takes as long as it takes. */
-static void one_that_was_heard_to_end_is_waited_for(void **state)
+/* A pod that reported its termination is expected to return, however long its restart takes. */
+static void a_pod_that_reported_its_termination_is_waited_for(void **state)
 {
     (void)state;
     beside_another_set("a-set", true);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    far_pod.was_heard = false;
+    remote_pod.was_heard = false;
     goes_down(2);
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
 static void the_node_is_named(void **state)
@@ -295,7 +296,7 @@ static void the_node_is_named(void **state)
 }
 
 /* The missing voter returns between two rounds of pod reads, just after another pod was deleted. */
-static void a_release_rests_on_fresh_pods(void **state)
+static void a_release_needs_fresh_pod_reads(void **state)
 {
     (void)state;
     goes_down(2);
@@ -309,14 +310,14 @@ static void pods_that_cannot_be_read_are_waited_for(void **state)
 {
     (void)state;
     fake.other_pod.answer = API_UNKNOWN;
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
-static void pods_that_we_may_not_read_are_not(void **state)
+static void forbidden_pods_are_not_waited_for(void **state)
 {
     (void)state;
     fake.other_pod = (struct pod_facts){.is_forbidden = true};
-    assert_int_equal(seconds_until_it_goes(), 0);
+    assert_int_equal(seconds_until_release(), 0);
 }
 
 /* The other pods may have stopped while we were waiting for the API. */
@@ -338,7 +339,7 @@ static void two_stateful_sets_in_one_record_take_turns(void **state)
     snprintf(sidecar.usher.record.slots[1].name, NAME_BYTES, "blue-0");
     snprintf(sidecar.usher.record.slots[2].name, NAME_BYTES, "blue-1");
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true, .set_uid = "a-set"};
-    assert_in_range(seconds_until_it_goes(), 50, 60);
+    assert_in_range(seconds_until_release(), 50, 60);
 }
 
 static void a_learner_that_becomes_the_third_voter_is_waited_for(void **state)
@@ -356,7 +357,7 @@ static void the_wait_for_a_replacement_is_limited(void **state)
     sidecar.usher.view.list.count = 2;
     sidecar.iteration.three_voters_at_ms = fake.world.clock.now_ms(&fake);
     assert_held_because("the third voter was removed");
-    assert_in_range(seconds_until_it_goes(), 115, 120);
+    assert_in_range(seconds_until_release(), 115, 120);
 }
 
 static void without_credentials_the_peer_metrics_decide(void **state)
@@ -380,7 +381,7 @@ static void every_termination_is_published(void **state)
     assert_true(sidecar.report.end.is_ending);
 }
 
-static void the_leadership_goes_first(void **state)
+static void leadership_is_transferred_first(void **state)
 {
     (void)state;
     for (int i = 0; i < 3; i++)
@@ -393,48 +394,48 @@ static void the_leadership_goes_first(void **state)
     assert_int_equal(fake.moves, 1);
 }
 
-static void also_where_there_is_no_api(void **state)
+static void leadership_is_also_transferred_outside_kubernetes(void **state)
 {
     fake.world.has_kubernetes = false;
     fake.settings.in_kubernetes = false;
-    the_leadership_goes_first(state);
+    leadership_is_transferred_first(state);
 }
 
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(of_a_healthy_set_it_is_quick),
-        TEST(it_waits_for_who_is_down_and_names_him),
-        TEST(it_waits_no_longer_than_the_grace_period),
+        TEST(a_healthy_cluster_releases_the_pod_at_once),
+        TEST(a_voter_that_is_down_is_waited_for_and_named),
+        TEST(the_wait_ends_within_the_grace_period),
         TEST(an_etcd_that_is_restarted_alone_is_not_held),
-        TEST(each_policy_holds),
-        TEST(a_set_that_is_stopped_is_not_held),
-        TEST(of_two_that_end_at_once_one_waits),
-        TEST(whatever_the_policy),
-        TEST(it_waits_for_a_pod_that_is_created_late),
+        TEST(every_leave_policy_holds_the_pod),
+        TEST(a_deleted_stateful_set_is_not_held),
+        TEST(one_of_two_terminating_pods_waits),
+        TEST(the_restart_order_ignores_the_leave_policy),
+        TEST(a_pod_that_is_created_late_is_waited_for),
         TEST(orphaned_pods_do_not_wait_for_each_other),
         TEST(the_cause_is_named_and_kept_current),
-        TEST(nor_when_its_rights_are_gone),
-        TEST(an_api_that_fails_takes_no_end_back),
+        TEST(losing_rbac_permissions_ends_the_wait),
+        TEST(an_api_failure_keeps_known_terminations),
         TEST(under_ordered_ready_the_lowest_goes_first),
-        TEST(a_set_that_goes_first_is_waited_for),
-        TEST(a_set_that_goes_later_is_not),
-        TEST(nor_is_one_whose_pod_stays),
-        TEST(a_silent_site_is_waited_for_until_the_deadline),
-        TEST(one_that_was_heard_to_end_is_waited_for),
+        TEST(a_set_that_restarts_first_is_waited_for),
+        TEST(a_set_that_restarts_later_is_not_waited_for),
+        TEST(a_set_without_a_terminating_pod_is_not_waited_for),
+        TEST(an_unresponsive_site_is_waited_for_until_the_deadline),
+        TEST(a_pod_that_reported_its_termination_is_waited_for),
         TEST(the_node_is_named),
-        TEST(a_release_rests_on_fresh_pods),
+        TEST(a_release_needs_fresh_pod_reads),
         TEST(pods_that_cannot_be_read_are_waited_for),
-        TEST(pods_that_we_may_not_read_are_not),
+        TEST(forbidden_pods_are_not_waited_for),
         TEST(an_old_health_check_releases_nothing),
         TEST(two_stateful_sets_in_one_record_take_turns),
         TEST(a_learner_that_becomes_the_third_voter_is_waited_for),
         TEST(the_wait_for_a_replacement_is_limited),
         TEST(without_credentials_the_peer_metrics_decide),
         TEST(every_termination_is_published),
-        TEST(the_leadership_goes_first),
-        TEST(also_where_there_is_no_api),
+        TEST(leadership_is_transferred_first),
+        TEST(leadership_is_also_transferred_outside_kubernetes),
     };
     return cmocka_run_group_tests_name("sidecar_restart", tests, NULL, NULL);
 }

@@ -78,14 +78,14 @@ static enum plan_state plan_state(void)
 static enum join_action join(void)
 {
     struct usher_error err = {0};
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
 
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = fake.view.list.count = 0;
     sidecar.usher.observed.record_read_at_ms = -1;
-    if (!join_iteration(&sidecar.usher, &turn, &err))
+    if (!join_iteration(&sidecar.usher, &iteration, &err))
         fail_msg("%s", err.text);
-    return turn.decision.action;
+    return iteration.decision.action;
 }
 
 static void etcd_is_stopped_only_once_it_is_held_back(void **state)

@@ -1,4 +1,4 @@
-/* The sidecar's schedule: when one is taken, who hears of it, and what follows when it fails. */
+/* Scheduled snapshots in the sidecar: when one is taken, where it is recorded, and what happens when it fails. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,13 +16,13 @@ enum { EVERY_MS = 3600 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static unsigned begun, ended, asked;
-static int64_t left_ms; /* for the last one that began */
+static unsigned begun, ended, queries;
+static int64_t left_ms; /* the timeout of the last snapshot that was started */
 static enum snapshot_progress progress;
-static int64_t others_know_s; /* of one that was taken then */
+static int64_t others_snapshot_at_s; /* the time of the snapshot that other agents report */
 static bool another_in_progress;
-static const char *folder;     /* of the snapshots that others report */
-static uint64_t others_member; /* whom they were read from */
+static const char *folder;     /* the location of those snapshots */
+static uint64_t others_member; /* the member that they were taken from */
 
 static struct taken_snapshot taken_at(int64_t at_s)
 {
@@ -33,7 +33,7 @@ static struct taken_snapshot taken_at(int64_t at_s)
     return taken;
 }
 
-static bool begin(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
+static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
 {
     (void)self;
     (void)err;
@@ -44,7 +44,7 @@ static bool begin(void *self, struct member_id from, struct deadline deadline, s
     return true;
 }
 
-static enum snapshot_progress ask(void *self, struct taken_snapshot *out, struct usher_error *err)
+static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
 {
     struct message refusal;
 
@@ -56,7 +56,7 @@ static enum snapshot_progress ask(void *self, struct taken_snapshot *out, struct
     return progress;
 }
 
-static void end(void *self)
+static void end_snapshot(void *self)
 {
     (void)self;
     ended++;
@@ -67,10 +67,10 @@ static void read_agent_snapshots(void *self, const struct member_list *list, str
 {
     (void)self;
     (void)deadline;
-    asked++;
+    queries++;
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_true(list->count > 0);
-    out[0].last = taken_at(others_know_s);
+    out[0].last = taken_at(others_snapshot_at_s);
     out[0].last.member.value = others_member;
     out[0].is_taking = another_in_progress;
 }
@@ -81,15 +81,15 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 1);
-    fake.world.host.begin_snapshot = begin;
-    fake.world.host.poll_snapshot = ask;
-    fake.world.host.end_snapshot = end;
+    fake.world.host.begin_snapshot = begin_snapshot;
+    fake.world.host.poll_snapshot = poll_snapshot;
+    fake.world.host.end_snapshot = end_snapshot;
     fake.world.agents.read_snapshots = read_agent_snapshots;
     fake.settings.snapshot_every_ms = EVERY_MS;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
-    begun = ended = asked = 0;
-    others_know_s = 0;
+    begun = ended = queries = 0;
+    others_snapshot_at_s = 0;
     another_in_progress = false;
     folder = "file:/snapshots";
     others_member = 1;
@@ -97,48 +97,48 @@ static int set_up(void **state)
     return 0;
 }
 
-static void take_turn_after(int64_t ms)
+static void run_after(int64_t ms)
 {
     fake.jumped_ms += ms;
     sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, &task_snapshot);
 }
 
-static void the_record_hears_of_it(void **state)
+static void a_completed_snapshot_is_recorded(void **state)
 {
     (void)state;
-    take_turn_after(0);
+    run_after(0);
     assert_int_equal(begun, 1);
-    take_turn_after(1000);
+    run_after(1000);
     assert_true(sidecar.report.snapshots.is_taking);
     progress = SNAPSHOT_DONE;
-    take_turn_after(1000);
+    run_after(1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
     assert_int_equal(fake.record.snapshot.cluster.value, FAKE_CLUSTER);
     assert_int_equal(sidecar.report.snapshots.taken_count, 1);
-    take_turn_after(1000);
+    run_after(1000);
     assert_int_equal(begun, 1);
     assert_int_equal(fake.events, 0);
 }
 
-static void another_member_took_it(void **state)
+static void a_recent_snapshot_by_another_member_counts(void **state)
 {
     (void)state;
     fake.record.snapshot = taken_at((int64_t)time(NULL) - 60);
-    take_turn_after(0);
+    run_after(0);
     assert_int_equal(begun, 0);
     assert_int_equal(sidecar.report.snapshots.last->at_s, fake.record.snapshot.at_s);
 }
 
-static void another_member_is_at_it(void **state)
+static void a_snapshot_in_progress_elsewhere_is_waited_for(void **state)
 {
     (void)state;
     another_in_progress = true;
     for (int i = 0; i < 30; i++)
-        take_turn_after(60 * 1000);
+        run_after(60 * 1000);
     assert_int_equal(begun, 0);
     another_in_progress = false;
-    take_turn_after(60 * 1000);
+    run_after(60 * 1000);
     assert_int_equal(begun, 1);
 }
 
@@ -156,12 +156,12 @@ static void each_destination_has_its_own_schedule(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "%s", rows[i].to);
         folder = rows[i].folder;
-        others_know_s = (int64_t)time(NULL) - 60;
+        others_snapshot_at_s = (int64_t)time(NULL) - 60;
         another_in_progress = true;
-        fake.record.snapshot = taken_at(others_know_s);
+        fake.record.snapshot = taken_at(others_snapshot_at_s);
         fake_world_sidecar(&fake, &sidecar);
         begun = 0;
-        take_turn_after(0);
+        run_after(0);
         if (begun != rows[i].begun)
             fail_msg("to %s, after one in %s", rows[i].to, folder);
     }
@@ -170,42 +170,42 @@ static void each_destination_has_its_own_schedule(void **state)
 static void a_snapshot_of_another_set_does_not_count(void **state)
 {
     (void)state;
-    others_know_s = (int64_t)time(NULL) - 60;
+    others_snapshot_at_s = (int64_t)time(NULL) - 60;
     others_member = 0x99;
-    take_turn_after(0);
+    run_after(0);
     assert_int_equal(begun, 1);
 }
 
-/* The sidecars ask each other, and each remembers what it did itself. */
-static void without_a_record(void **state)
+/* The sidecars query each other, and each remembers its own snapshots. */
+static void the_schedule_works_without_a_set_record(void **state)
 {
     (void)state;
     fake.record_is_unreadable = true;
-    others_know_s = (int64_t)time(NULL) - 60;
-    take_turn_after(0);
-    assert_int_equal(asked, 1);
+    others_snapshot_at_s = (int64_t)time(NULL) - 60;
+    run_after(0);
+    assert_int_equal(queries, 1);
     assert_int_equal(begun, 0);
-    others_know_s = 0;
-    fake_world_sidecar(&fake, &sidecar); /* another one, that finds nobody who knows */
-    take_turn_after(0);
+    others_snapshot_at_s = 0;
+    fake_world_sidecar(&fake, &sidecar); /* a new sidecar, and no agent reports a snapshot */
+    run_after(0);
     assert_int_equal(begun, 1);
     progress = SNAPSHOT_DONE;
-    take_turn_after(1000);
+    run_after(1000);
     for (int i = 0; i < 10; i++)
-        take_turn_after(60 * 1000);
+        run_after(60 * 1000);
     assert_int_equal(begun, 1);
     fake.record_is_unreadable = false;
-    take_turn_after(60 * 1000);
+    run_after(60 * 1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
 }
 
-static void a_failure_is_told_once_and_tried_again(void **state)
+static void a_failure_is_reported_once_and_retried(void **state)
 {
     (void)state;
     progress = SNAPSHOT_FAILED;
-    take_turn_after(0);
+    run_after(0);
     for (int i = 0; i < 60; i++)
-        take_turn_after(10 * 1000);
+        run_after(10 * 1000);
     assert_in_range(begun, 4, 8);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "SnapshotFailed");
@@ -213,52 +213,52 @@ static void a_failure_is_told_once_and_tried_again(void **state)
     assert_non_null(strstr(sidecar.report.snapshots.failure->text, "Next: give it the right to write"));
     assert_int_equal(sidecar.report.snapshots.failed_count, begun);
     assert_false(sidecar.report.snapshots.is_late);
-    take_turn_after(EVERY_MS);
+    run_after(EVERY_MS);
     assert_true(sidecar.report.snapshots.is_late);
     progress = SNAPSHOT_DONE;
-    take_turn_after(EVERY_MS);
-    take_turn_after(EVERY_MS);
+    run_after(EVERY_MS);
+    run_after(EVERY_MS);
     assert_string_equal(sidecar.report.snapshots.failure->text, "");
     assert_false(sidecar.report.snapshots.is_late);
 }
 
-/* Else there would never be any. */
-static void one_may_take_longer_than_the_schedule(void **state)
+/* Otherwise a slow snapshot would never complete. */
+static void a_snapshot_may_take_longer_than_the_interval(void **state)
 {
     (void)state;
     fake.settings.snapshot_every_ms = 60 * 1000;
-    take_turn_after(0);
+    run_after(0);
     assert_int_equal(begun, 1);
     assert_true(left_ms > 30 * 60 * 1000);
 }
 
-/* A defragmentation waits for who reads, and the member for the defragmentation. */
-static void a_member_that_stands_still_is_let_go(void **state)
+/* A defragmentation waits for open snapshot reads, and the member is blocked until the defragmentation ends. */
+static void the_snapshot_of_a_blocked_member_is_cancelled(void **state)
 {
     (void)state;
-    take_turn_after(0);
-    take_turn_after(1000);
+    run_after(0);
+    run_after(1000);
     assert_int_equal(ended, 0);
     fake.jumped_ms += 30 * 1000;
     fake_world_take(&sidecar, &task_snapshot);
     assert_int_equal(ended, 1);
 }
 
-static void who_is_asked_to_leave_lets_go(void **state)
+static void a_leave_request_cancels_the_snapshot(void **state)
 {
     (void)state;
-    take_turn_after(0);
+    run_after(0);
     sidecar.iteration.asked = LEAVE_ASKED_HOOK;
-    take_turn_after(1000);
+    run_after(1000);
     assert_int_equal(ended, 1);
     progress = SNAPSHOT_FAILED;
-    take_turn_after(1000);
-    take_turn_after(60 * 1000);
+    run_after(1000);
+    run_after(60 * 1000);
     assert_int_equal(begun, 1);
     assert_int_equal(fake.events, 0);
 }
 
-static void who_takes_none(void **state)
+static void ineligible_members_take_no_snapshot(void **state)
 {
     static const struct {
         const char *what;
@@ -266,9 +266,9 @@ static void who_takes_none(void **state)
         bool has_quorum, is_stopping, is_off;
     } rows[] = {
         {"a learner", MEMBERSHIP_LEARNER, true, false, false},
-        {"who has no quorum", MEMBERSHIP_VOTER, false, false, false},
-        {"who ends", MEMBERSHIP_VOTER, true, true, false},
-        {"who has no schedule", MEMBERSHIP_VOTER, true, false, true},
+        {"a voter without a quorum", MEMBERSHIP_VOTER, false, false, false},
+        {"a terminating voter", MEMBERSHIP_VOTER, true, true, false},
+        {"a voter without a schedule", MEMBERSHIP_VOTER, true, false, true},
     };
 
     (void)state;
@@ -277,7 +277,7 @@ static void who_takes_none(void **state)
         sidecar.iteration.membership = rows[i].membership;
         sidecar.iteration.own.has_quorum = rows[i].has_quorum;
         sidecar.iteration.is_stopping = rows[i].is_stopping;
-        take_turn_after(EVERY_MS);
+        run_after(EVERY_MS);
         if (begun > 0)
             fail_msg("%s", rows[i].what);
     }
@@ -287,17 +287,17 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_record_hears_of_it),
-        TEST(another_member_took_it),
-        TEST(another_member_is_at_it),
+        TEST(a_completed_snapshot_is_recorded),
+        TEST(a_recent_snapshot_by_another_member_counts),
+        TEST(a_snapshot_in_progress_elsewhere_is_waited_for),
         TEST(each_destination_has_its_own_schedule),
         TEST(a_snapshot_of_another_set_does_not_count),
-        TEST(without_a_record),
-        TEST(a_failure_is_told_once_and_tried_again),
-        TEST(one_may_take_longer_than_the_schedule),
-        TEST(a_member_that_stands_still_is_let_go),
-        TEST(who_is_asked_to_leave_lets_go),
-        TEST(who_takes_none),
+        TEST(the_schedule_works_without_a_set_record),
+        TEST(a_failure_is_reported_once_and_retried),
+        TEST(a_snapshot_may_take_longer_than_the_interval),
+        TEST(the_snapshot_of_a_blocked_member_is_cancelled),
+        TEST(a_leave_request_cancels_the_snapshot),
+        TEST(ineligible_members_take_no_snapshot),
     };
     return cmocka_run_group_tests_name("sidecar_snapshot", tests, NULL, NULL);
 }

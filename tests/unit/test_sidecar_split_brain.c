@@ -15,8 +15,8 @@ enum { OTHER = 0xc2, MINUTE_MS = 60 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct endpoint_view remote; /* every other address answers as our cluster */
-static const char *remote_name;     /* that resolves to it */
+static struct endpoint_view remote; /* all other addresses respond as our cluster */
+static const char *remote_name;     /* a name that resolves to `remote` */
 static struct member remote_member;
 static struct agent_identity remote_agent;
 
@@ -32,8 +32,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
-                 struct usher_error *err)
+static bool poll_cluster(void *self, const struct poll_request *request, struct deadline deadline,
+                         struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
     fake.looks++;
@@ -69,7 +69,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake.world.etcd.read_statuses = statuses;
-    fake.world.etcd.poll = look;
+    fake.world.etcd.poll = poll_cluster;
     fake.world.etcd.read_local_members = own_list;
     fake.world.agents.identify = identify_agent;
     fake.settings.in_kubernetes = true;
@@ -139,7 +139,7 @@ static void names_are_scanned_and_unrelated_clusters_ignored(void **state)
     assert_false(cluster_id_is_known(sidecar.report.other_cluster.id));
 }
 
-static void silence_ends_the_report_only_after_a_while(void **state)
+static void an_unresponsive_cluster_stays_reported_for_a_while(void **state)
 {
     (void)state;
     rescue_here();
@@ -162,7 +162,7 @@ static void an_old_member_without_a_quorum_is_no_split_brain(void **state)
     assert_string_equal(fake.last_event, "TwoClusters");
 }
 
-static void the_returning_side_tells_its_former_member_from_a_reused_ip(void **state)
+static void the_returning_side_distinguishes_a_former_member_from_a_reused_ip(void **state)
 {
     static const struct {
         const char *what, *our_peer_url, *their_peer_url, *their_name;
@@ -225,9 +225,9 @@ int main(void)
         TEST(a_healthy_cluster_costs_one_poll_per_check),
         TEST(the_rescued_side_reports_until_the_old_cluster_stops),
         TEST(names_are_scanned_and_unrelated_clusters_ignored),
-        TEST(silence_ends_the_report_only_after_a_while),
+        TEST(an_unresponsive_cluster_stays_reported_for_a_while),
         TEST(an_old_member_without_a_quorum_is_no_split_brain),
-        TEST(the_returning_side_tells_its_former_member_from_a_reused_ip),
+        TEST(the_returning_side_distinguishes_a_former_member_from_a_reused_ip),
         TEST(on_machines_any_other_cluster_in_the_endpoints_counts),
     };
     return cmocka_run_group_tests_name("sidecar_split_brain", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* A member that came back at another address. */
+/* The sidecar's correction of the registered peer URL after a member restarts at another address. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,9 +25,12 @@ static int set_up(void **state)
     return 0;
 }
 
-static void moves(void) { snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380"); }
+static void change_peer_url(void)
+{
+    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380");
+}
 
-static void a_true_entry_costs_nothing_and_is_remembered(void **state)
+static void a_correct_entry_is_saved_without_any_request(void **state)
 {
     struct state_file kept = {0};
     struct usher_error err = {0};
@@ -43,12 +46,12 @@ static void a_true_entry_costs_nothing_and_is_remembered(void **state)
 static void a_stale_entry_is_corrected_through_our_own_etcd(void **state)
 {
     (void)state;
-    moves();
+    change_peer_url();
     fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 1);
     assert_string_equal(fake.written_to, fake.settings.local_endpoint);
     assert_string_equal(fake.last_event, "PeerUrlCorrected");
-    fake_world_take(&sidecar, &task_urls); /* the list of before, once more: not again and again */
+    fake_world_take(&sidecar, &task_urls); /* the same stale list causes no immediate retry */
     assert_int_equal(fake.updates, 1);
     fake.jumped_ms += 5000;
     fake_world_take(&sidecar, &task_urls);
@@ -70,7 +73,7 @@ static void only_a_stale_scheme_is_corrected_through_another_member(void **state
     fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 0);
 
-    moves();
+    change_peer_url();
     sidecar.usher.facts.etcd_runs_here = TRI_NO;
     fake_world_take(&sidecar, &task_urls);
     assert_int_equal(fake.updates, 0);
@@ -81,10 +84,10 @@ static void only_a_stale_scheme_is_corrected_through_another_member(void **state
     assert_string_equal(fake.written_to, "http://etcd-1.peers:2379");
 }
 
-static void a_url_that_nobody_reaches_is_not_written(void **state)
+static void an_unreachable_url_is_not_registered(void **state)
 {
     (void)state;
-    moves();
+    change_peer_url();
     fake.reach = REACH_NO_NAME;
     for (int i = 0; i < 3; i++, fake.jumped_ms += 5000)
         fake_world_take(&sidecar, &task_urls);
@@ -94,21 +97,21 @@ static void a_url_that_nobody_reaches_is_not_written(void **state)
     assert_non_null(
         strstr(fake.last_event_text,
                ". Seen: registered: http://etcd-0.peers:2380; configured: https://etcd-0.peers:2380. Next: "));
-    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* given back */
+    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* the old URL again */
     fake_world_take(&sidecar, &task_urls);
     assert_false(sidecar.report.peer_url_problem);
 }
 
-/* All came back at new addresses: the old one stands in usher.json alone. */
+/* All members restarted at new addresses, so the old peer URL is known only from usher.json. */
 static void without_a_quorum_the_former_url_is_named(void **state)
 {
     (void)state;
     fake_world_take(&sidecar, &task_urls);
-    moves();
+    change_peer_url();
     sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     fake_world_take(&sidecar, &task_urls);
-    assert_int_equal(fake.events, 0); /* an election, so far */
+    assert_int_equal(fake.events, 0); /* it may still be just an election */
     for (int i = 0; i < 3; i++) {
         fake.jumped_ms += 5000;
         fake_world_take(&sidecar, &task_urls);
@@ -121,7 +124,7 @@ static void without_a_quorum_the_former_url_is_named(void **state)
     assert_false(sidecar.report.has_moved);
 }
 
-static void without_a_quorum_and_where_we_were_nothing_is_said(void **state)
+static void a_quorum_loss_at_an_unchanged_url_causes_no_event(void **state)
 {
     (void)state;
     fake_world_take(&sidecar, &task_urls);
@@ -136,11 +139,11 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_true_entry_costs_nothing_and_is_remembered),
+        TEST(a_correct_entry_is_saved_without_any_request),
         TEST(a_stale_entry_is_corrected_through_our_own_etcd),
-        TEST(a_url_that_nobody_reaches_is_not_written),
+        TEST(an_unreachable_url_is_not_registered),
         TEST(without_a_quorum_the_former_url_is_named),
-        TEST(without_a_quorum_and_where_we_were_nothing_is_said),
+        TEST(a_quorum_loss_at_an_unchanged_url_causes_no_event),
         TEST(only_a_stale_scheme_is_corrected_through_another_member),
     };
     return cmocka_run_group_tests_name("sidecar_urls", tests, NULL, NULL);

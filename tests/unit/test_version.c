@@ -1,4 +1,5 @@
-/* Versions of etcd as people write them, and which may meet. */
+/* Parsing etcd versions in their common spellings, which versions can share a cluster, and which features each release
+ * has. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,7 @@
 #include "scratch.h"
 #include "usher/core/cluster/version.h"
 
-static void each_spelling_is_read(void **state)
+static void each_spelling_is_parsed(void **state)
 {
     static const struct {
         const char *written, *read; /* "" = no version */
@@ -27,7 +28,8 @@ static void each_spelling_is_read(void **state)
         {"quay.io/coreos/etcd:v3.6.14", "3.6.14"},
         {"localhost:5000/etcd:3.5.33-0@sha256:3d1c3a6b", "3.5.33"},
         {"etcd Version: 3.4.23", "3.4.23"},
-        {"etcd Version: 3.6.14\nGit SHA: abc\n", ""}, /* one line, or the last colon's word counts */
+        /* Only one line is supported: the text after the last colon is parsed. */
+        {"etcd Version: 3.6.14\nGit SHA: abc\n", ""},
         {"localhost:5000/etcd", ""},
         {"sha256:3d1c3a6b", ""},
         {"latest", ""},
@@ -54,7 +56,7 @@ static void each_spelling_is_read(void **state)
     }
 }
 
-static void too_little_room_is_unknown(void **state)
+static void a_short_buffer_yields_an_empty_string(void **state)
 {
     char text[6] = "-";
 
@@ -65,13 +67,13 @@ static void too_little_room_is_unknown(void **state)
     assert_string_equal(text, "3.6.4");
 }
 
-static const char *word(enum version_conflict conflict)
+static const char *conflict_name(enum version_conflict conflict)
 {
-    static const char *const words[] = {"fine", "too new", "needs patch", "too old"};
-    return words[conflict];
+    static const char *const names[] = {"fine", "too new", "needs patch", "too old"};
+    return names[conflict];
 }
 
-static void each_meeting_is_judged(void **state)
+static void each_version_combination_is_checked(void **state)
 {
     static const struct {
         const char *ours, *members[3];
@@ -108,14 +110,15 @@ static void each_meeting_is_judged(void **state)
             version_range_add(&members, version_parse(rows[i].members[k]));
         if (version_judge_join(ours, &members) != rows[i].join || version_judge_start(ours, &members) != rows[i].start)
             fail_msg("%s beside %s ...: join %s, start %s", rows[i].ours, rows[i].members[0],
-                     word(version_judge_join(ours, &members)), word(version_judge_start(ours, &members)));
+                     conflict_name(version_judge_join(ours, &members)),
+                     conflict_name(version_judge_start(ours, &members)));
     }
 }
 
-static void each_skill_has_its_first_release(void **state)
+static void each_feature_has_its_first_release(void **state)
 {
     static const struct {
-        enum etcd_feature skill;
+        enum etcd_feature feature;
         const char *before, *from; /* "" = none */
     } rows[] = {
         {ETCD_HAS_LEARNERS, "3.3.27", "3.4.0"},       {ETCD_HAS_PEER_METRICS, "3.2.32", "3.4.0"},
@@ -136,36 +139,36 @@ static void each_skill_has_its_first_release(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (etcd_has(version_parse(rows[i].before), rows[i].skill) ||
-            !etcd_has(version_parse(rows[i].from), rows[i].skill))
-            fail_msg("skill %d: not %s, but %s", (int)rows[i].skill, rows[i].before, rows[i].from);
+        if (etcd_has(version_parse(rows[i].before), rows[i].feature) ||
+            !etcd_has(version_parse(rows[i].from), rows[i].feature))
+            fail_msg("feature %d: not %s, but %s", (int)rows[i].feature, rows[i].before, rows[i].from);
 }
 
-/* But for "ready for the next minor", which each of them has to become. */
-static void what_a_minor_has_from_its_first_release_on_stays(void **state)
+/* The exception is ETCD_READY_FOR_NEXT, which each minor version gains in a patch release. */
+static void later_minor_versions_keep_a_feature(void **state)
 {
     (void)state;
-    for (enum etcd_feature skill = ETCD_TRANSFERS_LEADER; skill <= ETCD_CONSISTENT_TXN_READS; skill++) {
+    for (enum etcd_feature feature = ETCD_TRANSFERS_LEADER; feature <= ETCD_CONSISTENT_TXN_READS; feature++) {
         bool is_there = false;
-        for (unsigned minor = 2; minor < 9 && skill != ETCD_READY_FOR_NEXT; minor++) {
-            bool has = etcd_has((struct etcd_version){3, minor, 1}, skill);
+        for (unsigned minor = 2; minor < 9 && feature != ETCD_READY_FOR_NEXT; minor++) {
+            bool has = etcd_has((struct etcd_version){3, minor, 1}, feature);
             if (is_there && !has)
-                fail_msg("skill %d is lost with 3.%u.0", (int)skill, minor);
+                fail_msg("feature %d is lost with 3.%u.0", (int)feature, minor);
             is_there = has;
         }
     }
 }
 
-/* "3.5.30, 3.6.11, 3.7.0": the first release of each minor that has it, up to the first minor that has always had it.
- */
-static void releases_with(enum etcd_feature skill, char *out, size_t out_bytes)
+/* Lists the first release of each minor version that has the feature, up to the first minor version that has always had
+ * it: "3.5.30, 3.6.11, 3.7.0". */
+static void releases_with(enum etcd_feature feature, char *out, size_t out_bytes)
 {
     bool was_always_there = false;
 
     out[0] = '\0';
     for (unsigned minor = 5; minor < 8 && !was_always_there; minor++)
         for (unsigned patch = 0; patch < 100; patch++)
-            if (etcd_has((struct etcd_version){3, minor, patch + 1}, skill)) {
+            if (etcd_has((struct etcd_version){3, minor, patch + 1}, feature)) {
                 size_t length = strlen(out);
                 snprintf(out + length, out_bytes - length, "%s3.%u.%u", length > 0 ? ", " : "", minor, patch);
                 was_always_there = patch == 0;
@@ -175,15 +178,15 @@ static void releases_with(enum etcd_feature skill, char *out, size_t out_bytes)
 
 static void the_manual_names_the_same_releases(void **state)
 {
-    static const enum etcd_feature told[] = {ETCD_PROPAGATES_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT,
-                                             ETCD_CONSISTENT_TXN_READS};
+    static const enum etcd_feature documented[] = {ETCD_PROPAGATES_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT,
+                                                   ETCD_CONSISTENT_TXN_READS};
     static char manual[256 * 1024];
 
     (void)state;
     scratch_read(USHER_TESTS_DIR "/../docs/upgrades.md", manual, sizeof manual);
-    for (size_t i = 0; i < sizeof told / sizeof told[0]; i++) {
+    for (size_t i = 0; i < sizeof documented / sizeof documented[0]; i++) {
         char releases[64], row[80];
-        releases_with(told[i], releases, sizeof releases);
+        releases_with(documented[i], releases, sizeof releases);
         snprintf(row, sizeof row, "\n| %s | ", releases);
         if (strstr(manual, row) == NULL)
             fail_msg("docs/upgrades.md has no row \"%s\"", releases);
@@ -213,11 +216,11 @@ static void a_range_of_one_version_starts_and_ends_with_it(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_spelling_is_read),
-        cmocka_unit_test(too_little_room_is_unknown),
-        cmocka_unit_test(each_meeting_is_judged),
-        cmocka_unit_test(each_skill_has_its_first_release),
-        cmocka_unit_test(what_a_minor_has_from_its_first_release_on_stays),
+        cmocka_unit_test(each_spelling_is_parsed),
+        cmocka_unit_test(a_short_buffer_yields_an_empty_string),
+        cmocka_unit_test(each_version_combination_is_checked),
+        cmocka_unit_test(each_feature_has_its_first_release),
+        cmocka_unit_test(later_minor_versions_keep_a_feature),
         cmocka_unit_test(the_manual_names_the_same_releases),
         cmocka_unit_test(formatting_stays_within_the_buffer),
         cmocka_unit_test(a_range_of_one_version_starts_and_ends_with_it),

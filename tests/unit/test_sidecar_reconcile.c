@@ -1,5 +1,5 @@
-/* What a turn of the sidecar keeps true: notes beside the data, the plan, the set record; and the two ways in which it
- * holds etcd back. */
+/* The sidecar's reconcile task: it keeps the state file, the start plan and the set record up to date, and holds etcd
+ * back if another cluster is recorded or the member was removed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@
 static struct fake_world fake;
 static struct sidecar sidecar;
 
-/* A voter that was never kept before: nothing is noted, the plan is to be settled. */
+/* A voter that was never reconciled: it has no state file, and its plan is not yet settled. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -34,7 +34,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static struct state_file notes(void)
+static struct state_file read_state_file(void)
 {
     struct state_file file = {0};
     struct usher_error err = {0};
@@ -48,7 +48,7 @@ static enum plan_state plan(bool *out_is_new)
     return plan_read(&fake.settings, &state, out_is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
 }
 
-static void found(bool was_voter)
+static void bootstrap(bool was_voter)
 {
     snprintf(sidecar.usher.state_file.nonce, NONCE_BYTES, NONCE);
     sidecar.usher.state_file.was_voter = was_voter;
@@ -60,50 +60,52 @@ static void record_another_cluster(void)
     set_record_update_state(&fake.record);
 }
 
-/* -- what is kept -- */
+/* -- the state file and the plan -- */
 
-static void a_voter_is_noted_with_the_others(void **state)
+static void the_state_file_lists_the_voters(void **state)
 {
     bool is_new = true;
     struct state_file file;
 
     (void)state;
     fake_world_take(&sidecar, &task_reconcile);
-    file = notes();
+    file = read_state_file();
     assert_true(file.was_voter && file.cluster.value == FAKE_CLUSTER && file.voter_count == 3);
     assert_string_equal(file.voter_urls[2], "http://etcd-2.peers:2380");
-    assert_int_equal(file.endpoint_count, 2); /* of the others: our own leads nowhere after a lost cluster */
+    /* Only the other members: our own endpoint is useless if the cluster is lost. */
+    assert_int_equal(file.endpoint_count, 2);
     assert_string_equal(file.endpoints[0], "http://1");
     assert_true(plan(&is_new) == PLAN_START && !is_new);
     assert_true(sidecar.iteration.state.start_is_settled && sidecar.iteration.state.is_recorded);
 }
 
-static void a_learner_is_no_voter(void **state)
+static void a_learner_is_not_saved_as_a_voter(void **state)
 {
     (void)state;
     sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     sidecar.usher.view.list.members[0].is_learner = true;
     fake_world_take(&sidecar, &task_reconcile);
-    assert_false(notes().was_voter);
-    assert_int_equal(notes().voter_count, 2);
+    assert_false(read_state_file().was_voter);
+    assert_int_equal(read_state_file().voter_count, 2);
 }
 
-/* The WAL is there: the nonce is used, and the next start says `existing`. */
-static void a_founding_is_settled(void **state)
+/* Once the WAL exists, the nonce is marked as used, and the next start uses the cluster state `existing`. */
+static void a_bootstrap_is_settled_once_the_wal_exists(void **state)
 {
     bool is_new = true;
 
     (void)state;
-    found(false);
+    bootstrap(false);
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(notes().nonce_was_used && plan(&is_new) == PLAN_START && !is_new);
-    fake_world_take(&sidecar, &task_reconcile); /* the record is known to hold us now */
-    assert_true(notes().was_voter);
+    assert_true(read_state_file().nonce_was_used && plan(&is_new) == PLAN_START && !is_new);
+    fake_world_take(&sidecar, &task_reconcile); /* the set record is now known to list our member */
+    assert_true(read_state_file().was_voter);
 }
 
-/* In the life of this process: its last cluster was given up (forget=), and the record that named it is empty. Until it
- * names the new one, that is no voter of old, which would serve on beside another founding. */
-static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
+/* While this process runs, its cluster is abandoned (forget=) and the set record is emptied. Until the record names the
+ * new cluster, the member must not count as an established voter, which would keep serving after a competing
+ * bootstrap. */
+static void a_repeated_bootstrap_starts_unrecorded(void **state)
 {
     bool is_new = false;
 
@@ -122,8 +124,8 @@ static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
     assert_false(sidecar.iteration.state.is_recorded);
 }
 
-/* A volume that is damaged again and again fills up in the life of one pod. */
-static void archives_are_thinned_after_each_join(void **state)
+/* Repeated corruption would otherwise fill the volume with archives during the life of one pod. */
+static void archives_are_pruned_after_each_join(void **state)
 {
     const char *first, *second;
 
@@ -145,14 +147,14 @@ static void archives_are_thinned_after_each_join(void **state)
 static void without_a_wal_nothing_is_settled(void **state)
 {
     (void)state;
-    found(false);
+    bootstrap(false);
     sidecar.usher.facts.wal.state = WAL_NONE;
     fake_world_take(&sidecar, &task_reconcile);
     assert_false(sidecar.iteration.state.start_is_settled);
-    assert_false(notes().nonce_was_used);
+    assert_false(read_state_file().nonce_was_used);
 }
 
-static void nothing_is_kept_of_what_was_not_seen(void **state)
+static void nothing_is_written_without_a_confirmed_view(void **state)
 {
     struct state_file file = {0};
 
@@ -171,7 +173,7 @@ static void nothing_is_kept_of_what_was_not_seen(void **state)
 
 /* -- the set record -- */
 
-static void what_stands_there_is_not_written_again(void **state)
+static void an_unchanged_record_is_not_rewritten(void **state)
 {
     (void)state;
     fake_world_take(&sidecar, &task_reconcile);
@@ -192,21 +194,21 @@ static void a_list_that_changes_is_recorded_at_once(void **state)
     sidecar.usher.view.list.count = 2;
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(fake.record_reads, reads + 1);
-    assert_int_equal(notes().voter_count, 2);
+    assert_int_equal(read_state_file().voter_count, 2);
 }
 
-/* By its peer URL a person is told whose volume is missing: one that moved has another seat. */
-static void a_peer_url_that_changes_is_noted(void **state)
+/* Messages identify a member with a missing volume by its peer URL, and a new URL may belong to another pod. */
+static void a_changed_peer_url_is_saved(void **state)
 {
     (void)state;
     fake_world_take(&sidecar, &task_reconcile);
     snprintf(sidecar.usher.view.list.members[2].peer_urls.url[0], URL_BYTES, "http://etcd-7.peers:2380");
     fake_world_take(&sidecar, &task_reconcile);
-    assert_string_equal(notes().voter_urls[2], "http://etcd-7.peers:2380");
+    assert_string_equal(read_state_file().voter_urls[2], "http://etcd-7.peers:2380");
 }
 
-/* Somebody may have deleted it and made it anew, empty. */
-static void it_is_looked_at_again_within_minutes(void **state)
+/* The set record may have been deleted and recreated empty. */
+static void the_record_is_read_again_after_five_minutes(void **state)
 {
     (void)state;
     fake_world_take(&sidecar, &task_reconcile);
@@ -230,7 +232,7 @@ static void a_record_that_cannot_be_written_is_tried_again(void **state)
     assert_true(sidecar.iteration.state.is_recorded && fake.record.cluster.value == FAKE_CLUSTER);
 }
 
-static void nobody_who_leaves_waits_for_it(void **state)
+static void a_leaving_member_does_not_read_the_record(void **state)
 {
     (void)state;
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
@@ -238,14 +240,14 @@ static void nobody_who_leaves_waits_for_it(void **state)
     assert_int_equal(fake.record_reads, 0);
 }
 
-/* -- another cluster stands there -- */
+/* -- the set record names another cluster -- */
 
-static void a_second_founding_holds_its_etcd_back(void **state)
+static void a_competing_bootstrap_holds_its_etcd_back(void **state)
 {
     bool is_new;
 
     (void)state;
-    found(false);
+    bootstrap(false);
     record_another_cluster();
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
@@ -256,13 +258,13 @@ static void a_second_founding_holds_its_etcd_back(void **state)
     assert_int_equal(fake.record.cluster.value, 0xbad);
 }
 
-/* Silence of the API is no permission. */
-static void and_stays_held_back_while_nobody_can_read_it(void **state)
+/* An unavailable API server does not release etcd. */
+static void etcd_stays_held_back_while_the_record_is_unreadable(void **state)
 {
     bool is_new;
 
     (void)state;
-    found(false);
+    bootstrap(false);
     record_another_cluster();
     fake_world_take(&sidecar, &task_reconcile);
     fake.record_is_unreadable = true;
@@ -273,12 +275,12 @@ static void and_stays_held_back_while_nobody_can_read_it(void **state)
     assert_int_equal(plan(&is_new), PLAN_REFUSED);
 }
 
-static void a_member_of_old_serves_on(void **state)
+static void an_established_member_keeps_serving(void **state)
 {
     bool is_new;
 
     (void)state;
-    found(true);
+    bootstrap(true);
     sidecar.usher.state_file.nonce_was_used = true;
     record_another_cluster();
     fake_world_take(&sidecar, &task_reconcile);
@@ -296,31 +298,31 @@ static void leave_the_list(void)
     sidecar.usher.view.list.count--;
 }
 
-static void who_is_not_listed_any_more_is_held_back(void **state)
+static void a_removed_member_is_held_back(void **state)
 {
     bool is_new;
 
     (void)state;
     leave_the_list();
     fake_world_take(&sidecar, &task_reconcile);
-    assert_true(notes().left.cluster.value == FAKE_CLUSTER && notes().left.member.value == 1);
+    assert_true(read_state_file().left.cluster.value == FAKE_CLUSTER && read_state_file().left.member.value == 1);
     assert_int_equal(plan(&is_new), PLAN_REMOVED);
     assert_true(sidecar.iteration.state.was_removed && !sidecar.iteration.state.has_left);
     assert_true(plan_was_removed(&fake.settings)); /* also after a restart of this container */
 }
 
-static void our_own_removal_is_a_leaving(void **state)
+static void a_removal_that_we_requested_counts_as_a_leave(void **state)
 {
     (void)state;
     leave_the_list();
     sidecar.iteration.state.removal_was_asked = true;
     fake_world_take(&sidecar, &task_reconcile);
     assert_true(sidecar.iteration.state.has_left && !sidecar.iteration.state.was_removed &&
-                notes().left.member.value == 1);
+                read_state_file().left.member.value == 1);
 }
 
 /* Stale or foreign lists prove nothing. */
-static void a_list_that_is_not_ours_removes_nobody(void **state)
+static void a_stale_or_foreign_list_proves_no_removal(void **state)
 {
     (void)state;
     leave_the_list();
@@ -333,8 +335,8 @@ static void a_list_that_is_not_ours_removes_nobody(void **state)
                 !scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
-/* The mark comes first: a plan that says so without it would be forgotten with the pod. */
-static void without_the_mark_nothing_turns(void **state)
+/* The marker is written to the state file first, because the plan is lost with the pod. */
+static void the_plan_does_not_change_without_the_left_marker(void **state)
 {
     (void)state;
     scratch_mkdir(scratch_path("%s/usher.json", fake.settings.data_dir));
@@ -343,10 +345,10 @@ static void without_the_mark_nothing_turns(void **state)
     assert_true(!sidecar.iteration.state.was_removed && !plan_was_removed(&fake.settings));
 }
 
-/* Members of a cluster that was given up for a snapshot came back together, while nobody could read the record to them.
- * They are held back, quorum or not, and while the API is silent again; not the cluster that one of them joins after
- * that. */
-static void a_quorum_that_was_given_up_ends(void **state)
+/* Members of a cluster that a restore replaced have restarted together while the set record was unreadable. They are
+ * held back even with a quorum, and even if the API server fails again. A member that then joins the restored cluster
+ * is released. */
+static void a_replaced_cluster_is_held_back_despite_its_quorum(void **state)
 {
     bool is_new = false;
 
@@ -371,27 +373,27 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_voter_is_noted_with_the_others),
-        TEST(a_learner_is_no_voter),
-        TEST(a_founding_is_settled),
-        TEST(a_second_founding_is_as_unconfirmed_as_the_first),
-        TEST(archives_are_thinned_after_each_join),
+        TEST(the_state_file_lists_the_voters),
+        TEST(a_learner_is_not_saved_as_a_voter),
+        TEST(a_bootstrap_is_settled_once_the_wal_exists),
+        TEST(a_repeated_bootstrap_starts_unrecorded),
+        TEST(archives_are_pruned_after_each_join),
         TEST(without_a_wal_nothing_is_settled),
-        TEST(nothing_is_kept_of_what_was_not_seen),
-        TEST(what_stands_there_is_not_written_again),
+        TEST(nothing_is_written_without_a_confirmed_view),
+        TEST(an_unchanged_record_is_not_rewritten),
         TEST(a_list_that_changes_is_recorded_at_once),
-        TEST(a_peer_url_that_changes_is_noted),
-        TEST(it_is_looked_at_again_within_minutes),
+        TEST(a_changed_peer_url_is_saved),
+        TEST(the_record_is_read_again_after_five_minutes),
         TEST(a_record_that_cannot_be_written_is_tried_again),
-        TEST(nobody_who_leaves_waits_for_it),
-        TEST(a_second_founding_holds_its_etcd_back),
-        TEST(and_stays_held_back_while_nobody_can_read_it),
-        TEST(a_member_of_old_serves_on),
-        TEST(a_quorum_that_was_given_up_ends),
-        TEST(who_is_not_listed_any_more_is_held_back),
-        TEST(our_own_removal_is_a_leaving),
-        TEST(a_list_that_is_not_ours_removes_nobody),
-        TEST(without_the_mark_nothing_turns),
+        TEST(a_leaving_member_does_not_read_the_record),
+        TEST(a_competing_bootstrap_holds_its_etcd_back),
+        TEST(etcd_stays_held_back_while_the_record_is_unreadable),
+        TEST(an_established_member_keeps_serving),
+        TEST(a_replaced_cluster_is_held_back_despite_its_quorum),
+        TEST(a_removed_member_is_held_back),
+        TEST(a_removal_that_we_requested_counts_as_a_leave),
+        TEST(a_stale_or_foreign_list_proves_no_removal),
+        TEST(the_plan_does_not_change_without_the_left_marker),
     };
-    return cmocka_run_group_tests_name("sidecar_keep", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_reconcile", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* `etcd-usher snapshot` and `etcd-usher verify` as a whole, in a cluster that answers badly. */
+/* Complete runs of `etcd-usher snapshot` and `etcd-usher verify` against a fake cluster with faults. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,25 +19,25 @@ enum { VOTERS = 3, SUM_BYTES = 32 };
 static const char SUM[] = "0123456789abcdef0123456789abcdef";
 static uint8_t database[BOLT_BYTES];
 static struct fake_world fake;
-static struct admin_command *order;
+static struct admin_command *admin;
 static struct usher_error err;
-static struct key_hash keys[VOTERS]; /* as each says */
-static char said[8192], asked[64];   /* lines; who was asked for snapshots and hashes, in this order */
+static struct key_hash keys[VOTERS];    /* the hash that each member reports */
+static char printed[8192], queried[64]; /* the output; the members queried for snapshots and hashes, in order */
 static const char *path;
-static bool breaks_off;
-static unsigned compactions; /* so many more come in between */
+static bool stream_fails;
+static unsigned compactions; /* the number of compactions still to occur between two hash requests */
 
-static void say(void *self, const char *line)
+static void record_line(void *self, const char *line)
 {
-    size_t length = strlen(said);
+    size_t length = strlen(printed);
 
     (void)self;
-    snprintf(said + length, sizeof said - length, "%s\n", line);
+    snprintf(printed + length, sizeof printed - length, "%s\n", line);
 }
 
-static size_t note(const char *address)
+static size_t record_query(const char *address)
 {
-    snprintf(asked + strlen(asked), sizeof asked - strlen(asked), "%s", address + strlen("http://"));
+    snprintf(queried + strlen(queried), sizeof queried - strlen(queried), "%s", address + strlen("http://"));
     return (size_t)(address[strlen("http://")] - '0');
 }
 
@@ -48,20 +48,20 @@ static bool wait_for(void *self, struct deadline deadline)
     return false;
 }
 
-static bool snapshot(void *self, const char *address, const struct snapshot_sink *taker, struct deadline deadline,
+static bool snapshot(void *self, const char *address, const struct snapshot_sink *sink, struct deadline deadline,
                      struct usher_error *why)
 {
     (void)self;
     (void)deadline;
-    note(address);
-    return taker->take(taker->self, database, sizeof database, 0, why) &&
-           (!breaks_off || usher_error_set(why, "it broke off")) && taker->take(taker->self, SUM, SUM_BYTES, 0, why);
+    record_query(address);
+    return sink->take(sink->self, database, sizeof database, 0, why) &&
+           (!stream_fails || usher_error_set(why, "it broke off")) && sink->take(sink->self, SUM, SUM_BYTES, 0, why);
 }
 
 static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline,
                       struct key_hash *out)
 {
-    size_t at = note(address);
+    size_t at = record_query(address);
 
     (void)self;
     (void)deadline;
@@ -74,13 +74,13 @@ static void hash_keys(void *self, const char *address, uint64_t revision, struct
     }
 }
 
-/* Three voters with the IDs 1 to 3 at http://0 to http://2; the first one leads. */
-static int begin(void **state)
+/* Three voters with the IDs 1 to 3 at http://0 to http://2. The first is the leader. */
+static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return 1;
     fake_world_init(&fake, *state, VOTERS);
-    fake.silence_ms = 3000; /* a person waits */
+    fake.silence_ms = 3000; /* the timeout of an admin command */
     fake.world.clock.wait = wait_for;
     fake.world.maintenance.snapshot = snapshot;
     fake.world.maintenance.hash_keys = hash_keys;
@@ -90,33 +90,35 @@ static int begin(void **state)
         fake.view.endpoints[i].revision = 70;
         keys[i] = (struct key_hash){KEYS_HASHED, 0x77, 5};
     }
-    order = calloc(1, sizeof *order);
-    admin_init(order, &fake.settings, &fake.world, &fake.store);
-    order->print = say;
+    admin = calloc(1, sizeof *admin);
+    admin_init(admin, &fake.settings, &fake.world, &fake.store);
+    admin->print = record_line;
     bolt_give_text(database, "meta", "keys", "data");
-    said[0] = asked[0] = '\0';
-    breaks_off = false;
+    printed[0] = queried[0] = '\0';
+    stream_fails = false;
     compactions = 0;
     err = (struct usher_error){0};
     path = scratch_path("%s/backup.db", (char *)*state);
     return 0;
 }
 
-static int end(void **state)
+static int tear_down(void **state)
 {
-    free(order);
+    free(admin);
     return scratch_remove(state);
 }
 
-static void run(const struct admin_ops *kind, enum usher_exit exit, const char *whom, const char *words)
+static void run(const struct admin_ops *ops, enum usher_exit exit, const char *expected_queries,
+                const char *expected_text)
 {
-    enum usher_exit result = admin_run(order, kind, &err);
+    enum usher_exit result = admin_run(admin, ops, &err);
 
-    if (result != exit || strcmp(asked, whom) != 0 || strstr(exit == USHER_EXIT_DONE ? said : err.text, words) == NULL)
-        fail_msg("%d, asked %s: %s%s", (int)result, asked, said, err.text);
+    if (result != exit || strcmp(queried, expected_queries) != 0 ||
+        strstr(exit == USHER_EXIT_DONE ? printed : err.text, expected_text) == NULL)
+        fail_msg("%d, asked %s: %s%s", (int)result, queried, printed, err.text);
 }
 
-static void name(const char *word) { fake.settings.words[fake.settings.word_count++] = word; }
+static void add_argument(const char *argument) { fake.settings.words[fake.settings.word_count++] = argument; }
 
 static void check_file(const char *expected)
 {
@@ -135,36 +137,34 @@ static void check_snapshot(void)
     assert_memory_equal(bytes + sizeof database, SUM, SUM_BYTES);
 }
 
-/* --- snapshot
- * ----------------------------------------------------------------------------------------------------------------------------
- */
-static void a_follower_is_read(void **state)
+/* -- snapshot -- */
+static void the_snapshot_is_taken_from_a_follower(void **state)
 {
     (void)state;
     scratch_write(path, "old", 3);
-    name(path);
+    add_argument(path);
     run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "revision 70 or later");
     check_snapshot();
-    assert_non_null(strstr(said, "SHA-256 3031323334353637383961626364656630"));
+    assert_non_null(strstr(printed, "SHA-256 3031323334353637383961626364656630"));
 }
 
-static void what_broke_off_replaces_nothing(void **state)
+static void an_interrupted_snapshot_keeps_the_old_file(void **state)
 {
     (void)state;
     scratch_write(path, "old", 3);
-    name(path);
-    breaks_off = true;
+    add_argument(path);
+    stream_fails = true;
     run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", "backup.db was not written. Seen: it broke off");
     check_file("old");
     assert_int_equal(scratch_count(*state, "backup"), 1);
 }
 
-static void a_word_is_missing_or_wrong(void **state)
+static void missing_or_invalid_arguments_are_usage_errors(void **state)
 {
     (void)state;
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "missing argument FILE");
-    name(path);
-    name("nobody");
+    add_argument(path);
+    add_argument("nobody");
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "no member \"nobody\"");
     fake.settings.words[1] = "1,2";
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "separate several members with spaces");
@@ -174,63 +174,63 @@ static void a_word_is_missing_or_wrong(void **state)
     assert_false(scratch_exists(path));
 }
 
-/* In a moment without a leader nobody is read; when it lasts, the one that a person named. */
-static void without_a_quorum(void **state)
+/* No snapshot is taken during a brief loss of the leader. If the loss persists, only a member that the user named is
+ * read. */
+static void without_a_quorum_only_a_named_member_is_read(void **state)
 {
     int64_t began_ms = monotonic_ms();
 
     (void)state;
     fake.view.live = LIVE_NO_QUORUM;
-    name(path);
+    add_argument(path);
     run(&admin_snapshot_ops, USHER_EXIT_TIMEOUT, "", reason_sentence(REASON_SNAPSHOT_NO_QUORUM));
-    name("3");
+    add_argument("3");
     began_ms = monotonic_ms();
     run(&admin_snapshot_ops, USHER_EXIT_DONE, "2", "the latest writes may be missing");
     assert_true(monotonic_ms() - began_ms >= 10 * 1000);
 }
 
-/* A place has a name for each: time, revision and cluster. */
-static void a_place_gets_one_more(void **state)
+/* In a backup location, each snapshot is named after its time, revision and cluster. */
+static void a_snapshot_in_a_backup_location_gets_a_generated_name(void **state)
 {
-    const char *word = scratch_path("file:%s/", (char *)*state);
+    const char *argument = scratch_path("file:%s/", (char *)*state);
 
     for (size_t i = 0; i < VOTERS; i++)
         fake.view.endpoints[i].cluster.value = fake.view.cluster.value;
-    name(word);
+    add_argument(argument);
     run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "/etcd-20");
     assert_int_equal(scratch_count(*state, "etcd-20"), 1);
     path = scratch_only(*state, "etcd-20");
     check_snapshot();
     assert_non_null(strstr(path, "Z-70-"));
-    breaks_off = true;
+    stream_fails = true;
     fake.view.endpoints[1].revision = 71;
-    asked[0] = '\0';
+    queried[0] = '\0';
     run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", ".db was not written. Seen: it broke off");
     assert_int_equal(scratch_count(*state, "etcd-20"), 1);
 }
 
-static void one_line_of_json(void **state)
+static void json_output_is_one_line(void **state)
 {
-    const char *word = scratch_path("file:%s/x.db", (char *)*state);
+    const char *argument = scratch_path("file:%s/x.db", (char *)*state);
 
     fake.settings.output = STATUS_OUTPUT_JSON;
-    name(word);
+    add_argument(argument);
     run(&admin_snapshot_ops, USHER_EXIT_DONE, "1", "/x.db\",\"time\":\"20");
-    assert_int_equal(strlen(said), strcspn(said, "\n") + 1);
-    assert_non_null(strstr(said, ",\"revision\":70,\"bytes\":24608,\"sha256\":\"3031323334353637383961626364656630"));
-    assert_non_null(strstr(said, ",\"member\":\"2\""));
-    asked[0] = '\0';
+    assert_int_equal(strlen(printed), strcspn(printed, "\n") + 1);
+    assert_non_null(
+        strstr(printed, ",\"revision\":70,\"bytes\":24608,\"sha256\":\"3031323334353637383961626364656630"));
+    assert_non_null(strstr(printed, ",\"member\":\"2\""));
+    queried[0] = '\0';
     run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", "x.db already exists");
-    asked[0] = '\0';
+    queried[0] = '\0';
     fake.settings.words[0] = "s3:/bucket";
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "must be followed by two slashes");
 }
 
-/* --- verify
- * ------------------------------------------------------------------------------------------------------------------------------
- */
-/* A forgotten --endpoints looks like a lost quorum: who was asked tells them apart. */
-static void who_was_asked_is_named(void **state)
+/* -- verify -- */
+/* A missing --endpoints looks like a quorum loss. The list of queried endpoints distinguishes the two. */
+static void unreachable_endpoints_are_named(void **state)
 {
     (void)state;
     fake.view.live = LIVE_UNREACHABLE;
@@ -238,72 +238,72 @@ static void who_was_asked_is_named(void **state)
     snprintf(fake.view.endpoints[0].problem, sizeof fake.view.endpoints[0].problem, "nobody listens");
     run(&admin_verify_ops, USHER_EXIT_TIMEOUT, "", "nothing was changed. Seen: http://0: unreachable");
     assert_non_null(strstr(err.text, "(nobody listens)"));
-    assert_non_null(strstr(said, "  http://0: unreachable"));
+    assert_non_null(strstr(printed, "  http://0: unreachable"));
 }
 
-static void the_leader_reads_its_keys_last(void **state)
+static void the_leader_is_hashed_last(void **state)
 {
     (void)state;
     run(&admin_verify_ops, USHER_EXIT_DONE, "120", "all voters hold the same keys");
 }
 
-static void a_compaction_in_between_is_no_difference(void **state)
+static void a_concurrent_compaction_is_not_a_mismatch(void **state)
 {
     (void)state;
     compactions = 2;
     run(&admin_verify_ops, USHER_EXIT_DONE, "120120120", "all voters hold the same keys");
-    asked[0] = '\0';
+    queried[0] = '\0';
     compactions = 1000;
     run(&admin_verify_ops, USHER_EXIT_FAILED, "120120120120120", "were not compared");
 }
 
-static void who_differs_is_named(void **state)
+static void the_mismatching_member_is_named(void **state)
 {
     (void)state;
     keys[2].hash = 0x99;
     run(&admin_verify_ops, USHER_EXIT_REFUSED, "120", reason_sentence(REASON_VERIFY_ONE_DIFFERS));
     assert_non_null(strstr(err.text, "(3, http://2)"));
-    assert_non_null(strstr(said, "00000099 differs"));
+    assert_non_null(strstr(printed, "00000099 differs"));
 }
 
-/* The others are compared all the same: what differs among them is worse. */
-static void one_is_silent(void **state)
+/* The other members are still compared, and a mismatch among them takes precedence. */
+static void an_unresponsive_voter_does_not_hide_a_mismatch(void **state)
 {
     (void)state;
     fake.view.endpoints[1].state = ENDPOINT_UNREACHABLE;
     fake.view.endpoints[1].member.value = 0;
     run(&admin_verify_ops, USHER_EXIT_TIMEOUT, "20", reason_sentence(REASON_VERIFY_SILENT));
-    assert_non_null(strstr(said, "waiting: "));
-    assert_non_null(strstr(said, reason_sentence(REASON_VERIFY_SILENT)));
-    asked[0] = '\0';
+    assert_non_null(strstr(printed, "waiting: "));
+    assert_non_null(strstr(printed, reason_sentence(REASON_VERIFY_SILENT)));
+    queried[0] = '\0';
     keys[2].hash = 0x99;
     run(&admin_verify_ops, USHER_EXIT_REFUSED, "20", reason_sentence(REASON_VERIFY_KEYS_DIFFER));
 }
 
-static void an_old_etcd_cannot_be_asked(void **state)
+static void verify_fails_if_etcd_cannot_hash_keys(void **state)
 {
     (void)state;
     for (size_t i = 0; i < VOTERS; i++)
         keys[i] = (struct key_hash){.answer = KEYS_NOT_OFFERED};
     run(&admin_verify_ops, USHER_EXIT_FAILED, "120", "the keys were not compared");
-    assert_null(strstr(said, "the same keys"));
+    assert_null(strstr(printed, "the same keys"));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_follower_is_read, begin, end),
-        cmocka_unit_test_setup_teardown(what_broke_off_replaces_nothing, begin, end),
-        cmocka_unit_test_setup_teardown(a_word_is_missing_or_wrong, begin, end),
-        cmocka_unit_test_setup_teardown(without_a_quorum, begin, end),
-        cmocka_unit_test_setup_teardown(a_place_gets_one_more, begin, end),
-        cmocka_unit_test_setup_teardown(one_line_of_json, begin, end),
-        cmocka_unit_test_setup_teardown(who_was_asked_is_named, begin, end),
-        cmocka_unit_test_setup_teardown(the_leader_reads_its_keys_last, begin, end),
-        cmocka_unit_test_setup_teardown(a_compaction_in_between_is_no_difference, begin, end),
-        cmocka_unit_test_setup_teardown(who_differs_is_named, begin, end),
-        cmocka_unit_test_setup_teardown(one_is_silent, begin, end),
-        cmocka_unit_test_setup_teardown(an_old_etcd_cannot_be_asked, begin, end),
+        cmocka_unit_test_setup_teardown(the_snapshot_is_taken_from_a_follower, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_interrupted_snapshot_keeps_the_old_file, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(missing_or_invalid_arguments_are_usage_errors, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_quorum_only_a_named_member_is_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_snapshot_in_a_backup_location_gets_a_generated_name, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(json_output_is_one_line, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(unreachable_endpoints_are_named, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_leader_is_hashed_last, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_concurrent_compaction_is_not_a_mismatch, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_mismatching_member_is_named, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unresponsive_voter_does_not_hide_a_mismatch, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(verify_fails_if_etcd_cannot_hash_keys, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* What a step leaves standing, whatever becomes of the step itself: the other permits, a used nonce, who we are, and
- * how long we have looked. */
+/* State that must outlast a step, whether or not it succeeds: the other permits, the use of the nonce, our member ID,
+ * and the time spent polling. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +30,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void of_two_permits_in_the_file_the_other_stays(void **state)
+static void dropping_a_permit_keeps_the_others_in_the_file(void **state)
 {
     const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
     struct usher_error err = {0};
@@ -43,9 +43,9 @@ static void of_two_permits_in_the_file_the_other_stays(void **state)
     assert_string_equal(text, "archive=a1");
 }
 
-/* The note cannot be written: a plan that said `existing` all the same would leave a founder whose nonce may found
- * again. */
-static void the_plan_waits_for_the_note_that_the_nonce_is_used(void **state)
+/* The state file cannot be written. If the plan changed to `existing` anyway, the bootstrap member would keep a nonce
+ * that allows another bootstrap. */
+static void the_plan_waits_until_the_nonce_is_saved_as_used(void **state)
 {
     (void)state;
     sidecar.iteration.state.start_is_settled = false;
@@ -58,10 +58,10 @@ static void the_plan_waits_for_the_note_that_the_nonce_is_used(void **state)
     assert_false(scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)));
 }
 
-/* Our slot's member has started before, this volume is empty, and no gauge tells of it. */
-static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
+/* Our slot's member has started before, this volume is empty, and the peer metrics cannot be read. */
+static void a_refusal_does_not_restart_the_poll_window(void **state)
 {
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
     struct usher_error err = {0};
 
     (void)state;
@@ -69,35 +69,35 @@ static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     fake.answers_status[0] = false;
     fake.gauges_unread = true;
-    assert_true(join_iteration(&usher, &turn, &err));
-    assert_int_equal(turn.decision.reason, REASON_LOST_UNPROVEN_WAIT);
+    assert_true(join_iteration(&usher, &iteration, &err));
+    assert_int_equal(iteration.decision.reason, REASON_LOST_UNPROVEN_WAIT);
     fake.jumped_ms += JOIN_POLL_WINDOW_MS;
     for (int i = 0; i < 3; i++) {
-        assert_true(join_iteration(&usher, &turn, &err));
-        assert_int_equal(turn.decision.reason, REASON_LOST_UNPROVEN);
+        assert_true(join_iteration(&usher, &iteration, &err));
+        assert_int_equal(iteration.decision.reason, REASON_LOST_UNPROVEN);
         fake.jumped_ms += 1000;
     }
 }
 
 static void a_refusal_is_repeated_once_it_can_name_a_permit(void **state)
 {
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
     struct usher_error err = {0};
     unsigned events;
 
     fake.record.slots[0].id.value = 0x99; /* the record does not prove that the member is ours */
-    a_refusal_does_not_look_for_ten_seconds_again(state);
+    a_refusal_does_not_restart_the_poll_window(state);
     events = fake.events;
     fake.gauges_unread = fake.shows_connected = false;
     for (int i = 0; i < 5; i++) {
-        assert_true(join_iteration(&usher, &turn, &err) && turn.decision.reason == REASON_LOST_UNPROVEN);
+        assert_true(join_iteration(&usher, &iteration, &err) && iteration.decision.reason == REASON_LOST_UNPROVEN);
         fake.jumped_ms += 1000;
     }
-    assert_int_equal(turn.decision.would_help.kind, PERMIT_REPLACE);
+    assert_int_equal(iteration.decision.would_help.kind, PERMIT_REPLACE);
     assert_int_equal(fake.events, events + 1);
 }
 
-static void data_that_cannot_be_read_any_more_does_not_change_who_we_are(void **state)
+static void a_wal_that_becomes_unreadable_does_not_change_our_id(void **state)
 {
     const char *wal = scratch_path("%s/member/wal", fake.settings.data_dir);
 
@@ -119,11 +119,11 @@ static void data_that_cannot_be_read_any_more_does_not_change_who_we_are(void **
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(of_two_permits_in_the_file_the_other_stays),
-        TEST(the_plan_waits_for_the_note_that_the_nonce_is_used),
-        TEST(a_refusal_does_not_look_for_ten_seconds_again),
+        TEST(dropping_a_permit_keeps_the_others_in_the_file),
+        TEST(the_plan_waits_until_the_nonce_is_saved_as_used),
+        TEST(a_refusal_does_not_restart_the_poll_window),
         TEST(a_refusal_is_repeated_once_it_can_name_a_permit),
-        TEST(data_that_cannot_be_read_any_more_does_not_change_who_we_are),
+        TEST(a_wal_that_becomes_unreadable_does_not_change_our_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Are the databases to be made small now? Rows of the decision, and the duty that begins it. */
+/* Scheduled defragmentation: the decision whether to start it now, and the sidecar task that starts it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,10 +18,10 @@ static struct sidecar sidecar;
 static struct cluster_facts cluster;
 static struct defrag_schedule_facts facts;
 static unsigned begun;
-static enum tri answer;
+static enum tri defrag_result;
 static bool is_taking;
 
-static bool begin(void *self, struct deadline deadline, struct usher_error *err)
+static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
 {
     (void)self, (void)err;
     assert_true(deadline_left_ms(deadline) > 0);
@@ -29,12 +29,12 @@ static bool begin(void *self, struct deadline deadline, struct usher_error *err)
     return true;
 }
 
-static enum tri ask(void *self, struct usher_error *err)
+static enum tri poll_defrag(void *self, struct usher_error *err)
 {
     (void)self;
-    if (answer == TRI_NO)
+    if (defrag_result == TRI_NO)
         usher_error_set(err, "a voter was away for too long");
-    return answer;
+    return defrag_result;
 }
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
@@ -45,56 +45,56 @@ static void read_agent_snapshots(void *self, const struct member_list *list, str
     out[1].is_taking = is_taking;
 }
 
-static void size(size_t member, int64_t megabytes, int64_t in_use)
+static void set_size(size_t member, int64_t megabytes, int64_t in_use)
 {
     fake.view.endpoints[member].db_size_bytes = megabytes * MB;
     fake.view.endpoints[member].db_in_use_bytes = in_use * MB;
 }
 
-/* Three members, all half empty at three in the morning; ours leads. */
+/* Three members at 03:00, each with a database that is more than half free pages. Ours is the leader. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.host.begin_defrag = begin;
-    fake.world.host.poll_defrag = ask;
+    fake.world.host.begin_defrag = begin_defrag;
+    fake.world.host.poll_defrag = poll_defrag;
     fake.world.agents.read_snapshots = read_agent_snapshots;
     fake.settings.defrag_at = (struct day_span){0, DAY_MINUTES};
     fake_world_sidecar(&fake, &sidecar);
     for (size_t i = 0; i < 3; i++)
-        size(i, 400, 100);
+        set_size(i, 400, 100);
     cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
     facts = (struct defrag_schedule_facts){
         .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .leader_for_ms = HOUR_MS, .since_last_ms = -1};
     begun = 0;
     is_taking = false;
-    answer = TRI_UNKNOWN;
+    defrag_result = TRI_UNKNOWN;
     return 0;
 }
 
-static void at_its_hour_where_it_is_worth_it(void **state)
+static void starts_in_the_window_if_enough_can_be_reclaimed(void **state)
 {
     (void)state;
     assert_true(defrag_schedule_should_start(&facts));
     for (size_t i = 0; i < 3; i++)
-        size(i, 400, 300);
+        set_size(i, 400, 300);
     assert_false(defrag_schedule_should_start(&facts));
-    size(2, 400, 200); /* the last one alone, and just half */
+    set_size(2, 400, 200); /* only the last member, with exactly half free */
     assert_true(defrag_schedule_should_start(&facts));
-    size(2, 150, 60); /* little to win */
+    set_size(2, 150, 60); /* too little to reclaim */
     assert_false(defrag_schedule_should_start(&facts));
-    size(2, 900, 700);
+    set_size(2, 900, 700);
     assert_false(defrag_schedule_should_start(&facts));
-    facts.quota_bytes = (int64_t)1000 * MB; /* and no writes soon */
+    facts.quota_bytes = (int64_t)1000 * MB; /* the database is close to its quota */
     assert_true(defrag_schedule_should_start(&facts));
     facts.quota_bytes = 0;
-    fake.view.endpoints[1].no_space.count = 1; /* nor is anything counted */
+    fake.view.endpoints[1].no_space.count = 1; /* during NOSPACE, etcd does not update the size in use */
     assert_true(defrag_schedule_should_start(&facts));
 }
 
-static void at_no_other_hour(void **state)
+static void does_not_start_outside_the_window(void **state)
 {
     (void)state;
     facts.minute = 5 * 60;
@@ -110,7 +110,7 @@ static void at_no_other_hour(void **state)
     assert_false(defrag_schedule_is_open(&facts));
 }
 
-static void nor_beside_anything_else(void **state)
+static void starts_only_on_the_leader_of_an_idle_healthy_cluster(void **state)
 {
     struct defrag_schedule_facts good = facts;
 
@@ -118,7 +118,7 @@ static void nor_beside_anything_else(void **state)
     facts.snapshot_in_progress = true;
     assert_false(defrag_schedule_should_start(&facts));
     facts = good;
-    facts.leader_for_ms = -1; /* another one leads */
+    facts.leader_for_ms = -1; /* another member is the leader */
     assert_false(defrag_schedule_should_start(&facts));
     facts = good;
     facts.since_last_ms = HOUR_MS;
@@ -130,59 +130,60 @@ static void nor_beside_anything_else(void **state)
     cluster.health.is_healthy[1] = false;
     assert_false(defrag_schedule_should_start(&facts));
     cluster.health.is_healthy[1] = true;
-    fake.view.endpoints[2].db_in_use_bytes = 0; /* who does not tell is not empty; the others are */
+    fake.view.endpoints[2].db_in_use_bytes = 0; /* an unreported size is ignored; the others qualify */
     assert_true(defrag_schedule_should_start(&facts));
 }
 
-static void take_turn_after(int64_t ms)
+static void run_after(int64_t ms)
 {
     fake.jumped_ms += ms;
     sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
     fake_world_take(&sidecar, &task_defrag_schedule);
 }
 
-static void the_leaders_sidecar_begins_one(void **state)
+static void the_leaders_sidecar_starts_the_defragmentation(void **state)
 {
     (void)state;
     sidecar.iteration.own.leader = (struct member_id){1};
-    take_turn_after(0);
-    assert_int_equal(begun, 0); /* it leads since a moment ago */
-    take_turn_after(DEFRAG_MIN_LEADER_MS);
+    run_after(0);
+    assert_int_equal(begun, 0); /* it has only just become the leader */
+    run_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
-    answer = TRI_NO;
-    take_turn_after(HOUR_MS);
+    defrag_result = TRI_NO;
+    run_after(HOUR_MS);
     assert_string_equal(fake.last_event, "ShrinkFailed");
     assert_non_null(strstr(fake.last_event_text, "a voter was away"));
-    take_turn_after(HOUR_MS);
+    run_after(HOUR_MS);
     assert_int_equal(begun, 1);
-    answer = TRI_YES;
-    take_turn_after(DEFRAG_INTERVAL_MS);
+    defrag_result = TRI_YES;
+    run_after(DEFRAG_INTERVAL_MS);
     assert_int_equal(begun, 2);
 }
 
-/* No set record tells of the last one here, and it may fail for weeks: that one is due is no hindrance. */
-static void beside_a_schedule(void **state)
+/* No set record holds the last snapshot here, and snapshots may fail for weeks. So only a running snapshot delays
+ * defragmentation, not one that is due. */
+static void only_a_running_snapshot_delays_the_start(void **state)
 {
     (void)state;
     fake.settings.snapshot_every_ms = HOUR_MS;
     sidecar.iteration.own.leader = (struct member_id){1};
     is_taking = true;
-    take_turn_after(0);
-    take_turn_after(DEFRAG_MIN_LEADER_MS);
+    run_after(0);
+    run_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 0);
     is_taking = false;
-    take_turn_after(DEFRAG_MIN_LEADER_MS);
+    run_after(DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(at_its_hour_where_it_is_worth_it, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(at_no_other_hour, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(nor_beside_anything_else, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(the_leaders_sidecar_begins_one, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(beside_a_schedule, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(starts_in_the_window_if_enough_can_be_reclaimed, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(does_not_start_outside_the_window, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(starts_only_on_the_leader_of_an_idle_healthy_cluster, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_leaders_sidecar_starts_the_defragmentation, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(only_a_running_snapshot_delays_the_start, set_up, scratch_remove),
     };
-    return cmocka_run_group_tests_name("room", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("defrag_schedule", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* --leader-side=ours in the sidecar: whom it asks, when, and at whose door the leadership is fetched. What it decides:
- * test_lead_decision.c. */
+/* --leader-side=ours in the sidecar: when it queries the other agents, and where it sends the leadership transfer. The
+ * decision is tested in test_lead_decision.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,8 +13,8 @@
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static unsigned asked;
-static bool they_want_it, they_are_silent;
+static unsigned queries;
+static bool others_want_to_lead, others_are_unresponsive;
 static char moved_at[URL_BYTES];
 static uint64_t moved_to;
 
@@ -22,10 +22,10 @@ static void read_terminations(void *self, const struct member_list *list, struct
                               struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
-    asked++;
+    queries++;
     for (size_t i = 0; i < list->count; i++)
-        out[i] = (struct termination_report){.was_heard = i == 0 || !they_are_silent,
-                                             .wants_to_lead = i == 0 || they_want_it};
+        out[i] = (struct termination_report){.was_heard = i == 0 || !others_are_unresponsive,
+                                             .wants_to_lead = i == 0 || others_want_to_lead};
 }
 
 static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
@@ -38,7 +38,7 @@ static void move_leader(void *self, const char *address, struct member_id to, st
     *out = fake.answer;
 }
 
-static void leads(uint64_t member)
+static void set_leader(uint64_t member)
 {
     for (size_t i = 0; i < 3; i++)
         fake.view.endpoints[i].leader.value = sidecar.usher.view.endpoints[i].leader.value = member;
@@ -55,13 +55,13 @@ static int set_up(void **state)
     fake.world.agents.read_terminations = read_terminations;
     fake.world.etcd.move_leader = move_leader;
     fake.settings.wants_to_lead = true;
-    asked = 0;
-    they_want_it = they_are_silent = false;
-    leads(2);
+    queries = 0;
+    others_want_to_lead = others_are_unresponsive = false;
+    set_leader(2);
     return 0;
 }
 
-static void seconds_pass(int seconds)
+static void run_seconds(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         fake.jumped_ms += 1000;
@@ -69,52 +69,52 @@ static void seconds_pass(int seconds)
     }
 }
 
-static void it_is_fetched_from_who_leads(void **state)
+static void the_transfer_is_sent_to_the_leader(void **state)
 {
     (void)state;
-    seconds_pass(60);
-    assert_int_equal(fake.moves + asked, 0);
-    seconds_pass(1);
+    run_seconds(60);
+    assert_int_equal(fake.moves + queries, 0);
+    run_seconds(1);
     assert_int_equal(fake.moves, 1);
     assert_string_equal(moved_at, "http://1");
     assert_int_equal(moved_to, 1);
-    seconds_pass(9 * 60); /* it did not come: not again and again */
+    run_seconds(9 * 60); /* the transfer had no effect, and is not retried at once */
     assert_int_equal(fake.moves, 1);
-    seconds_pass(2 * 60);
+    run_seconds(2 * 60);
     assert_int_equal(fake.moves, 2);
 }
 
-static void nobody_is_asked_while_all_is_as_it_should_be(void **state)
+static void no_agent_is_queried_if_no_transfer_is_needed(void **state)
 {
     (void)state;
-    leads(1);
-    seconds_pass(600);
+    set_leader(1);
+    run_seconds(600);
     fake.settings.wants_to_lead = false;
-    leads(2);
-    seconds_pass(600);
-    assert_int_equal(fake.moves + asked, 0);
+    set_leader(2);
+    run_seconds(600);
+    assert_int_equal(fake.moves + queries, 0);
 }
 
-static void another_side_that_wants_it_is_asked_once(void **state)
+static void another_site_that_wants_to_lead_is_queried_once(void **state)
 {
     (void)state;
-    they_want_it = true;
-    seconds_pass(600);
-    assert_int_equal(asked, 1);
-    leads(3); /* and each other one, too */
-    seconds_pass(600);
-    assert_int_equal(asked, 2);
+    others_want_to_lead = true;
+    run_seconds(600);
+    assert_int_equal(queries, 1);
+    set_leader(3); /* each new leader is queried once */
+    run_seconds(600);
+    assert_int_equal(queries, 2);
     assert_int_equal(fake.moves, 0);
 }
 
-static void silence_is_no_leave(void **state)
+static void an_unresponsive_agent_prevents_the_transfer(void **state)
 {
     (void)state;
-    they_are_silent = true;
-    seconds_pass(600);
+    others_are_unresponsive = true;
+    run_seconds(600);
     assert_int_equal(fake.moves, 0);
-    they_are_silent = false;
-    seconds_pass(20);
+    others_are_unresponsive = false;
+    run_seconds(20);
     assert_int_equal(fake.moves, 1);
 }
 
@@ -122,10 +122,10 @@ static void silence_is_no_leave(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(it_is_fetched_from_who_leads),
-        ROW(nobody_is_asked_while_all_is_as_it_should_be),
-        ROW(another_side_that_wants_it_is_asked_once),
-        ROW(silence_is_no_leave),
+        ROW(the_transfer_is_sent_to_the_leader),
+        ROW(no_agent_is_queried_if_no_transfer_is_needed),
+        ROW(another_site_that_wants_to_lead_is_queried_once),
+        ROW(an_unresponsive_agent_prevents_the_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* The claim is looked at and written right before the plan of a founding: whoever founds without it makes a second
- * cluster. */
+/* The claim in the set record is checked and written immediately before the bootstrap plan. A member that bootstraps
+ * without the claim would create a second cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,18 +17,18 @@ static const struct {
     const char *name;
     enum record_state record;
     const char *slot, *nonce;
-    bool is_unreadable, swap_fails, founds;
+    bool is_unreadable, swap_fails, bootstraps;
 } cases[] = {
-    {"nobody has claimed it", RECORD_EMPTY, "", "", false, false, true},
-    {"our claim stands", RECORD_CLAIMED, "etcd-0", "0123", false, false, true},
+    {"the record is unclaimed", RECORD_EMPTY, "", "", false, false, true},
+    {"we hold the claim", RECORD_CLAIMED, "etcd-0", "0123", false, false, true},
     {"the claim cannot be written", RECORD_EMPTY, "", "", false, true, false},
     {"another slot has claimed it", RECORD_CLAIMED, "etcd-1", "0123", false, false, false},
     {"another volume of our slot has claimed it", RECORD_CLAIMED, "etcd-0", "4567", false, false, false},
-    {"somebody has founded since", RECORD_CLUSTER, "", "", false, false, false},
+    {"another member has bootstrapped meanwhile", RECORD_CLUSTER, "", "", false, false, false},
     {"the record cannot be read", RECORD_EMPTY, "", "", true, false, false},
 };
 
-static void a_founding_stands_on_its_claim(void **state)
+static void a_bootstrap_requires_the_claim(void **state)
 {
     static struct fake_world fake;
     static struct usher usher;
@@ -50,17 +50,17 @@ static void a_founding_stands_on_its_claim(void **state)
         usher_init(&usher, &fake.settings, &fake.world, &fake.store);
         snprintf(usher.state_file.nonce, sizeof usher.state_file.nonce, "0123");
         is_planned = apply_join(&usher, &decision, &again_in_ms, &err) == APPLY_DONE;
-        if (is_planned != cases[i].founds ||
-            scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)) != cases[i].founds)
+        if (is_planned != cases[i].bootstraps ||
+            scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)) != cases[i].bootstraps)
             fail_msg("%s: %s", cases[i].name, err.text);
         if (is_planned && (fake.record.state != RECORD_CLAIMED || strcmp(fake.record.claim.nonce, "0123") != 0))
-            fail_msg("%s: the record does not show it", cases[i].name);
+            fail_msg("%s: the claim is not in the record", cases[i].name);
     }
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_founding_stands_on_its_claim, scratch_make, scratch_remove)};
-    return cmocka_run_group_tests_name("apply_found", tests, NULL, NULL);
+        cmocka_unit_test_setup_teardown(a_bootstrap_requires_the_claim, scratch_make, scratch_remove)};
+    return cmocka_run_group_tests_name("apply_bootstrap", tests, NULL, NULL);
 }
