@@ -106,7 +106,7 @@ static void nothing_is_written_beyond_the_buffer(void **state)
     (void)state;
     assert_false(initial_cluster_render_alone("me", &urls, text, 0));
     assert_int_equal(text[0], '#');
-    assert_false(initial_cluster_render_alone("me", &urls, text, 1));
+    assert_false(initial_cluster_render_alone("", &urls, text, 1));
     assert_memory_equal(text, "\0#", 2);
     assert_true(initial_cluster_render_alone("me", &urls, text, 7));
     assert_memory_equal(text, "me=a:1\0#", 8);

@@ -294,14 +294,14 @@ static void an_entry_whose_url_leads_to_a_member_is_taken_back(void **state)
 
 static void up_to_two_wal_segments_are_reserved(void **state)
 {
-    static const int64_t rows[][2] = {{-1, -1},      {0, 0}, {64000000, 0}, {64000001, 1}, {128000000, 64000000},
-                                      {128000001, 1}};
+    static const int64_t cases[][2] = {{-1, -1},      {0, 0}, {64000000, 0}, {64000001, 1}, {128000000, 64000000},
+                                       {128000001, 1}};
     static struct join_facts facts;
 
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        facts.free_bytes = rows[i][0];
-        assert_int_equal(join_free_bytes_for_db(&facts), rows[i][1]);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        facts.free_bytes = cases[i][0];
+        assert_int_equal(join_free_bytes_for_db(&facts), cases[i][1]);
     }
 }
 

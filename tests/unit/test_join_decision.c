@@ -1,5 +1,6 @@
 /* The guards G1 to G3, and rows J5 to J8 of the join table: unreadable data, and remains without a WAL. */
 #include "join_cases.h"
+#include "usher/core/join/plan.h"
 
 static void zeroed(struct bench *b) { memset(&b->facts, 0, sizeof b->facts); }
 static void etcd_runs(struct bench *b) { b->facts.etcd_runs_here = TRI_YES, b->facts.has_plan = true; }
@@ -99,11 +100,21 @@ static void actions_have_names_and_effects(void **state)
     assert_false(join_action_mutates((enum join_action)(JOIN_BEGIN_RESTORE + 1)));
 }
 
+static void plan_states_have_names(void **state)
+{
+    static const char *const names[] = {"unknown", "start", "hold", "removed", "refused", "unknown"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        assert_string_equal(plan_state_name((enum plan_state)i), names[i]);
+}
+
 int main(void)
 {
-    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 1 };
+    enum { CASES = sizeof cases / sizeof cases[0], OTHERS = 2 };
     struct CMUnitTest tests[OTHERS + CASES] = {
         cmocka_unit_test(actions_have_names_and_effects),
+        cmocka_unit_test(plan_states_have_names),
     };
 
     join_cases_to_tests(cases, CASES, tests + OTHERS);

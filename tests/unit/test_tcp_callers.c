@@ -68,6 +68,7 @@ static void what_is_no_call_is_left_out(void **state)
         LINE("0100090A:094C", "0700090A:D431", "08", "5"), /* they have hung up */
         "0: 0100090A:094C 0700090A:D431 01\n",
         "0: 0100090A:094C 0700090A:D431 01 0 0 0 0 0 \n",
+        LINE("0100090A:094C", "0700090A:D431", "01", "x"),
         "\n",
     };
 
@@ -104,6 +105,26 @@ static void who_finds_no_place_is_not_seen(void **state)
     assert_int_equal(known.count, TCP_CALLERS_MAX);
 }
 
+static void any_port_and_inode_above_zero_count(void **state)
+{
+    static const char text[] =
+        LINE("0100090A:0001", "0700090A:D431", "01", "1") LINE("0100090A:0001", "0700090A:D432", "01", "9");
+
+    (void)state;
+    known.of[0].since_ms = 5;
+    tcp_callers_parse(&known, 1, text, strlen(text));
+    assert_int_equal(known.count, 2);
+    assert_int_equal(known.of[0].since_ms, 0);
+}
+
+static void the_oldest_connection_gives_the_age(void **state)
+{
+    (void)state;
+    see(CALL("0700090A:D431"), 1000);
+    see(CALL("0700090A:D431") CALL("0700090A:D432"), 1200);
+    assert_int_equal(held_ms("::ffff:10.9.0.7", 1300), 300);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
@@ -111,6 +132,8 @@ int main(void)
         TEST(recorded_connections_that_nobody_took_do_not_count),
         TEST(what_is_no_call_is_left_out),
         TEST(only_a_connection_that_stays_grows_older),
+        TEST(any_port_and_inode_above_zero_count),
+        TEST(the_oldest_connection_gives_the_age),
         TEST(who_finds_no_place_is_not_seen),
     };
     return cmocka_run_group_tests_name("tcp_callers", tests, NULL, NULL);

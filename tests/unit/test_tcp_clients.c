@@ -70,6 +70,8 @@ static void odd_text_is_skipped(void **state)
         "0:0100090A:094B 0700090A:D431 01 \n", /* a blank is missing */
         LINE("0700090A:D43", "01"),
         LINE("0700090A:", "01"),
+        LINE("G", "01"),
+        LINE("0200007F:D431", "01"), /* loopback */
         LINE("0700090:D431", "01"),
         LINE("0700090G:D431", "01"),
         LINE("0700090a:D431", "01"),
@@ -93,7 +95,7 @@ static void odd_text_is_skipped(void **state)
 
 static void a_byte_of_nothing_is_no_digit(void **state)
 {
-    static const char text[] = "0: 0100090A:094B 0700090\0:D431 01 \n";
+    static const char text[] = "0: 0100090A:094B 0700090\0:D431 01 \n0: 0100090A:094B 0700090A:D43\0 01 \n";
     struct tcp_clients clients = {0};
 
     (void)state;
@@ -168,6 +170,26 @@ static void they_are_counted_once_a_second(void **state)
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
+/* Clients with equal counts keep their order. Array entries beyond `count` may hold anything. */
+static void clients_are_sorted_by_their_connections(void **state)
+{
+    static const uint8_t hosts[] = {7, 7, 7, 8, 9, 9, 10};
+    struct tcp_clients clients = {.clients = {{.connections = 9, .is_member = true}}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof hosts; i++) {
+        char line[64];
+        snprintf(line, sizeof line, "0: 0100090A:094B %02X00090A:D431 01 \n", hosts[i]);
+        tcp_clients_parse(&clients, &ports, line, strlen(line));
+    }
+    tcp_clients_finish(&clients);
+    assert_int_equal(clients.count, 4);
+    assert_client(&clients, 0, "::ffff:10.9.0.7", 3);
+    assert_client(&clients, 1, "::ffff:10.9.0.9", 2);
+    assert_client(&clients, 2, "::ffff:10.9.0.8", 1);
+    assert_client(&clients, 3, "::ffff:10.9.0.10", 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +198,7 @@ int main(void)
         cmocka_unit_test(odd_text_is_skipped),
         cmocka_unit_test(a_byte_of_nothing_is_no_digit),
         cmocka_unit_test(an_ipv4_client_is_the_same_in_both_tables),
+        cmocka_unit_test(clients_are_sorted_by_their_connections),
         cmocka_unit_test(more_addresses_than_places_are_counted),
         ROW(a_file_without_end_has_one),
         ROW(they_are_counted_once_a_second),

@@ -74,10 +74,19 @@ static void spans_are_compared_and_copied(void **state)
     assert_string_equal(text, "Etc");
 }
 
+static void one_character_is_enough_to_compare(void **state)
+{
+    (void)state;
+    assert_true(url_equals("a", "A/"));
+    assert_false(url_equals("/", "/"));
+    assert_true(url_has_host_of("s://a:1", "s://A:2"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(urls_are_split_into_their_parts),
+        cmocka_unit_test(one_character_is_enough_to_compare),
         cmocka_unit_test(spans_are_compared_and_copied),
     };
 

@@ -137,9 +137,21 @@ static void members_at_our_address_are_found(void **state)
     assert_int_equal(here.ids[0].value, B);
 }
 
+static void localhost_is_held_only_at_a_valid_port(void **state)
+{
+    static const struct member_list list = {.count = 1,
+                                            .members = {{.id = {A}, .peer_urls = {2, {"http://a:0", "http://a:1"}}}}};
+    static const struct resolved_url resolved[] = {{0}, {1, {"10.0.0.1:0"}}, {1, {"10.0.0.1:1"}}};
+    const struct member_id none = {0};
+
+    (void)state;
+    assert_false(url_holder_find(&(struct url_list){1, {"http://localhost:0"}}, &list, resolved, none).is_held);
+    assert_true(url_holder_find(&(struct url_list){1, {"http://localhost:1"}}, &list, resolved, none).is_held);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 3];
+    struct CMUnitTest tests[sizeof rows / sizeof rows[0] + 4];
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
@@ -147,5 +159,6 @@ int main(void)
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_cluster_on_loopback_addresses_is_one);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(where_two_names_meet);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(members_at_our_address_are_found);
+    tests[count++] = (struct CMUnitTest)cmocka_unit_test(localhost_is_held_only_at_a_valid_port);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
