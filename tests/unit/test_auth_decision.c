@@ -20,6 +20,7 @@ static const struct row {
     {"a single voter needs no set record", "v", TRI_NO, .expected = AUTH_ENABLE},
     {"a learner of another site does not count", "VVVl", TRI_NO, .expected = AUTH_ENABLE},
     {"a voter of another site", "VVv", TRI_NO, .expected = AUTH_POSTPONE},
+    {"a voter of another site is listed first", "vVV", TRI_NO, .expected = AUTH_POSTPONE},
     {"several voters and no set record", "vv", TRI_NO, .expected = AUTH_POSTPONE},
     {"no member list from a linearizable read", "VVV", TRI_NO, AUTH_POSTPONE, .lacks_list = true},
     {"without --enable-auth", "VVV", TRI_NO, AUTH_WARN, .lacks_flag = true},

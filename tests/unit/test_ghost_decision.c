@@ -258,6 +258,66 @@ static void nothing_known_is_nothing_done(void **state)
     assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &no_facts, 0).action, DEAD_WAIT);
 }
 
+static void a_gap_of_over_100_seconds_restarts_the_timer(void **state)
+{
+    struct dead_watch watch = {0};
+
+    (void)state;
+    begin();
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, 1000).action, DEAD_WAIT);
+    facts.dead.now_ms += 100000;
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, 1000).action, DEAD_REMOVE);
+    facts.dead.now_ms += 100001;
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, 1000).action, DEAD_WAIT);
+}
+
+static void another_target_restarts_the_timer_even_if_its_pod_is_unknown(void **state)
+{
+    struct dead_watch watch = {0};
+
+    (void)state;
+    begin();
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, 1000).action, DEAD_WAIT);
+    facts.pod = API_UNKNOWN;
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST + 1}, &facts, 1000).action, DEAD_WAIT);
+    facts.pod = API_NOT_FOUND;
+    facts.dead.now_ms += 1000;
+    assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, 1000).action, DEAD_WAIT);
+}
+
+static void only_a_learner_that_never_started_skips_the_delay(void **state)
+{
+    static const struct {
+        bool is_learner;
+        size_t client_urls;
+        enum dead_action action;
+    } cases[] = {{true, 0, DEAD_REMOVE}, {true, 1, DEAD_WAIT}, {false, 0, DEAD_WAIT}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct dead_watch watch = {0};
+        begin();
+        view.list.members[2].is_learner = cases[i].is_learner;
+        view.list.members[2].client_urls.count = cases[i].client_urls;
+        assert_int_equal(ghost_decide(&watch, (struct member_id){GHOST}, &facts, AFTER_MS).action, cases[i].action);
+    }
+}
+
+static void only_a_started_member_is_a_suspect(void **state)
+{
+    int64_t ordinal = -1;
+
+    (void)state;
+    begin();
+    record.slot_count = 2;
+    urls = (struct url_list){1, {"http://etcd-0.example.com:2380"}};
+    view.list.members[2].peer_urls = (struct url_list){1, {"http://etcd-2.example.com:2380"}};
+    assert_int_equal(ghost_suspect(&facts, &ordinal).value, GHOST);
+    assert_int_equal(ordinal, 2);
+    view.list.members[2].client_urls.count = 0;
+    assert_int_equal(ghost_suspect(&facts, &ordinal).value, 0);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -267,6 +327,10 @@ int main(void)
         cmocka_unit_test(a_long_silence_starts_anew),
         cmocka_unit_test(another_target_starts_anew),
         cmocka_unit_test(nothing_known_is_nothing_done),
+        cmocka_unit_test(a_gap_of_over_100_seconds_restarts_the_timer),
+        cmocka_unit_test(another_target_restarts_the_timer_even_if_its_pod_is_unknown),
+        cmocka_unit_test(only_a_learner_that_never_started_skips_the_delay),
+        cmocka_unit_test(only_a_started_member_is_a_suspect),
     };
     return cmocka_run_group_tests_name("ghost_decision", tests, NULL, NULL);
 }

@@ -147,6 +147,9 @@ static void when_peers_are_not_created(void **state)
     bent.created = 3;
     assert_false(health_peers_are_not_created(&bent, "s", 2,
                                               1)); /* all that it wants: nothing comes of waiting for the controller */
+    assert_true(health_peers_are_not_created(&set, "s", 1, 1)); /* no voter has a pod */
+    bent = set, bent.created = 0;                               /* the status does not count our pod yet */
+    assert_true(health_peers_are_not_created(&bent, "s", 3, 0));
     bent = set, bent.created = -1;
     assert_false(health_peers_are_not_created(&bent, "s", 3, 0));
     bent = set, bent.replicas = 1;

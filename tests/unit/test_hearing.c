@@ -70,12 +70,49 @@ static void silence_takes_two_rounds_of_one_term(void **state)
     assert_false(peer_metrics_had_no_traffic(&none, TERM, id, &ten));
 }
 
+static void a_learner_that_never_ran_starts_at_zero_bytes(void **state)
+{
+    struct traffic_watch watch = {0};
+
+    (void)state;
+    peer_metrics_begin_watch(&watch, (struct member_id){LEARNER}, 1000);
+    assert_int_equal(read_at(&watch, LEADER, bytes(1), 6000), TRI_YES);
+    peer_metrics_begin_watch(&watch, (struct member_id){LEARNER}, 1000);
+    assert_int_equal(read_at(&watch, LEADER, bytes(1), 6001), TRI_NO);
+}
+
+static void a_failed_read_resets_the_watch(void **state)
+{
+    struct traffic_watch watch = {0};
+
+    (void)state;
+    assert_int_equal(read_at(&watch, LEADER, bytes(10), 0), TRI_NO);
+    assert_int_equal(read_at(&watch, LEADER, (struct peer_metrics){0}, 100), TRI_UNKNOWN);
+    assert_int_equal(read_at(&watch, LEADER, bytes(11), 200), TRI_NO);
+}
+
+static void only_successful_reads_are_stored_up_to_the_limit(void **state)
+{
+    const struct peer_metrics ten = bytes(10), unread = {0};
+    struct traffic_counters counters = {0};
+
+    (void)state;
+    peer_metrics_store(&counters, (struct member_id){LEARNER}, &unread);
+    assert_int_equal(counters.count, 0);
+    for (uint64_t id = 1; id <= 33; id++)
+        peer_metrics_store(&counters, (struct member_id){id}, &ten);
+    assert_int_equal(counters.count, 32);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_bytes_that_grow_are_heard),
         cmocka_unit_test(what_metrics_do_not_tell),
         cmocka_unit_test(silence_takes_two_rounds_of_one_term),
+        cmocka_unit_test(a_learner_that_never_ran_starts_at_zero_bytes),
+        cmocka_unit_test(a_failed_read_resets_the_watch),
+        cmocka_unit_test(only_successful_reads_are_stored_up_to_the_limit),
     };
     return cmocka_run_group_tests_name("hearing", tests, NULL, NULL);
 }

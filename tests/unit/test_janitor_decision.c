@@ -144,12 +144,22 @@ static void it_takes_an_unbroken_row(void **state)
     assert_false(watch.was_seen);
 }
 
+static void the_first_member_of_the_list_can_be_chosen(void **state)
+{
+    (void)state;
+    begin();
+    facts.ours.value = facts.leader.value = 2;
+    facts.is_down[0] = true;
+    assert_int_equal(janitor_choose(&(struct dead_watch){0}, &facts).value, 1);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row),
         cmocka_unit_test(the_first_one_without_a_watch),
         cmocka_unit_test(it_takes_an_unbroken_row),
+        cmocka_unit_test(the_first_member_of_the_list_can_be_chosen),
     };
     return cmocka_run_group_tests_name("janitor_decision", tests, NULL, NULL);
 }

@@ -78,6 +78,13 @@ static void we_are_the_third(void) { s->seen.ours.value = 3, s->told[2].wants_to
 static void we_are_the_third_a_minute_later(void) { we_are_the_third(), s->facts.leader_stable_ms = 2 * MINUTE; }
 static void we_are_the_third_and_the_first_lags(void) { we_are_the_third(), we_lag(); }
 
+static void we_lead_before_our_own_report(void) { s->seen.leader = s->seen.ours, s->told[0].wants_to_lead = false; }
+static void a_lower_id_is_listed_last(void)
+{
+    s->seen.ours.value = s->view.list.members[0].id.value = s->view.endpoints[0].member.value = 9;
+    s->told[2].wants_to_lead = true;
+}
+
 static const struct row {
     const char *name;
     void (*bend)(void);
@@ -93,6 +100,8 @@ static const struct row {
     {"an election a moment ago", a_moment_ago, LEADER_SITE_RETRY},
     {"somebody joins", a_learner, LEADER_SITE_RETRY},
     {"we join", we_learn, LEADER_SITE_RETRY},
+    {"we lead, and our own report is missing", we_lead_before_our_own_report, LEADER_SITE_KEEP},
+    {"a candidate with a lower ID is listed last", a_lower_id_is_listed_last, LEADER_SITE_RETRY},
     {"a voter is away", one_is_away, LEADER_SITE_RETRY},
     {"a pod ends", one_ends, LEADER_SITE_RETRY},
     {"we lag behind", we_lag, LEADER_SITE_RETRY},

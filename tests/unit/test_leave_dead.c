@@ -47,7 +47,8 @@ static void by_a_list_that_is_fresh_and_in_time(void **state)
     (void)state;
     facts.list_age_ms = LEAVE_LIST_FRESH_MS + 1;
     assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_WAIT);
-    facts.list_age_ms = 0;
+    facts.list_age_ms = 3000;
+    assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_REMOVE_DEAD);
     facts.is_deadline_over = true;
     assert_int_equal(taken(API_NOT_FOUND, false, CONNECTIVITY_DISCONNECTED), LEAVE_ACTION_UNKNOWN);
 }

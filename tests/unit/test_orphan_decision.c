@@ -165,6 +165,16 @@ static void another_learner_starts_anew(void **state)
     assert_int_equal(watch.target.value, LEARNER + 1);
 }
 
+static void the_first_member_of_the_list_can_be_chosen(void **state)
+{
+    struct bench *bench = bench_with_learner();
+
+    (void)state;
+    bench->view.list.members[0] = bench->view.list.members[--bench->view.list.count];
+    assert_int_equal(chosen(bench), LEARNER);
+    free(bench);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +186,7 @@ int main(void)
         cmocka_unit_test(a_stopped_learner_is_not_promoted),
         cmocka_unit_test(another_learner_starts_anew),
         cmocka_unit_test(an_unheard_orphan_waits_without_starting_anew),
+        cmocka_unit_test(the_first_member_of_the_list_can_be_chosen),
     };
     return cmocka_run_group_tests_name("orphan_decision", tests, NULL, NULL);
 }

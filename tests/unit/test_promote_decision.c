@@ -301,6 +301,75 @@ static void a_voter_does_not_stall(void **state)
     assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS * 2, list_unread).is_stalled);
 }
 
+static void estimates_from_the_raft_index(void **state)
+{
+    static const struct {
+        const char *name;
+        uint64_t first_applied, applied, committed;
+        int64_t after_ms, own_db_bytes; /* the leader has 3000 bytes */
+        unsigned percent;
+        int64_t entries_to_go, bytes_to_go, eta_ms;
+    } cases[] = {
+        {"caught up", 50, 100, 100, 1000, 1000, 100, 0, 0, 0},
+        {"one entry to go", 2, 3, 4, 1, 1000, 75, 1, 2000, 1},
+        {"a larger database than the leader's", 25, 50, 100, 1000, 4000, 50, 50, 0, 2000},
+        {"nothing was applied", 50, 50, 100, 1000, 1000, 50, 50, 2000, -1},
+        {"no time has passed", 25, 50, 100, 0, 1000, 50, 50, 2000, -1},
+        {"nothing is committed", 0, 0, 0, 1000, 1000, 0, 0, 0, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct promote_progress progress = {0};
+        struct promote_facts facts = good();
+        struct promote_decision got;
+        facts.leader_committed = cases[i].committed;
+        facts.leader_db_bytes = 3000;
+        facts.own_db_bytes = cases[i].own_db_bytes;
+        facts.own_applied = cases[i].first_applied;
+        (void)promote_decide(&progress, &facts);
+        facts.own_applied = cases[i].applied;
+        facts.now_ms += cases[i].after_ms;
+        got = promote_decide(&progress, &facts);
+        if (got.percent != cases[i].percent || (int64_t)got.entries_to_go != cases[i].entries_to_go ||
+            got.bytes_to_go != cases[i].bytes_to_go || got.eta_ms != cases[i].eta_ms)
+            fail_msg("%s: %u%%, %d bytes, %d ms", cases[i].name, got.percent, (int)got.bytes_to_go, (int)got.eta_ms);
+        facts.leader_answers = false; /* a failed poll has no ETA */
+        assert_int_equal(promote_decide(&progress, &facts).eta_ms, -1);
+    }
+}
+
+static void an_eta_from_the_disk_needs_growth_and_time(void **state)
+{
+    static const struct {
+        int64_t grown_bytes, after_ms, eta_ms;
+    } cases[] = {{1, 1, 99}, {0, 1000, -1}, {50, 0, -1}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct promote_progress progress = {0};
+        struct promote_facts facts = {
+            .list_shows_learner = TRI_YES, .leader_committed = 1, .leader_db_bytes = 200, .disk_bytes = 100};
+        (void)promote_decide(&progress, &facts);
+        facts.disk_bytes += cases[i].grown_bytes;
+        facts.now_ms += cases[i].after_ms;
+        assert_int_equal(promote_decide(&progress, &facts).eta_ms, cases[i].eta_ms);
+    }
+}
+
+static void disk_growth_is_no_progress_once_etcd_has_responded(void **state)
+{
+    struct promote_progress progress = {0};
+    struct promote_facts facts = good();
+
+    (void)state;
+    (void)promote_decide(&progress, &facts);
+    facts.own_answers = false;
+    facts.disk_bytes = 1000;
+    facts.now_ms += 30000;
+    assert_true(promote_decide(&progress, &facts).is_stalled);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -315,6 +384,9 @@ int main(void)
         cmocka_unit_test(what_is_written_is_progress),
         cmocka_unit_test(an_unheard_learner_stalls),
         cmocka_unit_test(a_voter_does_not_stall),
+        cmocka_unit_test(estimates_from_the_raft_index),
+        cmocka_unit_test(an_eta_from_the_disk_needs_growth_and_time),
+        cmocka_unit_test(disk_growth_is_no_progress_once_etcd_has_responded),
     };
     return cmocka_run_group_tests_name("promote_decision", tests, NULL, NULL);
 }

@@ -118,6 +118,18 @@ static void healthy_is_who_answers_as_its_id(void **state)
     free(view);
 }
 
+static void without_a_member_list_no_member_is_healthy(void **state)
+{
+    struct quorum_health health;
+    struct cluster_view *view = view_of("VVV", &health);
+
+    (void)state;
+    view->live = LIVE_NO_QUORUM;
+    quorum_health_from_view(view, &health);
+    assert_int_equal(quorum_healthy_voters(&view->list, &health, (struct member_id){0}), 0);
+    free(view);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -125,6 +137,7 @@ int main(void)
         cmocka_unit_test(without_a_barrier_read_nothing_is_allowed),
         cmocka_unit_test(a_quorum_is_more_than_half),
         cmocka_unit_test(healthy_is_who_answers_as_its_id),
+        cmocka_unit_test(without_a_member_list_no_member_is_healthy),
     };
     return cmocka_run_group_tests_name("quorum", tests, NULL, NULL);
 }

@@ -139,11 +139,62 @@ static void the_shortest_way_counts(void **state)
     assert_int_equal(reached_judge(&watch, &facts), TRI_YES);
 }
 
+static void each_voter_has_its_own_timer(void **state)
+{
+    struct reached_watch watch = {0};
+
+    (void)state;
+    assert_int_equal(read_once(&watch, "u?", false, 0), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "?u", false, 250), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "?u", false, 500), TRI_YES);
+}
+
+static void a_gap_of_over_five_seconds_resets_the_watch(void **state)
+{
+    struct reached_watch watch = {0};
+
+    (void)state;
+    assert_int_equal(read_once(&watch, "uu", false, 0), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "uu", false, 5000), TRI_YES);
+    assert_int_equal(read_once(&watch, "uu", false, 10001), TRI_UNKNOWN);
+}
+
+static void reachability_is_assumed_ten_seconds_after_the_last_failure(void **state)
+{
+    struct reached_watch watch = {0};
+
+    (void)state;
+    assert_int_equal(read_once(&watch, "??", false, 0), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "d?", false, 5000), TRI_NO);
+    assert_int_equal(read_once(&watch, "??", false, 10000), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "??", false, 14999), TRI_UNKNOWN);
+    assert_int_equal(read_once(&watch, "??", false, 15000), TRI_YES);
+    assert_int_equal(read_once(&watch, "u?", false, 15001), TRI_UNKNOWN); /* enough voters respond, so they decide */
+}
+
+static void without_tls_any_held_connection_is_proof(void **state)
+{
+    struct reached_facts facts = {
+        .target = {OURS}, .is_plain = true, .voter_count = 1, .voters = {{.id = {1}, .is_up = TRI_YES}}};
+
+    (void)state;
+    assert_int_equal(reached_judge(&(struct reached_watch){0}, &facts), TRI_UNKNOWN);
+    facts.voters[0].held_ms = 1;
+    assert_int_equal(reached_judge(&(struct reached_watch){0}, &facts), TRI_YES);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_is_judged), cmocka_unit_test(a_gauge_that_falls_begins_anew),
+        cmocka_unit_test(each_row_is_judged),
+        cmocka_unit_test(a_gauge_that_falls_begins_anew),
         cmocka_unit_test(reads_far_apart_and_other_members_begin_anew),
-        cmocka_unit_test(a_connection_of_its_own_needs_no_time), cmocka_unit_test(the_shortest_way_counts)};
+        cmocka_unit_test(a_connection_of_its_own_needs_no_time),
+        cmocka_unit_test(the_shortest_way_counts),
+        cmocka_unit_test(each_voter_has_its_own_timer),
+        cmocka_unit_test(a_gap_of_over_five_seconds_resets_the_watch),
+        cmocka_unit_test(reachability_is_assumed_ten_seconds_after_the_last_failure),
+        cmocka_unit_test(without_tls_any_held_connection_is_proof),
+    };
     return cmocka_run_group_tests_name("reached", tests, NULL, NULL);
 }

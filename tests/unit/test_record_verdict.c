@@ -83,10 +83,20 @@ static void when_a_seat_is_lost(void **state)
     assert_false(membership_is_lost(&bent));
 }
 
+static void a_nonce_of_any_length_marks_a_bootstrap(void **state)
+{
+    (void)state;
+    assert_true(bootstrap_is_unconfirmed("n", false));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_record_is_judged), cmocka_unit_test(only_a_record_that_takes_ours_lets_go),
-        cmocka_unit_test(only_a_fresh_founder_stops), cmocka_unit_test(when_a_seat_is_lost)};
+        cmocka_unit_test(each_record_is_judged),
+        cmocka_unit_test(only_a_record_that_takes_ours_lets_go),
+        cmocka_unit_test(only_a_fresh_founder_stops),
+        cmocka_unit_test(when_a_seat_is_lost),
+        cmocka_unit_test(a_nonce_of_any_length_marks_a_bootstrap),
+    };
     return cmocka_run_group_tests_name("record_verdict", tests, NULL, NULL);
 }

@@ -214,6 +214,19 @@ static void we_lead_outsider(struct bench *b) { we_lead(b), b->record.slot_count
 static void we_lead_tried(struct bench *b) { we_lead(b), b->leave.leader_moves_tried = LEADER_MOVES_MAX; }
 static void we_lead_liveness(struct bench *b) { we_lead(b), b->leave.pod_is_deleted = TRI_NO; }
 
+static void election_begins(struct bench *b) { no_quorum(b), b->facts.without_quorum_ms = 0; }
+static void election_without_our_id(struct bench *b) { election(b), b->leave.cluster.ours.value = 0; }
+static void first_is_gone_for_long(struct bench *b) { gone(b, 0, RESTART_GONE_MS); }
+static void only_another_set_stays(struct bench *b) { first_is_gone_for_long(b), b->record.slot_count = 2; }
+static void learner_is_listed_first(struct bench *b) { b->view.list.members[0].is_learner = true; }
+static void fourth_voter_comes(struct bench *b) { learner_beside_three(b), b->set.replicas = 4; }
+static void we_lead_record_unreadable(struct bench *b) { we_lead_outsider(b), b->record.state = RECORD_UNREADABLE; }
+static void we_lead_without_set(struct bench *b) { we_lead(b), b->leave.cluster.set = NULL; }
+static void we_lead_one_has_no_ordinal(struct bench *b)
+{
+    we_lead_highest(b), snprintf(b->view.list.members[0].name, NAME_BYTES, "vm");
+}
+
 static const struct row {
     const char *name;
     void (*bend)(struct bench *);
@@ -291,6 +304,18 @@ static const struct row {
      REASON_RESTART_QUORUM, 0},
     {"of five two may go at once", higher_of_five_ends, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead: to who has been rolled", we_lead, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
+    {"an election has just begun", election_begins, RESTART_HOLD, REASON_RESTART_ELECTION, 0},
+    {"an election, but our member is unknown", election_without_our_id, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a pod is gone, and the last pod of our set stays", first_is_gone_for_long, RESTART_HOLD, REASON_RESTART_QUORUM,
+     0},
+    {"a pod is gone, and only a pod of another set stays", only_another_set_stays, RESTART_GO, REASON_UNKNOWN, 0},
+    {"the future third voter is listed first", learner_is_listed_first, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"we lead: an unreadable record is ignored", we_lead_record_unreadable, RESTART_MOVE_LEADER,
+     REASON_RESTART_MOVE_LEADER, 0xa2},
+    {"we lead without a StatefulSet: to the first voter", we_lead_without_set, RESTART_MOVE_LEADER,
+     REASON_RESTART_MOVE_LEADER, 0xa0},
+    {"we lead: a member without an ordinal comes last", we_lead_one_has_no_ordinal, RESTART_MOVE_LEADER,
+     REASON_RESTART_MOVE_LEADER, 0xa1},
     {"we lead, no API", we_lead_no_api, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
     {"we lead, one is down: first the quorum", we_lead_one_down, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"we lead, who has been rolled is behind", we_lead_rolled_is_behind, RESTART_MOVE_LEADER,
@@ -341,6 +366,7 @@ static void who_keeps_us_waiting(void **state)
         {"a learner that is starting", learner_down, 2, true},
         {"a learner that was scaled away", learner_is_scaled_away, 2, false},
         {"a learner beside three voters", learner_beside_three, 3, false},
+        {"a learner that will be the fourth voter", fourth_voter_comes, 3, false},
         {"ourselves, a learner", one_down_we_learn, OURS, false},
     };
 

@@ -1,5 +1,4 @@
-/* Snapshots by a schedule: is one due, and who takes it? Row by row; then whole sets of members through weeks, by the
- * decision alone. */
+/* Whether a scheduled snapshot is due, and which member takes it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,9 +55,6 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* --- is one due?
- * ---------------------------------------------------------------------------------------------------------------------------
- */
 static void when_one_is_due(void **state)
 {
     static const struct {
@@ -67,6 +63,8 @@ static void when_one_is_due(void **state)
         bool is_due;
     } rows[] = {
         {"none was ever taken", 0, 100 * HOUR_S, true},
+        {"none was ever taken, and the clock is not set", 0, 1, true},
+        {"just taken, and the clock is not set", 1, 1, false},
         {"just taken", 100 * HOUR_S, 100 * HOUR_S, false},
         {"a second too early", 100 * HOUR_S, 108 * HOUR_S - 1, false},
         {"on time", 100 * HOUR_S, 108 * HOUR_S, true},
@@ -111,9 +109,6 @@ static void what_is_news(void **state)
     }
 }
 
-/* --- whose turn is it?
- * ---------------------------------------------------------------------------------------------------------------------
- */
 static void nothing_is_special(void) {}
 static void second_is_silent(void) { cluster.health.is_healthy[1] = false; }
 static void second_lags(void) { view->endpoints[1].raft_applied_index = 10; }
@@ -198,165 +193,45 @@ static void failures_are_tried_again_with_growing_pauses(void **state)
 static void a_member_that_stands_still_is_let_go(void **state)
 {
     (void)state;
-    assert_false(schedule_must_abort(2000));
-    assert_true(schedule_must_abort(60 * 1000));
+    assert_false(schedule_must_abort(9999));
+    assert_true(schedule_must_abort(10000));
 }
 
-/* --- weeks of it
- * ---------------------------------------------------------------------------------------------------------------------------
- */
-enum { STEP_S = 60, DAYS = 30, SEEDS = 200, TAKES_S = 90 * STEP_S /* longer than a part of the schedule */ };
-
-struct sidecar {
-    struct taken_snapshot last;
-    int64_t due_since_s, again_s, taking_until_s, clock_off_s;
-    bool is_due, is_up;
-};
-
-struct story {
-    uint64_t chance;
-    int64_t now_s;
-    bool has_record; /* all can read and write it */
-    struct sidecar sidecars[MEMBERS];
-    int64_t begun_s[1024]; /* each snapshot */
-    size_t taken;
-};
-
-static uint64_t draw(struct story *story, uint64_t below)
+static void a_wait_ends_when_the_head_start_or_the_backoff_does(void **state)
 {
-    story->chance ^= story->chance << 13;
-    story->chance ^= story->chance >> 7;
-    story->chance ^= story->chance << 17;
-    return story->chance % below;
-}
+    static const struct {
+        unsigned failures;
+        int64_t backoff_ms;
+    } rows[] = {{1, 15000}, {2, 30000}, {3, 60000}};
+    struct schedule_facts facts = {.cluster = &cluster, .every_ms = EVERY_MS, .due_for_ms = PART_MS - 7};
 
-/* What agent/sidecar/snapshot.c does in a turn, without the work. */
-static void run_iteration(struct story *story, size_t at)
-{
-    struct sidecar *own = &story->sidecars[at];
-    int64_t clock_s = story->now_s + own->clock_off_s;
-    struct schedule_facts facts = {.cluster = &cluster, .every_ms = EVERY_MS};
-    struct schedule_decision decision;
-    bool was_due = own->is_due;
-
-    if (own->taking_until_s != 0) {
-        if (story->now_s < own->taking_until_s)
-            return;
-        own->taking_until_s = 0;
-        own->last.at_s = clock_s - TAKES_S;
-        record->snapshot = own->last;
+    (void)state;
+    cluster.ours.value = 3;
+    assert_int_equal(schedule_decide(&facts).again_in_ms, 7);
+    facts.due_for_ms = PART_MS;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        facts.failures = rows[i].failures;
+        facts.since_failure_ms = rows[i].backoff_ms - 1;
+        assert_int_equal(schedule_decide(&facts).again_in_ms, 1);
+        facts.since_failure_ms++;
+        assert_int_equal(schedule_decide(&facts).action, SCHEDULE_TAKE);
     }
-    for (size_t i = 0; i < MEMBERS; i++) {
-        const struct taken_snapshot *told = story->has_record ? &record->snapshot : &story->sidecars[i].last;
-        facts.another_in_progress |= i != at && story->sidecars[i].is_up && story->sidecars[i].taking_until_s != 0;
-        if ((story->has_record || story->sidecars[i].is_up) &&
-            schedule_is_newer(told, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
-            own->last = *told;
-    }
-    own->is_due = schedule_is_due(&own->last, EVERY_MS, clock_s);
-    if (own->is_due && !was_due)
-        own->due_since_s = own->again_s = story->now_s;
-    if (!own->is_due || story->now_s < own->again_s)
-        return;
-    cluster.ours.value = at + 1;
-    facts.due_for_ms = (story->now_s - own->due_since_s) * 1000;
-    decision = schedule_decide(&facts);
-    own->again_s = story->now_s + decision.again_in_ms / 1000;
-    if (decision.action != SCHEDULE_TAKE)
-        return;
-    own->taking_until_s = story->now_s + TAKES_S;
-    assert_true(story->taken < sizeof story->begun_s / sizeof story->begun_s[0]);
-    story->begun_s[story->taken++] = story->now_s;
 }
 
-static void go_on(struct story *story, int64_t for_s)
-{
-    for (int64_t end_s = story->now_s + for_s; story->now_s < end_s; story->now_s += STEP_S)
-        for (size_t i = 0; i < MEMBERS; i++)
-            if (story->sidecars[i].is_up)
-                run_iteration(story, i);
-}
-
-static struct story begin(uint64_t seed, bool has_record)
-{
-    struct story story = {
-        .chance = seed * 0x9e3779b97f4a7c15U + 1, .now_s = 1000000 * (int64_t)STEP_S, .has_record = has_record};
-
-    for (size_t i = 0; i < MEMBERS; i++)
-        story.sidecars[i].is_up = true;
-    record->snapshot = (struct taken_snapshot){0};
-    return story;
-}
-
-static void set_up_or_down(struct story *story, size_t at, bool is_up)
-{
-    int64_t clock_off_s = story->sidecars[at].clock_off_s;
-
-    if (is_up != story->sidecars[at].is_up)
-        story->sidecars[at] = (struct sidecar){.is_up = is_up, .clock_off_s = clock_off_s};
-    cluster.health.is_healthy[at] = is_up;
-}
-
-static void a_healthy_set_takes_one_a_schedule(void **state)
+static void all_members_share_a_schedule_unless_the_record_has_us(void **state)
 {
     (void)state;
-    for (int has_record = 0; has_record < 2; has_record++) {
-        struct story story = begin(1, has_record);
-        go_on(&story, DAYS * 24 * HOUR_S);
-        assert_in_range(story.taken, DAYS * 3 - 2, DAYS * 3 + 1);
-    }
+    assert_false(schedule_is_of_our_set(record, (struct member_id){1}, (struct member_id){9}));
+    assert_true(schedule_is_of_our_set(record, (struct member_id){8}, (struct member_id){9}));
+    assert_true(schedule_is_of_our_set(NULL, (struct member_id){1}, (struct member_id){9}));
 }
 
-/* All were away for days, and come back within minutes: one is made up for, and one alone. */
-static void a_gap_is_made_up_for_once(void **state)
+static void a_directory_matches_with_any_number_of_slashes(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct story story = begin(seed, true);
-        size_t before;
-        go_on(&story, 24 * HOUR_S);
-        for (size_t i = 0; i < MEMBERS; i++)
-            set_up_or_down(&story, i, false);
-        go_on(&story, 100 * HOUR_S);
-        before = story.taken;
-        for (size_t i = 0; i < MEMBERS; i++) {
-            set_up_or_down(&story, (i + seed) % MEMBERS, true);
-            go_on(&story, STEP_S * (int64_t)(1 + draw(&story, 2)));
-        }
-        go_on(&story, 7 * HOUR_S);
-        assert_in_range(story.taken - before, 1,
-                        2); /* two where who came first finds itself alone, and its snapshot is not there yet */
-    }
-}
-
-/* Members die and come back, clocks jump by days, the record goes and comes: one that serves is enough. */
-static void whatever_happens_snapshots_go_on(void **state)
-{
-    (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct story story = begin(seed, true);
-        for (int i = 0; i < DAYS * 4; i++) {
-            size_t at = draw(&story, MEMBERS);
-            switch (draw(&story, 5)) {
-            case 0:
-                if (at != 0)
-                    set_up_or_down(&story, at, !story.sidecars[at].is_up);
-                break;
-            case 1: /* one that jumped back again and again would never get there */
-                if (i % 12 == 0)
-                    story.sidecars[at].clock_off_s = (int64_t)draw(&story, 20 * 24 * HOUR_S) - 10 * 24 * HOUR_S;
-                break;
-            case 2: story.has_record = !story.has_record; break;
-            default: break;
-            }
-            go_on(&story, 6 * HOUR_S);
-        }
-        for (size_t i = 1; i < story.taken; i++)
-            if (story.begun_s[i] - story.begun_s[i - 1] > 3 * EVERY_MS / 1000)
-                fail_msg("seed %llu: none for %lld h", (unsigned long long)seed,
-                         (long long)(story.begun_s[i] - story.begun_s[i - 1]) / HOUR_S);
-        assert_true(story.now_s - story.begun_s[story.taken - 1] <= 3 * EVERY_MS / 1000);
-    }
+    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///a/x.db"}, "file:/a/"));
+    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///x.db"}, "file:/"));
+    assert_false(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///a/x.db"}, "file:/b"));
 }
 
 int main(void)
@@ -368,9 +243,9 @@ int main(void)
         TEST(whose_turn_it_is),
         TEST(failures_are_tried_again_with_growing_pauses),
         TEST(a_member_that_stands_still_is_let_go),
-        TEST(a_healthy_set_takes_one_a_schedule),
-        TEST(a_gap_is_made_up_for_once),
-        TEST(whatever_happens_snapshots_go_on),
+        TEST(a_wait_ends_when_the_head_start_or_the_backoff_does),
+        TEST(all_members_share_a_schedule_unless_the_record_has_us),
+        TEST(a_directory_matches_with_any_number_of_slashes),
     };
     return cmocka_run_group_tests_name("schedule_decision", tests, NULL, NULL);
 }

@@ -58,6 +58,7 @@ static void whose_seat(void **state)
         {"etcd.a.svc.cluster.local", "http://etcd-3.etcd.a.svc.cluster.local:2380", 9, true},
         {"etcd", "http://etcd-3.etcd:2380", 9, true},
         {"etcd.svcs.com", "http://etcd-3.etcd.svcs.com:2380", 9, false},
+        {"example.com", "http://etcd-0.example.com:2380", 9, true},
         {"etcd", "http://etcd-3.other:2380", 9, false},
         {"etcd", "http://etcd-x.etcd:2380", 9, false},
         {"etcd", "http://etcd-3333333333.etcd:2380", 9, false},
@@ -152,6 +153,8 @@ static void which_number_heals(void **state)
         {"ordinals.start went past all", 3, 2, 3, 1, 1, 4, 3},
         {"past one", 1, 1, 3, 1, 1, 2, 2},
         {"past two", 2, 1, 3, 1, 1, 2, 2},
+        {"past the only voter", 1, 1, 1, 1, 0, 2, 1},
+        {"past one of two, and paused", 1, 0, 2, 1, 0, 2, 2},
         {"most live elsewhere", 0, 1, 3, 3, 0, 0, 0},
         {"nobody is remembered", 0, 1, 0, 1, 0, 0, 0},
     };
@@ -350,6 +353,91 @@ static void a_list_that_is_right_stays(void **state)
     assert_true(view.list.members[1].is_learner);
 }
 
+static void any_of_the_peer_urls_can_give_the_ordinal(void **state)
+{
+    struct member member = member_at(9, "http://etcd-123456789.example.com:2380");
+
+    (void)state;
+    begin("example.com");
+    assert_int_equal(member_owner_ordinal_by_name(&book, &member), 123456789);
+    assert_int_equal(member_owner_ordinal_by_name(&(struct member_owners){0}, &member), -1);
+    set = stateful_set_named("e-1");
+    ours = (struct url_list){2, {"http://e-1.example.com:2380", "http://10.0.0.1:2380"}};
+    member.peer_urls = (struct url_list){2, {"http://e-0.example.com:2380", "http://10.0.0.2:2380"}};
+    assert_int_equal(member_owner_ordinal_by_name(&book, &member), 0);
+    assert_true(member_owner_may_be_our_set(&book, &member));
+}
+
+static void a_slot_without_a_member_id_proves_nothing(void **state)
+{
+    struct member member = member_at(9, "http://etcd-2.example.com:2380");
+
+    (void)state;
+    begin("example.com");
+    record.slots[2].id.value = 0;
+    assert_false(member_owner_is_our_set(&book, &member));
+}
+
+static void the_slots_of_an_unreadable_record_are_ignored(void **state)
+{
+    static const char urls[3][URL_BYTES] = {"http://etcd-0.example.com:2380", "http://etcd-1.example.com:2380",
+                                            "http://etcd-2.example.com:2380"};
+    struct member third = member_at(3, urls[2]);
+    struct missing_voters missing = {0};
+    int64_t ordinal;
+
+    (void)state;
+    begin("example.com");
+    record.state = RECORD_UNREADABLE;
+    record.slots[1].is_empty = record.slots[2].has_left = true;
+    set.replicas = 1;
+    assert_false(member_owner_is_our_set(&book, &third));
+    assert_false(member_owner_is_scaled_down(&book, &third, NULL));
+    assert_true(member_owner_may_be_scaled_down(&book, &third, &ordinal));
+    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
+    assert_int_equal(missing.count, 2);
+}
+
+static void ordinal_zero_can_be_scaled_down(void **state)
+{
+    static const char urls[1][URL_BYTES] = {"http://etcd-0.example.com:2380"};
+    struct member first = member_at(1, urls[0]);
+    struct missing_voters missing = {0};
+
+    (void)state;
+    begin("example.com");
+    set.start = 1;
+    assert_true(member_owner_is_scaled_down(&book, &first, NULL));
+    assert_true(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    assert_false(missing.is_guess); /* the record has that slot */
+    record.slots[0].is_empty = true;
+    assert_false(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    record.slot_count = 0;
+    assert_true(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    assert_true(missing.is_guess);
+}
+
+static void missing_voters_need_a_known_set_and_at_most_32_voters(void **state)
+{
+    static const char urls[33][URL_BYTES];
+    struct member_id voters[33];
+    struct missing_voters missing = {0};
+
+    (void)state;
+    begin("etcd");
+    for (size_t i = 0; i < 33; i++)
+        voters[i].value = 3;
+    set.replicas = 1;
+    assert_true(member_owner_find_missing(&book, voters, urls, 32, &missing));
+    assert_false(member_owner_find_missing(&book, voters, urls, 33, &missing));
+    assert_false(member_owner_find_missing(&(struct member_owners){0}, voters, urls, 1, &missing));
+    set.is_deleted = true;
+    assert_false(member_owner_find_missing(&book, voters, urls, 1, &missing));
+    set.is_deleted = false;
+    set.replicas = -1;
+    assert_false(member_owner_find_missing(&book, voters, urls, 1, &missing));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -365,6 +453,11 @@ int main(void)
         cmocka_unit_test(whom_the_record_lacks_its_name_tells),
         cmocka_unit_test(a_learner_says_so_itself),
         cmocka_unit_test(a_list_that_is_right_stays),
+        cmocka_unit_test(any_of_the_peer_urls_can_give_the_ordinal),
+        cmocka_unit_test(a_slot_without_a_member_id_proves_nothing),
+        cmocka_unit_test(the_slots_of_an_unreadable_record_are_ignored),
+        cmocka_unit_test(ordinal_zero_can_be_scaled_down),
+        cmocka_unit_test(missing_voters_need_a_known_set_and_at_most_32_voters),
     };
     return cmocka_run_group_tests_name("seat", tests, NULL, NULL);
 }

@@ -53,7 +53,8 @@ static unsigned asked;
 static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
                      struct usher_error *err)
 {
-    (void)self, (void)deadline, (void)err;
+    (void)self, (void)err;
+    assert_true(deadline_left_ms(deadline) <= 1000);
     *out = fake.own_pod;
     if (name == NULL)
         return;
@@ -205,6 +206,44 @@ static void a_pod_that_is_no_voter_is_no_peer(void **state)
     assert_int_equal(asked, 0);
 }
 
+static void each_outage_logs_a_warning(void **state)
+{
+    (void)state;
+    turns(5);
+    sidecar.iteration.own.has_quorum = true;
+    turns(1);
+    sidecar.iteration.own.has_quorum = false;
+    turns(5);
+    assert_int_equal(log_bench_count("Z warn "), 2);
+}
+
+static void a_lost_quorum_is_an_error_with_advice_and_hides_other_causes(void **state)
+{
+    (void)state;
+    fake.record.slots[1].is_empty = fake.record.slots[2].is_empty = true;
+    fake.set.is_ordered = true;
+    fake.set.replicas = 3;
+    fake.set.created = 2;
+    fake.other_pod.answer = API_FOUND;
+    sidecar.usher.advice.again_at_ms = INT64_MAX;
+    turns(5);
+    assert_int_equal(sidecar.last.reason, REASON_QUORUM_LOST);
+    assert_int_equal(log_bench_count("Z error "), 1);
+    assert_int_equal(log_bench_count(reason_remedy(REASON_QUORUM_LOST)), 1);
+    snprintf(sidecar.usher.advice.text, sizeof sidecar.usher.advice.text, "rescue etcd-0");
+    turns(5);
+    assert_int_equal(log_bench_count("Next: rescue etcd-0"), 1);
+}
+
+static void a_pod_without_a_stateful_set_reads_nothing_else(void **state)
+{
+    (void)state;
+    fake.own_pod.set_name[0] = '\0';
+    turns(1);
+    assert_int_equal(fake.own_pod_reads, 1);
+    assert_int_equal(fake.set_reads + fake.other_pod_reads, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -216,6 +255,9 @@ int main(void)
         TEST(who_may_vote_is_awaited),
         TEST(pods_that_wait_for_us_are_told),
         TEST(a_pod_that_is_no_voter_is_no_peer),
+        TEST(each_outage_logs_a_warning),
+        TEST(a_lost_quorum_is_an_error_with_advice_and_hides_other_causes),
+        TEST(a_pod_without_a_stateful_set_reads_nothing_else),
     };
     return cmocka_run_group_tests_name("sidecar_peers", tests, NULL, NULL);
 }

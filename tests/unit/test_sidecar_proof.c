@@ -202,6 +202,57 @@ static void a_limit_comes_from_the_grace_period(void **state)
     assert_int_equal(sidecar.iteration.leave_limit_ms, 62000);
 }
 
+static void an_expired_grace_period_leaves_two_seconds(void **state)
+{
+    (void)state;
+    our_seat_is_given_up();
+    fake.own_pod.grace_left_ms = 0;
+    fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 2000);
+}
+
+static void a_successful_read_ends_the_backoff_and_updates_the_pod_state(void **state)
+{
+    struct leaving own = {.api_again_at_ms = 1, .api_pause_ms = 2000, .api_forbids_since_ms = 1};
+
+    (void)state;
+    sidecar.iteration.state.pod_is_terminating = true;
+    leaving_read_proof(&own, &sidecar.iteration);
+    assert_false(sidecar.iteration.state.pod_is_terminating);
+    assert_false(leaving_is_forbidden(&own));
+    assert_int_equal(own.api_pause_ms, 0);
+}
+
+static void the_last_attempt_before_the_deadline_is_not_repeated_at_once(void **state)
+{
+    struct leaving own = {0};
+    int64_t now_ms = fake.world.clock.now_ms(&fake);
+
+    (void)state;
+    fake.own_pod.answer = API_UNKNOWN;
+    sidecar.iteration.leaving_since_ms = now_ms - 23000;
+    log_bench_begin();
+    leaving_read_proof(&own, &sidecar.iteration);
+    assert_int_equal(log_bench_count("Z warn "), 1);
+    log_bench_end();
+    assert_int_equal(own.api_again_at_ms, now_ms + 200);
+}
+
+static void after_the_deadline_the_api_is_read_only_if_it_responded_in_this_termination(void **state)
+{
+    struct leaving own = {0};
+
+    (void)state;
+    sidecar.iteration.end_since_ms = fake.world.clock.now_ms(&fake);
+    let_pass(25000);
+    own.proof_read_at_ms = sidecar.iteration.end_since_ms - 1;
+    leaving_read_proof(&own, &sidecar.iteration);
+    assert_int_equal(fake.own_pod_reads, 0);
+    own.proof_read_at_ms++;
+    leaving_read_proof(&own, &sidecar.iteration);
+    assert_int_equal(fake.own_pod_reads, 1);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -215,6 +266,10 @@ int main(void)
         TEST(nothing_is_awaited_that_the_api_does_not_know),
         TEST(that_our_pod_stays_holds_for_one_stop_signal),
         TEST(a_limit_comes_from_the_grace_period),
+        TEST(an_expired_grace_period_leaves_two_seconds),
+        TEST(a_successful_read_ends_the_backoff_and_updates_the_pod_state),
+        TEST(the_last_attempt_before_the_deadline_is_not_repeated_at_once),
+        TEST(after_the_deadline_the_api_is_read_only_if_it_responded_in_this_termination),
     };
     return cmocka_run_group_tests_name("sidecar_proof", tests, NULL, NULL);
 }

@@ -89,6 +89,10 @@ static void from_localhost(struct bench *b)
 {
     both_work_one_down(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://localhost:2380");
 }
+static void from_ipv6_loopback(struct bench *b)
+{
+    both_work_one_down(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://[::1]:2380");
+}
 static void to_tls_one_down(struct bench *b) { both_work_one_down(b), set_url(&b->peer_urls, 0, "https://old-0:2380"); }
 static void both_work_of_two(struct bench *b)
 {
@@ -128,6 +132,7 @@ static const struct row {
     {"the former URL still works", both_work, URL_UPDATE, REASON_URL_CORRECTED},
     {"the former URL still works and we are needed", both_work_one_down, URL_WAIT, REASON_URL_WAITS},
     {"etcd's default: nobody else finds us there", from_localhost, URL_UPDATE, REASON_URL_CORRECTED},
+    {"no peer can use an IPv6 loopback address", from_ipv6_loopback, URL_UPDATE, REASON_URL_CORRECTED},
     {"TLS on the same port: the former URL only seems to work", to_tls_one_down, URL_UPDATE, REASON_URL_CORRECTED},
     {"of two voters none can be spared", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
     {"a lone member", alone, URL_UPDATE, REASON_URL_CORRECTED},
@@ -161,7 +166,8 @@ static void each_row(void **state)
         struct url_decision decision;
         rows[i].bend(b);
         decision = url_decide(&b->facts);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.needs_other_spelling != (rows[i].bend == taken_by_one_who_lives_elsewhere))
             fail_msg("%s: action %d, %s", rows[i].name, decision.action, reason_name(decision.reason));
         free(b);
     }
@@ -190,6 +196,8 @@ static void to_tls_with_a_second_address(struct bench *b)
 {
     to_tls(b), set_url(&b->view.list.members[0].peer_urls, 1, "http://nat:2380");
 }
+static void to_no_scheme(struct bench *b) { set_url(&b->peer_urls, 0, "old-0:2380"); }
+static void from_no_scheme(struct bench *b) { to_tls(b), set_url(&b->view.list.members[0].peer_urls, 0, "old-0:2380"); }
 static void to_tls_without_quorum(struct bench *b) { to_tls(b), no_quorum(b); }
 
 static void only_the_scheme_is_stale(void **state)
@@ -200,6 +208,8 @@ static void only_the_scheme_is_stale(void **state)
     } cases[] = {{to_tls, true},
                  {from_tls, true},
                  {plain, false},
+                 {to_no_scheme, false},
+                 {from_no_scheme, false},
                  {zeroed, false},
                  {as_listed, false},
                  {to_tls_on_another_port, false},
@@ -216,10 +226,25 @@ static void only_the_scheme_is_stale(void **state)
     }
 }
 
+static void a_url_that_might_not_fit_has_no_other_spelling(void **state)
+{
+    char url[URL_BYTES], out[URL_BYTES];
+
+    (void)state;
+    snprintf(url, sizeof url, "http://%0298d:2380", 1);
+    assert_true(url_respell(url, out));
+    snprintf(url, sizeof url, "http://%0299d:2380", 1);
+    assert_false(url_respell(url, out));
+}
+
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row), cmocka_unit_test(a_url_has_another_spelling),
-                                              cmocka_unit_test(a_move_needs_two_known_places),
-                                              cmocka_unit_test(only_the_scheme_is_stale)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_row),
+        cmocka_unit_test(a_url_has_another_spelling),
+        cmocka_unit_test(a_move_needs_two_known_places),
+        cmocka_unit_test(only_the_scheme_is_stale),
+        cmocka_unit_test(a_url_that_might_not_fit_has_no_other_spelling),
+    };
     return cmocka_run_group_tests_name("url_decision", tests, NULL, NULL);
 }

@@ -1,0 +1,84 @@
+/* The choice of the next leader, and the correction of learner flags. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "usher/core/sidecar/cluster_facts.h"
+
+static struct cluster_view view;
+static struct set_record record;
+static struct cluster_facts facts;
+
+/* Three healthy voters with the IDs 1 to 3. We are the first, and the leader. */
+static int set_up(void **state)
+{
+    (void)state;
+    view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster = {0xc1}, .list.count = 3, .endpoint_count = 3};
+    record = (struct set_record){.state = RECORD_CLUSTER};
+    facts = (struct cluster_facts){.view = &view, .record = &record, .cluster = {0xc1}, .ours = {1}, .leader = {1}};
+    for (size_t i = 0; i < 3; i++) {
+        view.list.members[i] = (struct member){.id = {i + 1}, .client_urls.count = 1};
+        snprintf(view.list.members[i].name, NAME_BYTES, "etcd-%zu", i);
+        view.endpoints[i] = (struct endpoint_view){.state = ENDPOINT_SERVING,
+                                                   .cluster = {0xc1},
+                                                   .member = {i + 1},
+                                                   .raft_index = 5000,
+                                                   .raft_applied_index = 5000};
+        facts.health.is_healthy[i] = true;
+    }
+    return 0;
+}
+
+static void the_next_leader_is_outside_our_set_or_has_the_lowest_ordinal(void **state)
+{
+    static const struct {
+        uint64_t in_our_set[2];
+        const char *third_name;
+        uint64_t chosen;
+    } rows[] = {{{0}, "etcd-2", 2},  {{0}, "other-0", 3},   {{2}, "etcd-2", 3},
+                {{3}, "other-0", 2}, {{2, 3}, "etcd-2", 2}, {{2, 3}, "other-0", 3}};
+
+    (void)state;
+    record.slot_count = 2;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        record.slots[0].id.value = rows[i].in_our_set[0];
+        record.slots[1].id.value = rows[i].in_our_set[1];
+        snprintf(view.list.members[2].name, NAME_BYTES, "%s", rows[i].third_name);
+        if (cluster_choose_leader(&facts).value != rows[i].chosen)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void a_member_is_caught_up_within_1000_entries(void **state)
+{
+    (void)state;
+    view.endpoints[1].raft_applied_index = 4000;
+    view.endpoints[2].raft_applied_index = 3999;
+    assert_true(cluster_is_caught_up(&facts, (struct member_id){2}));
+    assert_false(cluster_is_caught_up(&facts, (struct member_id){3}));
+}
+
+static void a_wrong_learner_flag_on_the_last_member_also_corrects_earlier_ones(void **state)
+{
+    (void)state;
+    view.list.members[1].is_learner = view.list.members[2].is_learner = true;
+    view.endpoints[1] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
+    cluster_correct_learner_flags(&view, facts.ours);
+    assert_int_equal(member_list_voter_count(&view.list), 3);
+}
+
+int main(void)
+{
+#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, NULL)
+    static const struct CMUnitTest tests[] = {
+        TEST(the_next_leader_is_outside_our_set_or_has_the_lowest_ordinal),
+        TEST(a_member_is_caught_up_within_1000_entries),
+        TEST(a_wrong_learner_flag_on_the_last_member_also_corrects_earlier_ones),
+    };
+    return cmocka_run_group_tests_name("cluster_facts", tests, NULL, NULL);
+}
