@@ -1,4 +1,5 @@
-/* What a person orders of the cluster: whom a word means, and when the leadership may move. */
+/* The decisions that the admin commands share: which member an argument names, and when leadership may be transferred.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +17,7 @@ enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 static struct cluster_view *view;
 static struct cluster_facts facts;
 
-/* Four members; etcd-0 is there twice, as in a move; the last one is a learner. The first one leads. */
+/* Four members. Each name occurs at two sites, as during a migration. The first member leads; the last is a learner. */
 static int set_up(void **state)
 {
     static const char *const hosts[MEMBERS] = {"etcd-0.west", "etcd-1.west", "etcd-0.east", "etcd-1.east"};
@@ -52,16 +53,16 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void whom_a_word_means(void **state)
+static void a_member_is_found_by_id_name_host_or_url(void **state)
 {
     static const struct {
-        const char *word;
+        const char *argument;
         size_t count;
         uint64_t id;
     } rows[] = {
         {"abc1", 1, FIRST + 1},
         {"ABC1", 1, FIRST + 1},
-        {"etcd-0", 2, 0}, /* both sides have one */
+        {"etcd-0", 2, 0}, /* both sites have a member of this name */
         {"etcd-0.east", 1, FIRST + 2},
         {"http://etcd-0.east:2379", 1, FIRST + 2},
         {"http://etcd-0.east:2380/", 1, FIRST + 2},
@@ -77,9 +78,9 @@ static void whom_a_word_means(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_id id = {0};
-        size_t count = admin_find_member(&view->list, rows[i].word, &id);
+        size_t count = admin_find_member(&view->list, rows[i].argument, &id);
         if (count != rows[i].count || id.value != rows[i].id)
-            fail_msg("\"%s\": %zu, %llx", rows[i].word, count, (unsigned long long)id.value);
+            fail_msg("\"%s\": %zu, %llx", rows[i].argument, count, (unsigned long long)id.value);
     }
 }
 
@@ -92,7 +93,7 @@ static void check(struct member_id to, enum admin_action action, enum reason rea
                  (unsigned long long)decision.target.value);
 }
 
-static void the_leadership_goes_to_who_is_fit(void **state)
+static void leadership_goes_only_to_a_healthy_caught_up_voter(void **state)
 {
     const struct member_id second = {FIRST + 1}, learner = {FIRST + 3};
 
@@ -108,7 +109,7 @@ static void the_leadership_goes_to_who_is_fit(void **state)
     check(second, ADMIN_WAIT, REASON_HANDOVER_NOT_FIT, 0);
 }
 
-static void not_from_who_cannot_hand_over(void **state)
+static void a_leader_older_than_3_3_cannot_transfer_leadership(void **state)
 {
     const struct member_id second = {FIRST + 1};
 
@@ -121,27 +122,27 @@ static void not_from_who_cannot_hand_over(void **state)
     check(second, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, second.value);
 }
 
-static void or_away_from_ours(void **state)
+static void without_a_target_leadership_leaves_the_local_member(void **state)
 {
-    const struct member_id anybody = {0};
+    const struct member_id any_member = {0};
 
     (void)state;
     facts.ours.value = FIRST;
-    check(anybody, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, FIRST + 2);
+    check(any_member, ADMIN_MOVE_LEADER, REASON_HANDOVER_MOVE, FIRST + 2);
     facts.health.is_healthy[1] = facts.health.is_healthy[2] = false;
-    check(anybody, ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, 0);
+    check(any_member, ADMIN_WAIT, REASON_HANDOVER_NOBODY_FIT, 0);
     facts.ours.value = FIRST + 1;
-    check(anybody, ADMIN_DONE, REASON_HANDOVER_DONE, 0);
+    check(any_member, ADMIN_DONE, REASON_HANDOVER_DONE, 0);
 }
 
-static void not_while_the_cluster_is_not_known(void **state)
+static void a_transfer_needs_access_a_quorum_and_a_leader(void **state)
 {
     const struct member_id second = {FIRST + 1};
 
     (void)state;
     view->access = REASON_ACCESS_NOT_ROOT;
     check(second, ADMIN_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
-    view->access = view->endpoints[0].access = REASON_ACCESS_LOGIN; /* it checks the password still */
+    view->access = view->endpoints[0].access = REASON_ACCESS_LOGIN; /* etcd is still checking the password */
     check(second, ADMIN_WAIT, REASON_ACCESS_LOGIN, 0);
     snprintf(view->endpoints[0].problem, sizeof view->endpoints[0].problem, "authentication failed");
     check(second, ADMIN_REFUSE, REASON_ACCESS_LOGIN, 0);
@@ -153,7 +154,7 @@ static void not_while_the_cluster_is_not_known(void **state)
     check(second, ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
     view->live = LIVE_UNKNOWN;
     check(second, ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
-    view->access = REASON_ACCESS_LOGIN; /* it lives, and does not let us read */
+    view->access = REASON_ACCESS_LOGIN; /* the cluster is up, but denies the read */
     check(second, ADMIN_WAIT, REASON_ACCESS_LOGIN, 0);
 }
 
@@ -205,11 +206,11 @@ static void the_leader_stays_until_it_has_a_successor(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(whom_a_word_means, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_leadership_goes_to_who_is_fit, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(not_from_who_cannot_hand_over, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(or_away_from_ours, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(not_while_the_cluster_is_not_known, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_is_found_by_id_name_host_or_url, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(leadership_goes_only_to_a_healthy_caught_up_voter, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_leader_older_than_3_3_cannot_transfer_leadership, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_target_leadership_leaves_the_local_member, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_transfer_needs_access_a_quorum_and_a_leader, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_member_matches_its_name_and_its_addresses, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_alarms_of_our_cluster_count, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_login_that_any_endpoint_rejects_is_refused, set_up, tear_down),

@@ -35,15 +35,15 @@ static int set_up(void **state)
     return 0;
 }
 
-enum member_kind { HEALTHY = 0, LEAN, SMALL, UNRESPONSIVE, BEHIND, LEARNER };
+enum member_kind { HEALTHY = 0, MOSTLY_USED, LITTLE_FREE, UNRESPONSIVE, BEHIND, LEARNER };
 
-static void put(size_t i, enum member_kind state)
+static void set_member(size_t i, enum member_kind state)
 {
     struct endpoint_view *endpoint = &view.endpoints[i];
 
-    if (state == LEAN)
+    if (state == MOSTLY_USED)
         endpoint->db_in_use_bytes = endpoint->db_size_bytes / 100 * 91;
-    if (state == SMALL)
+    if (state == LITTLE_FREE)
         endpoint->db_size_bytes = endpoint->db_in_use_bytes + MB / 2;
     if (state == UNRESPONSIVE)
         endpoint->state = ENDPOINT_NO_QUORUM;
@@ -81,7 +81,12 @@ static void members_are_defragmented_one_at_a_time(void **state)
         uint64_t target;
     } rows[] = {
         {"followers first", {0}, {SETTLED}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2},
-        {"then the next one", {0}, {SETTLED, .done_count = 1, .done = {{2}}}, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
+        {"then the next follower",
+         {0},
+         {SETTLED, .done_count = 1, .done = {{2}}},
+         ADMIN_DEFRAGMENT,
+         REASON_SHRINK_NEXT,
+         3},
         {"the leadership is transferred",
          {0},
          {SETTLED, .done_count = 2, .done = {{3}, {2}}},
@@ -89,16 +94,16 @@ static void members_are_defragmented_one_at_a_time(void **state)
          REASON_SHRINK_LEADER_LAST,
          2},
         {"all are done", {0}, {SETTLED, .done_count = 3, .done = {{3}, {2}, {1}}}, ADMIN_DONE, REASON_SHRINK_DONE, 0},
-        {"most is in use", {HEALTHY, LEAN}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
-        {"little is free", {HEALTHY, SMALL}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
-        {"a leader that needs nothing stays",
-         {LEAN},
+        {"most is in use", {HEALTHY, MOSTLY_USED}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
+        {"little is free", {HEALTHY, LITTLE_FREE}, {SETTLED}, ADMIN_SKIP, REASON_SHRINK_LEAN, 2},
+        {"a leader that is skipped keeps the leadership",
+         {MOSTLY_USED},
          {SETTLED, .done_count = 2, .done = {{3}, {2}}},
          ADMIN_SKIP,
          REASON_SHRINK_LEAN,
          1},
-        {"most was in use, when it was counted",
-         {HEALTHY, LEAN},
+        {"the size in use may be stale",
+         {HEALTHY, MOSTLY_USED},
          {.history_is_settled = true},
          ADMIN_RECOUNT,
          REASON_SHRINK_RECOUNT,
@@ -117,7 +122,7 @@ static void members_are_defragmented_one_at_a_time(void **state)
          ADMIN_WAIT,
          REASON_SHRINK_NOT_FIT,
          2},
-        {"before the history is dropped, too",
+        {"an unresponsive voter blocks the compaction too",
          {HEALTHY, HEALTHY, UNRESPONSIVE},
          {0},
          ADMIN_WAIT,
@@ -129,20 +134,20 @@ static void members_are_defragmented_one_at_a_time(void **state)
          ADMIN_WAIT,
          REASON_SHRINK_OPEN,
          3},
-        {"and answers, not done",
+        {"an unconfirmed member responds, and is still fragmented",
          {0},
          {SETTLED, .unconfirmed = {3}, .tries = 1},
          ADMIN_DEFRAGMENT,
          REASON_SHRINK_NEXT,
          3},
-        {"and answers, done after all",
-         {HEALTHY, HEALTHY, SMALL},
+        {"an unconfirmed member responds, and has finished",
+         {HEALTHY, HEALTHY, LITTLE_FREE},
          {SETTLED, .unconfirmed = {3}, .tries = 1},
          ADMIN_SKIP,
          REASON_SHRINK_AFTER_ALL,
          3},
         {"two attempts failed", {0}, {SETTLED, .unconfirmed = {3}, .tries = 2}, ADMIN_REFUSE, REASON_SHRINK_FAILED, 3},
-        {"twice, and it does not answer",
+        {"two attempts failed, and the member is unresponsive",
          {HEALTHY, HEALTHY, UNRESPONSIVE},
          {SETTLED, .unconfirmed = {3}, .tries = 2},
          ADMIN_WAIT,
@@ -155,7 +160,7 @@ static void members_are_defragmented_one_at_a_time(void **state)
         struct admin_decision decision;
         set_up(NULL);
         for (size_t k = 0; k < 3; k++)
-            put(k, rows[i].members[k]);
+            set_member(k, rows[i].members[k]);
         decision = decide(&(struct defrag_facts){0}, &rows[i].progress);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
             decision.target.value != rows[i].target)
@@ -207,7 +212,7 @@ static void alarms_change_the_decision(void **state)
     (void)state;
     view.endpoints[1].no_space.count = 1;
     check(&no_options, &done, ADMIN_DONE, REASON_SHRINK_DONE_ALARM, 0);
-    put(1, LEAN); /* the size in use is not updated during the alarm */
+    set_member(1, MOSTLY_USED); /* the size in use is not updated during the alarm */
     check(&no_options, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
     view.endpoints[1].is_corrupt = true;
     check(&no_options, &fresh, ADMIN_REFUSE, REASON_SHRINK_CORRUPT, 0);
@@ -297,7 +302,7 @@ static void every_remaining_voter_needs_space_before_any_is_paused(void **state)
     check(&facts, &uncounted, ADMIN_RECOUNT, REASON_SHRINK_RECOUNT, 0);
     view.endpoints[0].no_space.count = 1; /* a recount needs a write, which the alarm prevents */
     check(&facts, &uncounted, ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, 3);
-    put(2, LEARNER);
+    set_member(2, LEARNER);
     check(&facts, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
 }
 

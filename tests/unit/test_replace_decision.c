@@ -1,4 +1,4 @@
-/* When may the member of a pod be removed, and when may that pod be deleted? */
+/* When `etcd-usher replace` may remove the member of a pod, and when that pod may be deleted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -74,7 +74,7 @@ static void expect(const char *row, enum admin_action action, enum reason reason
                  (int)decision.target.value);
 }
 
-static void test_by_the_state_of_the_members(void **state)
+static void test_the_step_depends_on_the_state_of_the_members(void **state)
 {
     static const struct {
         const char *pods;
@@ -125,7 +125,7 @@ static void test_a_scale_down_finishes_first(void **state)
     expect("the member has left", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
-/* Neither the removal of a member, nor the answer that lets the pod be deleted, may rest on an unknown. */
+/* Neither the removal of a member nor the approval to delete its pod may depend on an unknown fact. */
 static void test_unknown_is_not_absent(void **state)
 {
     static const char *const clusters[] = {"vLv", "-Lv"};
@@ -192,7 +192,7 @@ static void test_only_changes_need_the_lock(void **state)
     }
 }
 
-static void test_with_voters_of_other_sites(void **state)
+static void test_a_single_voter_at_another_site_is_not_enough(void **state)
 {
     (void)state;
     make("v");
@@ -204,7 +204,7 @@ static void test_with_voters_of_other_sites(void **state)
     expect("two", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
 }
 
-static void test_during_a_corrupt_alarm(void **state)
+static void test_a_corrupt_alarm_for_another_member_blocks_the_replacement(void **state)
 {
     (void)state;
     make("vLv");
@@ -275,13 +275,13 @@ static void test_a_listed_learner_that_may_vote_is_treated_as_a_voter(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_by_the_state_of_the_members),
+        cmocka_unit_test(test_the_step_depends_on_the_state_of_the_members),
         cmocka_unit_test(test_unknown_is_not_absent),
         cmocka_unit_test(test_a_scale_down_finishes_first),
         cmocka_unit_test(test_only_the_confirmed_member_is_removed),
         cmocka_unit_test(test_only_changes_need_the_lock),
-        cmocka_unit_test(test_with_voters_of_other_sites),
-        cmocka_unit_test(test_during_a_corrupt_alarm),
+        cmocka_unit_test(test_a_single_voter_at_another_site_is_not_enough),
+        cmocka_unit_test(test_a_corrupt_alarm_for_another_member_blocks_the_replacement),
         cmocka_unit_test(test_a_pod_has_a_member_only_by_a_current_list_and_record),
         cmocka_unit_test(test_only_an_unrecorded_member_may_be_the_new_one_of_the_pod),
         cmocka_unit_test(test_the_first_and_the_last_pod_are_checked_too),

@@ -1,5 +1,5 @@
-/* A quorum is lost for good: whose volume is taken, and when is nobody's? A row a case: a letter for each member's
- * volume, and how far it has applied. */
+/* Which volume a rescue uses after a permanent loss of quorum, and when it refuses. Each row has one letter for each
+ * member's volume, and one digit for its applied index. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,8 +11,8 @@
 
 #include "usher/core/operate/rescue_decision.h"
 
-/* H here, E came up empty by the record, S silent, O an etcd-usher that does not tell, Q one that has a quorum, F of
- * another cluster; X silent, Y here and Z not told, and a person gives it up; in small letters a learner's. */
+/* H has data, E is recorded as empty, S is unresponsive, O has an agent that reports no data, Q has a quorum, F belongs
+ * to another cluster. X, Y and Z are S, H and O that the user has declared gone. Lower case marks a learner. */
 static const struct row {
     const char *volumes, *applied;
     enum live_cluster live;
@@ -30,30 +30,31 @@ static const struct row {
     {"HHEEE", "35000", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
     {"HHEES", "53000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 5},
     {"HFEEE", "39000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
-     2}, /* another cluster's data says nothing of this one */
+     2}, /* another cluster's data is no evidence about this cluster */
     {"HEh", "305", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST,
-     3}, /* a learner may have more than the last voter, and is no part of a quorum */
+     3}, /* a learner may have newer data than the last voter, and does not count for the quorum */
     {"Hs", "30", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
      2}, /* the learner may have been promoted since */
     {"Hh", "33", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
     {"HEs", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
     {"EEE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
     {"EOE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_UNREAD,
-     2}, /* an older release, or damage: no reason to take an old snapshot */
+     2}, /* an older agent or a damaged volume does not justify restoring an old snapshot */
     {"HOE", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_UNREAD, 2},
     {"HZE", "300", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
-    {"SSS", "000", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 1}, /* a set that was scaled to 0 */
+    {"SSS", "000", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
+     1}, /* a StatefulSet that was scaled to 0 */
     {"HQX", "300", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED,
-     0}, /* its etcd cannot be reached from here */
+     0}, /* the etcd with a quorum is unreachable from this pod */
     {"HYE", "390", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST,
-     2}, /* its etcd never starts again: what it has applied counts */
+     2}, /* its etcd will never start again, but its data is still a source */
     {"HYE", "930", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
     {"XXE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
 };
 
 static struct rescue_facts facts;
 
-/* Each volume that is there tells the whole list. */
+/* Every volume with data reports the complete member list. */
 static void make(const struct row *row, struct volume_report *volumes, struct set_record *record)
 {
     size_t count = strlen(row->volumes);
@@ -100,8 +101,8 @@ static void each_row_is_decided(void **state)
     }
 }
 
-/* Without a set record nothing says which of two clusters is meant. */
-static void two_clusters_are_no_choice(void **state)
+/* Without a set record, it is unknown which of the two clusters to rescue. */
+static void volumes_of_two_clusters_are_refused(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -115,8 +116,8 @@ static void two_clusters_are_no_choice(void **state)
     assert_int_equal(rescue_decide(&facts).action, ADMIN_REFUSE);
 }
 
-/* People know members by the names of their slots; two addresses of one etcd-usher are one volume. */
-static void who_is_asked_twice_is_one(void **state)
+/* Members are shown by their pod names. Two addresses of the same agent count as one volume. */
+static void two_reports_of_one_member_count_once(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -129,8 +130,7 @@ static void who_is_asked_twice_is_one(void **state)
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_NEWEST);
     assert_int_equal(facts.applied[0], 3);
     assert_string_equal(facts.list.members[1].name, "etcd-1");
-    for (uint64_t applied = 0; applied < 6;
-         applied++) { /* or two copies of it: the newer one counts, wherever it stands */
+    for (uint64_t applied = 0; applied < 6; applied++) { /* of two copies, the newer one counts, in either order */
         volumes[3].data.applied_index = applied;
         volumes[3].data.revision = applied * 10;
         volumes[0].data.revision = 30;
@@ -141,11 +141,11 @@ static void who_is_asked_twice_is_one(void **state)
     }
     record = (struct set_record){.state = RECORD_NOT_CONFIGURED};
     rescue_gather(volumes, 4, &record, &facts);
-    assert_string_equal(facts.list.members[0].name, "etcd-0"); /* by its own word */
+    assert_string_equal(facts.list.members[0].name, "etcd-0"); /* the name that its agent reported */
 }
 
-/* One that was away while the cluster grew knows nobody of those who came, and they have what was written since. */
-static void who_joined_later_is_waited_for(void **state)
+/* A member that was down during a scale-up does not list the new members, which have the later writes. */
+static void members_that_joined_later_block_the_rescue(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -162,8 +162,8 @@ static void who_joined_later_is_waited_for(void **state)
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_NEWEST);
 }
 
-/* The list of the newest volume lacks its own member: that was removed a moment before. */
-static void who_was_removed_may_have_the_newest(void **state)
+/* The member list on the newest volume lacks the volume's own member, which had just been removed. */
+static void a_removed_member_may_have_the_newest_data(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -178,8 +178,9 @@ static void who_was_removed_may_have_the_newest(void **state)
     assert_int_equal(rescue_decide(&facts).target.value, 4);
 }
 
-/* Both sides of a move may have a pod of that name: an empty volume there says nothing of the member here. */
-static void a_name_that_two_sets_have_proves_no_loss(void **state)
+/* Both sites of a migration may have a pod of the same name. An empty volume at the other site is no evidence about the
+ * member at this one. */
+static void an_empty_volume_of_the_same_name_at_another_site_proves_no_loss(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -192,8 +193,8 @@ static void a_name_that_two_sets_have_proves_no_loss(void **state)
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_MAY_RETURN);
 }
 
-/* While a restore is under way what is newest was moved aside already. */
-static void a_restore_goes_on(void **state)
+/* During a restore, the newest data has already been archived. */
+static void a_rescue_is_refused_during_a_restore(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -207,8 +208,8 @@ static void a_restore_goes_on(void **state)
     assert_int_equal(rescue_decide(&facts).action, ADMIN_REFUSE);
 }
 
-/* Each pod asks itself first, and `kubectl usher rescue` wants them to agree. */
-static void all_who_are_asked_name_the_same(void **state)
+/* Each pod queries its own agent first, and `kubectl usher rescue` requires all pods to choose the same volume. */
+static void the_choice_does_not_depend_on_the_order_of_the_reports(void **state)
 {
     static struct volume_report volumes[8];
     static struct set_record record;
@@ -218,7 +219,7 @@ static void all_who_are_asked_name_the_same(void **state)
     make(&(struct row){.volumes = "EHHEE", .applied = "03300"}, volumes, &record);
     record = (struct set_record){.state = RECORD_NOT_CONFIGURED};
     facts.live = LIVE_NO_QUORUM;
-    for (unsigned turn = 0; turn < 2; turn++) {
+    for (unsigned pass = 0; pass < 2; pass++) {
         rescue_gather(volumes, 5, &record, &facts);
         memset(facts.is_gone, true, sizeof facts.is_gone);
         assert_int_equal(rescue_decide(&facts).target.value, 2);
@@ -306,13 +307,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row_is_decided),
-        cmocka_unit_test(two_clusters_are_no_choice),
-        cmocka_unit_test(who_is_asked_twice_is_one),
-        cmocka_unit_test(who_joined_later_is_waited_for),
-        cmocka_unit_test(who_was_removed_may_have_the_newest),
-        cmocka_unit_test(a_name_that_two_sets_have_proves_no_loss),
-        cmocka_unit_test(a_restore_goes_on),
-        cmocka_unit_test(all_who_are_asked_name_the_same),
+        cmocka_unit_test(volumes_of_two_clusters_are_refused),
+        cmocka_unit_test(two_reports_of_one_member_count_once),
+        cmocka_unit_test(members_that_joined_later_block_the_rescue),
+        cmocka_unit_test(a_removed_member_may_have_the_newest_data),
+        cmocka_unit_test(an_empty_volume_of_the_same_name_at_another_site_proves_no_loss),
+        cmocka_unit_test(a_rescue_is_refused_during_a_restore),
+        cmocka_unit_test(the_choice_does_not_depend_on_the_order_of_the_reports),
         cmocka_unit_test(a_successor_has_a_recorded_cluster_with_a_quorum),
         cmocka_unit_test(the_list_has_the_members_of_the_newest_volume_then_all_others_as_learners),
         cmocka_unit_test(after_a_failed_restore_only_the_replaced_cluster_is_a_source),

@@ -13,7 +13,7 @@ enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site *
 
 static struct bench *bench;
 static struct restore_facts facts;
-static struct volume_report told[AGENTS];
+static struct volume_report reports[AGENTS];
 static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379",
                                          "http://east:2379"};
 static enum member_presence by_api[AGENTS];
@@ -21,21 +21,21 @@ static bool is_gone[AGENTS];
 static struct wanted_pods wanted;
 static const bool our_pods[AGENTS] = {true, true, true, false};
 
-static void tell(size_t n, uint64_t revision)
+static void report_data(size_t n, uint64_t revision)
 {
-    told[n] = (struct volume_report){
+    reports[n] = (struct volume_report){
         .cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
-    snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n % 3);
-    bench_set(told[n].url, URL_BYTES, urls[n]);
-    told[n].data = (struct last_data){.applied_index = revision + 10, .revision = revision, .member_count = 3};
+    snprintf(reports[n].slot, NAME_BYTES, "pod-%zu", n % 3);
+    bench_set(reports[n].url, URL_BYTES, urls[n]);
+    reports[n].data = (struct last_data){.applied_index = revision + 10, .revision = revision, .member_count = 3};
     for (size_t i = 0; i < 3; i++)
-        told[n].data.members[i].id.value = BENCH_OURS + i;
+        reports[n].data.members[i].id.value = BENCH_OURS + i;
 }
 
-static void lose(size_t n)
+static void lose_volume(size_t n)
 {
-    told[n] = (struct volume_report){.has_agent = true, .takes_requests = true, .is_empty = true};
-    snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n);
+    reports[n] = (struct volume_report){.has_agent = true, .takes_requests = true, .is_empty = true};
+    snprintf(reports[n].slot, NAME_BYTES, "pod-%zu", n);
     bench->record.slots[n].is_empty = true;
 }
 
@@ -47,22 +47,22 @@ static void set_scene(void)
         .mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_wait_over = true};
     facts.chosen = (struct restore_source){.name = "s3://backups/west/one.db", .revision = SCENE_REVISION};
     wanted = (struct wanted_pods){.count = 3, .names = {"pod-0", "pod-1", "pod-2"}};
-    memset(told, 0, sizeof told);
+    memset(reports, 0, sizeof reports);
     memset(by_api, 0, sizeof by_api);
     memset(is_gone, 0, sizeof is_gone);
-    tell(0, SCENE_REVISION);
-    lose(1);
-    lose(2);
+    report_data(0, SCENE_REVISION);
+    lose_volume(1);
+    lose_volume(2);
 }
 
 /* As operate/restore_observe.c does. */
 static struct restore_decision decide(void)
 {
-    const struct agent_answers answers = {AGENTS, urls, told, our_pods};
+    const struct agent_answers answers = {AGENTS, urls, reports, our_pods};
 
     facts.live_revision = cluster_view_revision(&bench->view, bench->record.cluster);
     facts.volumes.live = bench->view.live;
-    rescue_gather(told, AGENTS, &bench->record, &facts.volumes);
+    rescue_gather(reports, AGENTS, &bench->record, &facts.volumes);
     restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &wanted, &facts.members);
     restore_sources_gather(&facts.volumes, &bench->record, &facts.sources);
     for (size_t i = 0; i < facts.members.list.count && i < AGENTS; i++) {
@@ -77,8 +77,8 @@ static void healthy(void)
 {
     bench->view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster.value = BENCH_CLUSTER};
     for (unsigned n = 0; n < 3; n++) {
-        tell(n, 0);
-        told[n].data = (struct last_data){0};
+        report_data(n, 0);
+        reports[n].data = (struct last_data){0};
         bench->record.slots[n].is_empty = false;
         bench_member(bench, BENCH_OURS + n, n);
         if (n < 2)
@@ -88,14 +88,14 @@ static void healthy(void)
 
 static void east_is_listed(void)
 {
-    told[0].data.members[told[0].data.member_count++] =
+    reports[0].data.members[reports[0].data.member_count++] =
         (struct last_member){.id.value = BENCH_OURS + EAST, .peer_url = "http://east:2380"};
     bench->record.has_others = true;
 }
 
 static void east_is_only_recorded(void)
 {
-    lose(0);
+    lose_volume(0);
     bench->record.has_others = true;
     bench_set(bench->record.endpoints[bench->record.endpoint_count++], URL_BYTES, urls[EAST]);
 }
@@ -109,7 +109,7 @@ static void record_backup(uint64_t cluster, uint64_t revision)
 static void rescue(void) { facts.mode = RESTORE_FROM_VOLUME; }
 static void join(void) { facts.mode = RESTORE_BY_JOINING, facts.is_staged = false, bench->facts.snapshot.bytes = 0; }
 static void unstaged(void) { facts.is_staged = false; }
-static void impatient(void) { facts.is_wait_over = false; }
+static void still_waiting(void) { facts.is_wait_over = false; }
 static void allow_older(void) { facts.allows_older = true; }
 static void again(void) { facts.is_again = true; }
 static void folder(void) { facts.folder = "s3://backups/west"; }
@@ -117,10 +117,10 @@ static void similar_folder(void) { facts.folder = "s3://backups/we"; }
 static void other_snapshot(void) { bench->facts.snapshot.sha256[0] = '0', facts.chosen.name[18] = 'x'; }
 static void unreadable_record(void) { bench->record.state = RECORD_UNREADABLE; }
 static void empty_record(void) { bench->record = (struct set_record){.state = RECORD_EMPTY}; }
-static void moved_away(void) { bench->record.has_migrated_away = true; }
+static void migrated_away(void) { bench->record.has_migrated_away = true; }
 static void small_quota(void) { bench->facts.quota_bytes = 1; }
 static void old_etcd(void) { bench->facts.etcd_version[2] = '5'; }
-static void newer_volume(void) { tell(0, SCENE_REVISION + 1); }
+static void newer_volume(void) { report_data(0, SCENE_REVISION + 1); }
 static void newer_backup(void) { record_backup(BENCH_CLUSTER, SCENE_REVISION + 1); }
 static void earlier_cluster(void) { bench->record.forgotten[bench->record.forgotten_count++].value = 0xc0; }
 static void backup_of_earlier_cluster(void) { earlier_cluster(), record_backup(0xc0, SCENE_REVISION + 1); }
@@ -128,49 +128,58 @@ static void chosen_of_earlier_cluster(void)
 {
     earlier_cluster(), facts.chosen.cluster.value = 0xc0, facts.chosen.revision = 999;
 }
-static void third_is_silent(void) { told[2] = (struct volume_report){0}, bench->record.slots[2].is_empty = false; }
+static void third_is_unresponsive(void)
+{
+    reports[2] = (struct volume_report){0}, bench->record.slots[2].is_empty = false;
+}
 static void third_is_gone(void) { is_gone[2] = true; }
 static void third_is_down(void) { by_api[2] = PRESENCE_DOWN; }
 static void third_is_ready(void) { by_api[2] = PRESENCE_READY; }
-static void third_is_in_init(void) { told[2] = (struct volume_report){0}; }
-static void third_is_unread(void) { tell(2, 0), told[2].data = (struct last_data){0}; }
-static void third_is_old(void) { told[2].takes_requests = false; }
-static void second_has_no_agent(void) { told[1] = (struct volume_report){0}; }
-static void second_is_equal(void) { tell(1, SCENE_REVISION); }
-static void third_is_lost(void) { third_is_silent(), third_is_gone(); }
-static void third_is_equal(void) { tell(2, SCENE_REVISION); }
-static void only_third_has_data(void) { lose(0), tell(2, SCENE_REVISION); }
-static void all_lost(void) { lose(0); }
+static void third_is_in_init(void) { reports[2] = (struct volume_report){0}; }
+static void third_is_unread(void) { report_data(2, 0), reports[2].data = (struct last_data){0}; }
+static void third_is_old(void) { reports[2].takes_requests = false; }
+static void second_has_no_agent(void) { reports[1] = (struct volume_report){0}; }
+static void second_is_equal(void) { report_data(1, SCENE_REVISION); }
+static void third_is_lost(void) { third_is_unresponsive(), third_is_gone(); }
+static void third_is_equal(void) { report_data(2, SCENE_REVISION); }
+static void only_third_has_data(void) { lose_volume(0), report_data(2, SCENE_REVISION); }
+static void all_lost(void) { lose_volume(0); }
 static void set_is_unread(void) { wanted = (struct wanted_pods){.is_unknown = true}; }
-static void east_runs(void) { tell(EAST, SCENE_REVISION); }
-static void east_stopped(void) { east_runs(), told[EAST].is_stopped = true; }
+static void east_runs(void) { report_data(EAST, SCENE_REVISION); }
+static void east_stopped(void) { east_runs(), reports[EAST].is_stopped = true; }
 static void east_is_gone(void) { is_gone[EAST] = true; }
 static void pending(void) { scene_request(bench, "pod-2"); }
 static void begun(void) { scene_begin(bench, "pod-0"), facts.has_request_file = true; }
 static void begun_by_third(void) { scene_begin(bench, "pod-2"); }
 static void request_file_lost(void) { facts.has_request_file = false; }
 static void verified(void) { (void)set_record_note_verified(&bench->record); }
-static void second_disaster(void) { bench_unreachable(bench), lose(0), lose(1), lose(2); }
+static void second_disaster(void) { bench_unreachable(bench), lose_volume(0), lose_volume(1), lose_volume(2); }
 
 static void foreign_snapshot(void) { facts.chosen.cluster.value = 0xc9, facts.chosen.revision = 999; }
 static void foreign_endpoint(void) { bench_endpoint(bench, 9, 0xc9, ENDPOINT_SERVING); }
-static void third_is_full(void) { told[2].free_bytes = SCENE_BYTES; }
+static void third_is_full(void) { reports[2].free_bytes = SCENE_BYTES; }
 static void third_has_not_joined(void) { bench->record.slot_count = 2; }
-static void third_has_rejoined(void) { third_is_silent(), tell(2, SCENE_REVISION), told[2].member.value = 0xb2; }
-static void namesake_answers(void) { tell(EAST, SCENE_REVISION), bench_set(told[EAST].slot, NAME_BYTES, "pod-2"); }
+static void third_has_rejoined(void)
+{
+    third_is_unresponsive(), report_data(2, SCENE_REVISION), reports[2].member.value = 0xb2;
+}
+static void same_name_answers(void)
+{
+    report_data(EAST, SCENE_REVISION), bench_set(reports[EAST].slot, NAME_BYTES, "pod-2");
+}
 static void replaced_elsewhere(void)
 {
-    told[EAST] = (struct volume_report){.replaced_count = 1, .replaced = {bench->record.cluster}};
+    reports[EAST] = (struct volume_report){.replaced_count = 1, .replaced = {bench->record.cluster}};
 }
 
 static void restored(void)
 {
     scene_restored(bench, 3);
     for (size_t n = 0; n < 3; n++) {
-        tell(n, 0);
-        told[n].data = (struct last_data){0};
-        told[n].cluster.value = BENCH_OTHER_CLUSTER;
-        told[n].member.value = 0xb0 + n;
+        report_data(n, 0);
+        reports[n].data = (struct last_data){0};
+        reports[n].cluster.value = BENCH_OTHER_CLUSTER;
+        reports[n].member.value = 0xb0 + n;
     }
 }
 
@@ -187,51 +196,54 @@ static const struct row {
     {"a rollback", {healthy, newer_backup}, PASSES},
     {"staged first", {unstaged}, STEP_STAGE, REASON_SNAPSHOT_COMES},
     {"no record", {unreadable_record}, STEP_REFUSE, REASON_RECORD_NOT_READABLE},
-    {"no record yet", {unreadable_record, impatient}, STEP_WAIT, REASON_RECORD_NOT_READABLE},
+    {"no record yet", {unreadable_record, still_waiting}, STEP_WAIT, REASON_RECORD_NOT_READABLE},
     {"no cluster", {empty_record}, STEP_REFUSE, REASON_RESTORE_NO_CLUSTER},
-    {"the source of a finished migration", {moved_away}, STEP_REFUSE, REASON_MOVED_AWAY},
-    {"the quota, before the members", {small_quota, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},
+    {"the source of a finished migration", {migrated_away}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"the quota, before the members", {small_quota, third_is_unresponsive}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},
     {"the version", {old_etcd}, STEP_REFUSE, REASON_SNAPSHOT_TOO_NEW},
     {"a newer volume", {newer_volume}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"a newer backup", {newer_backup}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"--allow-older", {newer_volume, newer_backup, allow_older}, PASSES},
-    {"a backup that was given up before is not newer", {backup_of_earlier_cluster}, PASSES},
+    {"a backup of an abandoned cluster is not newer", {backup_of_earlier_cluster}, PASSES},
     {"a snapshot of an earlier cluster is older", {chosen_of_earlier_cluster}, STEP_REFUSE, REASON_RESTORE_OLDER},
-    {"a silent member gets time", {third_is_silent, impatient}, STEP_WAIT, REASON_RESTORE_UNREACHABLE},
-    {"a silent member", {third_is_silent, allow_older}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
-    {"--gone", {third_is_silent, third_is_gone, impatient}, PASSES},
+    {"an unresponsive member is waited for",
+     {third_is_unresponsive, still_waiting},
+     STEP_WAIT,
+     REASON_RESTORE_UNREACHABLE},
+    {"an unresponsive member", {third_is_unresponsive, allow_older}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--gone", {third_is_unresponsive, third_is_gone, still_waiting}, PASSES},
     {"--gone against a ready pod",
-     {third_is_silent, third_is_gone, third_is_ready},
+     {third_is_unresponsive, third_is_gone, third_is_ready},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
     {"a pod that is down may have newer data",
-     {third_is_silent, third_is_down},
+     {third_is_unresponsive, third_is_down},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
-    {"in a rollback that does not matter", {healthy, third_is_silent, third_is_down}, PASSES},
+    {"a pod that is down does not block a rollback", {healthy, third_is_unresponsive, third_is_down}, PASSES},
     {"an empty volume in its init container", {third_is_in_init}, PASSES},
-    {"an unread volume gets time", {third_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
+    {"an unread volume is waited for", {third_is_unread, still_waiting}, STEP_WAIT, REASON_RESCUE_UNREAD},
     {"an unread volume", {third_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
-    {"an unread volume that is given up", {third_is_unread, third_is_gone}, PASSES},
+    {"an unread volume with --gone", {third_is_unread, third_is_gone}, PASSES},
     {"a pod whose new member is not recorded", {third_has_rejoined}, PASSES},
     {"a pod that is not recorded at all", {third_is_equal, third_has_not_joined}, PASSES},
-    {"a wanted pod that is unrecorded and silent",
-     {all_lost, third_is_silent, third_has_not_joined},
+    {"a wanted pod that is unrecorded and unresponsive",
+     {all_lost, third_is_unresponsive, third_has_not_joined},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
     {"the same with an empty volume", {all_lost, third_has_not_joined}, PASSES},
-    {"an unread StatefulSet gets time", {all_lost, set_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
+    {"an unread StatefulSet is waited for", {all_lost, set_is_unread, still_waiting}, STEP_WAIT, REASON_RESCUE_UNREAD},
     {"an unread StatefulSet", {all_lost, set_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
     {"the same with --allow-older", {all_lost, set_is_unread, allow_older}, PASSES},
     {"a member list replaces the StatefulSet", {set_is_unread}, PASSES},
     {"a pod of the same name at another site",
-     {third_is_silent, namesake_answers},
+     {third_is_unresponsive, same_name_answers},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
     {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
     {"an old agent without data", {third_is_old}, PASSES},
     {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
-    {"another site is silent", {east_is_listed}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"another site is unresponsive", {east_is_listed}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"another site is gone", {east_is_listed, east_is_gone}, PASSES},
     {"another site runs", {east_is_listed, east_runs, east_is_gone}, STEP_REFUSE, REASON_RESTORE_SITE_RUNS},
     {"another site has stopped", {east_is_listed, east_stopped}, PASSES},
@@ -243,7 +255,10 @@ static const struct row {
     {"a foreign snapshot is older", {foreign_snapshot}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"a stale endpoint", {healthy, foreign_endpoint}, STEP_REFUSE, REASON_CLUSTERS_DISAGREE},
     {"a full volume elsewhere", {healthy, third_is_full}, STEP_REFUSE, REASON_RESTORE_NO_SPACE},
-    {"--join needs our own members", {join, east_is_listed, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--join needs our own members",
+     {join, east_is_listed, third_is_unresponsive},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
     {"rescue", {rescue}, PASSES},
     {"rescue of a quorum that a lost pod has stopped",
      {rescue, second_is_equal, pending, third_is_lost},
@@ -259,8 +274,8 @@ static const struct row {
     {"pending: not known yet", {pending, unstaged}, STEP_STAGE, REASON_RESTORE_IN_PROGRESS},
     {"pending: another", {pending, other_snapshot}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"pending: a rescue is another", {pending, rescue}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
-    {"pending: its pod is gone", {pending, third_is_silent, third_is_gone}, PASSES},
-    {"pending: its pod answers all the same", {pending, third_is_gone}, FOLLOWS},
+    {"pending: its pod is gone", {pending, third_is_unresponsive, third_is_gone}, PASSES},
+    {"pending: its pod answers despite --gone", {pending, third_is_gone}, FOLLOWS},
     {"bootstrapping: the same", {begun}, FOLLOWS},
     {"bootstrapping: superseded by another", {begun, other_snapshot}, PASSES},
     {"bootstrapping: its snapshot is lost", {begun, request_file_lost}, PASSES},
@@ -301,9 +316,9 @@ static void the_request_holds_what_was_decided(void **state)
     (void)state;
     assert_int_equal(restore_decide(&(struct restore_facts){0}).step, STEP_REFUSE);
     set_scene();
-    third_is_silent();
+    third_is_unresponsive();
     third_is_gone();
-    is_gone[1] = true; /* it answers all the same */
+    is_gone[1] = true; /* its agent answers despite --gone */
     assert_int_equal(decide().step, STEP_REQUEST);
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_true(request.replaces.value == BENCH_CLUSTER && request.revision == SCENE_REVISION &&
@@ -325,7 +340,7 @@ static void the_request_holds_what_was_decided(void **state)
     bench->record.restore.min_revision = 7000;
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 7000 + SCENE_BUMP);
-    told[EAST] = (struct volume_report){.has_agent = true, .is_empty = true, .min_revision = 9000};
+    reports[EAST] = (struct volume_report){.has_agent = true, .is_empty = true, .min_revision = 9000};
     (void)decide();
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 9000 + SCENE_BUMP);
@@ -349,7 +364,7 @@ static void a_site_cancels_only_while_no_other_relies_on_it(void **state)
     assert_int_equal(cancel(), REASON_RESTORE_UNREACHABLE);
     east_runs();
     assert_int_equal(cancel(), REASON_RESTORE_WITHDRAWN);
-    told[EAST].bootstraps = true;
+    reports[EAST].bootstraps = true;
     assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);
     replaced_elsewhere();
     assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);
@@ -363,9 +378,9 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
 {
     (void)state;
     set_scene();
-    tell(EAST, SCENE_REVISION);
-    told[0].data.members[told[0].data.member_count++] =
-        (struct last_member){.id = told[EAST].member, .is_learner = true};
+    report_data(EAST, SCENE_REVISION);
+    reports[0].data.members[reports[0].data.member_count++] =
+        (struct last_member){.id = reports[EAST].member, .is_learner = true};
     assert_int_equal(decide().reason, REASON_RESTORE_SITE_RUNS);
     assert_string_equal(facts.members.list.members[EAST].client_urls.url[0], urls[EAST]);
     assert_string_equal(facts.sources.list[1].name, urls[EAST]); /* not "pod-0", which is our pod's name too */

@@ -98,7 +98,7 @@ static const char *gathered(void)
     return text;
 }
 
-static void every_slot_that_has_not_left_is_a_member(void **state)
+static void every_recorded_pod_that_has_not_left_is_a_member(void **state)
 {
     (void)state;
     assert_string_equal(gathered(), "a=a0, b=b0");
@@ -182,7 +182,7 @@ static void an_unrecorded_member_of_our_pod_replaces_its_predecessor(void **stat
     assert_string_equal(gathered(), "a=a0, b=b0 agent, @=b1");
 }
 
-static void a_pod_without_a_slot_is_ours_if_its_member_is_listed(void **state)
+static void an_unrecorded_pod_is_ours_if_its_member_is_listed(void **state)
 {
     (void)state;
     add_listed(&volumes.list, "", 0xa0);
@@ -244,7 +244,7 @@ static void a_url_that_is_accounted_for_adds_no_member(void **state)
     no_answer("http://x");
     etcd_answers("http://x", CLUSTER, 0xb0);
     assert_string_equal(gathered(), "a=a0, b=b0 old");
-    view.endpoints[0].member.value = 0; /* its etcd does not say which member it is, but its agent does */
+    view.endpoints[0].member.value = 0; /* its etcd reports no member ID, but its agent does */
     answers.count = 0;
     answer("http://x", "a", 0xa0, true);
     assert_string_equal(gathered(), "a=a0 agent, b=b0");
@@ -252,7 +252,7 @@ static void a_url_that_is_accounted_for_adds_no_member(void **state)
     assert_string_equal(gathered(), "a=a0, b=b0 agent");
 }
 
-static void the_longest_url_is_kept_whole(void **state)
+static void the_longest_url_is_not_truncated(void **state)
 {
     char url[URL_BYTES] = "";
 
@@ -310,16 +310,16 @@ static void every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere(
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(every_slot_that_has_not_left_is_a_member, set_up),
+        cmocka_unit_test_setup(every_recorded_pod_that_has_not_left_is_a_member, set_up),
         cmocka_unit_test_setup(an_agent_reports_for_its_member, set_up),
         cmocka_unit_test_setup(an_empty_volume_is_matched_by_name_unless_the_member_answers, set_up),
         cmocka_unit_test_setup(other_sites_come_from_the_live_list_or_the_newest_volume, set_up),
         cmocka_unit_test_setup(an_unrecorded_member_of_our_pod_replaces_its_predecessor, set_up),
-        cmocka_unit_test_setup(a_pod_without_a_slot_is_ours_if_its_member_is_listed, set_up),
+        cmocka_unit_test_setup(an_unrecorded_pod_is_ours_if_its_member_is_listed, set_up),
         cmocka_unit_test_setup(wanted_pods_count_only_without_a_member_list, set_up),
         cmocka_unit_test_setup(recorded_urls_stand_for_other_sites_without_a_member_list, set_up),
         cmocka_unit_test_setup(a_url_that_is_accounted_for_adds_no_member, set_up),
-        cmocka_unit_test_setup(the_longest_url_is_kept_whole, set_up),
+        cmocka_unit_test_setup(the_longest_url_is_not_truncated, set_up),
         cmocka_unit_test_setup(an_abandoned_cluster_has_the_members_of_the_earlier_request, set_up),
         cmocka_unit_test_setup(members_beyond_the_limit_make_the_list_incomplete, set_up),
         cmocka_unit_test_setup(every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere, set_up),

@@ -40,7 +40,7 @@ static void check_at(const struct row *row, uint64_t verified_time)
         .keep = row->keep, .verified = {FIRST_TIME + 90000, 1000, {'c'}}, .record = &record};
     struct snapshot_name names[NAMES_MAX] = {0};
     size_t count = strlen(row->series);
-    char found[NAMES_MAX + 1] = "";
+    char actual[NAMES_MAX + 1] = "";
     bool deletes[NAMES_MAX];
 
     for (size_t i = 0; i < count; i++) {
@@ -54,20 +54,20 @@ static void check_at(const struct row *row, uint64_t verified_time)
     memset(deletes, true, sizeof deletes);
     snapshot_retention_decide(&retention, names, count, deletes);
     for (size_t i = 0; i < count; i++)
-        found[i] = deletes[i] ? 'x' : '.';
-    if (strcmp(found, row->deletes) != 0)
-        fail_msg("%s: %s of %s, expected %s", row->what, found, row->series, row->deletes);
+        actual[i] = deletes[i] ? 'x' : '.';
+    if (strcmp(actual, row->deletes) != 0)
+        fail_msg("%s: %s of %s, expected %s", row->what, actual, row->series, row->deletes);
 }
 
 static void check(const struct row *row) { check_at(row, 0); }
 
-static void one_cluster(void **state)
+static void the_newest_snapshots_of_a_cluster_are_kept(void **state)
 {
     static const struct row rows[] = {
         {"the newest stay", "cccC", {0}, 2, "xx.."},
         {"0 keeps all", "cccC", {0}, 0, "...."},
         {"an idle cluster", "ccC", {7, 7, 7}, 1, "xx."},
-        {"an unrelated cluster neither goes nor counts", "zczzcC", {0}, 2, ".x...."},
+        {"an unrelated cluster is neither deleted nor counted", "zczzcC", {0}, 2, ".x...."},
         {"the verified one is missing", "ccc", {0}, 1, "..."},
         {"the verified one has the earliest name", "Ccc", {7, 7, 7}, 1, "..."},
         {"a clock was ahead", "ccCc", {10, 30, 40, 20}, 1, "xx.."},
@@ -80,17 +80,17 @@ static void one_cluster(void **state)
         check(&rows[i]);
 }
 
-static void after_a_restore_that_may_have_lost_writes(void **state)
+static void the_last_snapshot_of_a_replaced_cluster_is_held(void **state)
 {
     static const struct row rows[] = {
         {"they age out one by one", "bbbC", {0}, 3, "x..."},
-        {"the next", "bbcC", {0}, 3, "x..."},
+        {"the next one ages out", "bbcC", {0}, 3, "x..."},
         {"the last is held, and counts", "bccC", {0}, 3, ".x.."},
         {"even with keep 1", "bbC", {0}, 1, "x.."},
         {"without a revision bump", "bbbC", {10, 20, 30, 11}, 2, "xx.."},
         {"the highest revision is held", "bbC", {20, 10, 30}, 1, ".x."},
         {"of equal revisions the later is held", "bbC", {10, 10, 30}, 1, "x.."},
-        {"the held one is of a clock that was ahead", "bCb", {10, 30, 20}, 1, "x.."},
+        {"the held one was named by a clock that was ahead", "bCb", {10, 30, 20}, 1, "x.."},
         {"a replaced cluster does not supersede the current one", "cbC", {0}, 2, "..."},
         {"it supersedes an earlier one", "aabC", {0}, 3, "x..."},
         {"an unrelated cluster does not", "aazC", {0}, 3, "...."},
@@ -102,7 +102,7 @@ static void after_a_restore_that_may_have_lost_writes(void **state)
         check(&rows[i]);
 }
 
-static void the_hold_ends(void **state)
+static void the_hold_expires_after_seven_days(void **state)
 {
     const struct row held = {"held", "bC", {0}, 1, ".."}, expired = {"expired", "bC", {0}, 1, "x."};
 
@@ -188,9 +188,9 @@ static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(one_cluster, set_up),
-        cmocka_unit_test_setup(after_a_restore_that_may_have_lost_writes, set_up),
-        cmocka_unit_test_setup(the_hold_ends, set_up),
+        cmocka_unit_test_setup(the_newest_snapshots_of_a_cluster_are_kept, set_up),
+        cmocka_unit_test_setup(the_last_snapshot_of_a_replaced_cluster_is_held, set_up),
+        cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(only_our_own_record_counts, set_up),
         cmocka_unit_test_setup(cluster_ids_are_compared_in_full, set_up),

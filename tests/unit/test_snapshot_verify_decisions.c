@@ -1,4 +1,4 @@
-/* Whom a snapshot is read from, and when all members hold the same. */
+/* Which member a snapshot is read from, and when `etcd-usher verify` finds that all members have the same data. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static struct cluster_view *view;
 static struct cluster_facts facts;
 static struct verify_facts verify;
 
-/* Three voters that agree, the first one leads; and a learner. */
+/* Three voters with the same data, and a learner. The first voter leads. */
 static int set_up(void **state)
 {
     (void)state;
@@ -61,30 +61,29 @@ static void check(struct admin_decision decision, enum admin_action action, enum
                  (unsigned long long)decision.target.value);
 }
 
-static const struct member_id anybody = {0}, second = {FIRST + 1}, third = {FIRST + 2}, learner = {FIRST + 3};
+static const struct member_id any_member = {0}, second = {FIRST + 1}, third = {FIRST + 2}, learner = {FIRST + 3};
 
-/* --- whom a snapshot is read from
- * -------------------------------------------------------------------------------------------------------- */
+/* The source of a snapshot. */
 static struct admin_decision read_from(struct member_id from)
 {
     return snapshot_decide(&facts, &(struct snapshot_request){.from = from});
 }
 
-static void the_one_that_has_most_and_does_not_lead(void **state)
+static void the_follower_with_the_highest_applied_index_is_read(void **state)
 {
     (void)state;
     view->endpoints[1].raft_applied_index = 4990;
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
     view->endpoints[2].raft_applied_index = 4980;
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
     facts.health.is_healthy[1] = false;
     view->endpoints[2].raft_applied_index = 100; /* far behind */
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
     facts.health.is_healthy[0] = false;
-    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
+    check(read_from(any_member), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
 }
 
-static void or_who_is_named(void **state)
+static void a_named_member_is_read_if_it_is_a_caught_up_voter(void **state)
 {
     (void)state;
     check(read_from((struct member_id){FIRST}), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
@@ -94,13 +93,13 @@ static void or_who_is_named(void **state)
     check(read_from(second), ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, second.value);
 }
 
-static void a_copy_of_wrong_data_is_worth_nothing(void **state)
+static void a_corrupt_alarm_allows_only_a_one_off_snapshot_of_a_named_member(void **state)
 {
     (void)state;
     view->endpoints[0].is_corrupt = true;
-    for (uint64_t about = 0; about <= third.value; about += about == 0 ? FIRST : 1) {
-        view->endpoints[0].corrupt_member.value = about;
-        check(read_from(anybody), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
+    for (uint64_t alarmed_id = 0; alarmed_id <= third.value; alarmed_id += alarmed_id == 0 ? FIRST : 1) {
+        view->endpoints[0].corrupt_member.value = alarmed_id;
+        check(read_from(any_member), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
         check(snapshot_decide(&facts, &(struct snapshot_request){.from = second, .joins_series = true}), ADMIN_REFUSE,
               REASON_SNAPSHOT_CORRUPT, 0);
         check(read_from(second), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
@@ -108,7 +107,7 @@ static void a_copy_of_wrong_data_is_worth_nothing(void **state)
     }
 }
 
-static void a_damaged_member_is_passed_over(void **state)
+static void a_damaged_member_is_skipped(void **state)
 {
     struct snapshot_request request = {.damaged_count = 1, .damaged = {second, third, {FIRST}}};
 
@@ -120,14 +119,14 @@ static void a_damaged_member_is_passed_over(void **state)
     check(snapshot_decide(&facts, &request), ADMIN_REFUSE, REASON_SNAPSHOT_DAMAGED, FIRST);
 }
 
-static void without_a_quorum_only_who_is_named(void **state)
+static void without_a_quorum_only_a_named_member_is_read(void **state)
 {
     (void)state;
     view->live = LIVE_NO_QUORUM;
-    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
+    check(read_from(any_member), ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
     check(read_from(second), ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, second.value);
     check(read_from((struct member_id){0x99}), ADMIN_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
-    view->access = REASON_ACCESS_NO_USER; /* it lives, and does not let us in */
+    view->access = REASON_ACCESS_NO_USER; /* the cluster is up, but denies access */
     check(read_from(second), ADMIN_WAIT, REASON_ACCESS_NO_USER, 0);
     view->access = REASON_UNKNOWN;
     view->live = LIVE_UNREACHABLE;
@@ -137,29 +136,28 @@ static void without_a_quorum_only_who_is_named(void **state)
     check(read_from(second), ADMIN_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
 }
 
-/* --- do all hold the same?
- * --------------------------------------------------------------------------------------------------------------- */
-static void all_that_was_asked_agrees(void **state)
+/* The comparison of the members. */
+static void consistent_voters_pass_the_verification(void **state)
 {
     (void)state;
     check(verify_awaits(&verify), ADMIN_UNKNOWN, REASON_UNKNOWN, 0);
     check(verify_decide(&verify), ADMIN_DONE, REASON_VERIFY_SAME, 0);
 }
 
-static void who_differs_is_named(void **state)
+static void a_member_with_a_different_hash_is_reported(void **state)
 {
     (void)state;
     verify.keys[2].hash++;
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
     assert_true(verify_is_odd(&verify, 2) && !verify_is_odd(&verify, 1) && !verify_is_odd(&verify, 3));
-    verify.keys[1].hash--; /* three opinions */
+    verify.keys[1].hash--; /* three different hashes */
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
-    verify.keys[1].answer = KEYS_UNKNOWN; /* two that answered, and each is another */
+    verify.keys[1].answer = KEYS_UNKNOWN; /* two members answered, with different hashes */
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_KEYS_DIFFER, 0);
 }
 
-/* What is not compared is never the same, whoever it is. */
-static void nor_is_silence_a_yes(void **state)
+/* A voter whose hash could not be compared never counts as consistent. */
+static void a_missing_hash_makes_the_result_unknown(void **state)
 {
     (void)state;
     view->list.count = 3; /* all voters */
@@ -173,7 +171,7 @@ static void nor_is_silence_a_yes(void **state)
     verify.keys[1].answer = KEYS_UNKNOWN;
     check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
     verify.keys[1].answer = KEYS_HASHED;
-    verify.keys[1].compacted = 6; /* and then hashes differ without any harm */
+    verify.keys[1].compacted = 6; /* hashes at different compaction revisions may differ without corruption */
     verify.keys[1].hash++;
     check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_VERIFY_NOT_READ, second.value);
     memset(verify.keys, 0, sizeof verify.keys);
@@ -182,7 +180,7 @@ static void nor_is_silence_a_yes(void **state)
     check(verify_decide(&verify), ADMIN_UNKNOWN, REASON_ACCESS_NOT_ROOT, 0);
 }
 
-static void what_may_pass_is_waited_for(void **state)
+static void transient_conditions_are_waited_for(void **state)
 {
     (void)state;
     view->endpoints[1].revision = 69;
@@ -190,13 +188,13 @@ static void what_may_pass_is_waited_for(void **state)
     check(verify_decide(&verify), ADMIN_WAIT, REASON_VERIFY_BEHIND, second.value);
     view->endpoints[1].state = ENDPOINT_NO_QUORUM;
     check(verify_decide(&verify), ADMIN_WAIT, REASON_VERIFY_SILENT, second.value);
-    verify.keys[2].hash++; /* a difference is no matter of patience */
+    verify.keys[2].hash++; /* waiting does not resolve a hash mismatch */
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ONE_DIFFERS, third.value);
     view->live = LIVE_NO_QUORUM;
     check(verify_decide(&verify), ADMIN_WAIT, REASON_ORDER_NO_QUORUM, 0);
 }
 
-static void what_else_must_agree(void **state)
+static void alarms_and_differing_member_lists_or_cluster_ids_fail(void **state)
 {
     (void)state;
     view->endpoints[2].no_space.count = 1;
@@ -208,14 +206,14 @@ static void what_else_must_agree(void **state)
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS, 0);
 }
 
-static void when_lists_agree(void **state)
+static void member_lists_are_compared_by_id_role_and_peer_url(void **state)
 {
     struct member_list *other = malloc(sizeof *other);
 
     (void)state;
     assert_non_null(other);
     *other = view->list;
-    other->members[0] = view->list.members[1]; /* the order does not count */
+    other->members[0] = view->list.members[1]; /* the order does not matter */
     other->members[1] = view->list.members[0];
     assert_true(verify_lists_agree(&view->list, other));
     other->members[3].is_learner = false;
@@ -235,9 +233,9 @@ static void the_leader_is_read_last_wherever_it_is_listed(void **state)
     view->list.count = 3;
     facts.leader = third;
     view->endpoints[0].raft_applied_index = view->endpoints[1].raft_applied_index = 4990;
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, FIRST);
     facts.health.is_healthy[0] = facts.health.is_healthy[1] = false;
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, third.value);
 }
 
 static void a_list_without_candidates_is_refused_only_for_damage(void **state)
@@ -247,17 +245,17 @@ static void a_list_without_candidates_is_refused_only_for_damage(void **state)
     check(snapshot_decide(&facts, &(struct snapshot_request){.damaged_count = 1, .damaged = {{FIRST}}}), ADMIN_REFUSE,
           REASON_SNAPSHOT_DAMAGED, FIRST);
     view->list.members[0].is_learner = true;
-    check(read_from(anybody), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
+    check(read_from(any_member), ADMIN_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
 }
 
 static void a_corrupt_alarm_counts_unless_it_is_of_another_cluster(void **state)
 {
     (void)state;
     view->endpoints[3].is_corrupt = true;
-    check(read_from(anybody), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
+    check(read_from(any_member), ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
     check(verify_decide(&verify), ADMIN_REFUSE, REASON_VERIFY_ALARM, 0);
     view->endpoints[3].cluster.value = CLUSTER + 1;
-    check(read_from(anybody), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
+    check(read_from(any_member), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
 }
 
 static void every_voter_is_compared(void **state)
@@ -301,17 +299,18 @@ static void a_member_is_blamed_only_against_a_majority(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_one_that_has_most_and_does_not_lead, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(or_who_is_named, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_copy_of_wrong_data_is_worth_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_damaged_member_is_passed_over, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_a_quorum_only_who_is_named, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(all_that_was_asked_agrees, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_differs_is_named, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nor_is_silence_a_yes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_may_pass_is_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_else_must_agree, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(when_lists_agree, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_follower_with_the_highest_applied_index_is_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_named_member_is_read_if_it_is_a_caught_up_voter, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_corrupt_alarm_allows_only_a_one_off_snapshot_of_a_named_member, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_damaged_member_is_skipped, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_quorum_only_a_named_member_is_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(consistent_voters_pass_the_verification, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_with_a_different_hash_is_reported, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_missing_hash_makes_the_result_unknown, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(transient_conditions_are_waited_for, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(alarms_and_differing_member_lists_or_cluster_ids_fail, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(member_lists_are_compared_by_id_role_and_peer_url, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_leader_is_read_last_wherever_it_is_listed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_list_without_candidates_is_refused_only_for_damage, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_corrupt_alarm_counts_unless_it_is_of_another_cluster, set_up, tear_down),
