@@ -1,3 +1,4 @@
+/* Builds small bbolt databases for tests. */
 #include "bolt_bench.h"
 
 #include <stdlib.h>
@@ -40,7 +41,7 @@ void bolt_make(uint8_t *pages)
 {
     uint8_t *root = pages + 2 * BOLT_PAGE + 16, *branch = pages + 3 * BOLT_PAGE + 16;
 
-    meta(pages, 0, 5, 6); /* the older one: its root was a leaf by itself */
+    meta(pages, 0, 5, 6); /* the older meta page, whose root is a single leaf */
     meta(pages, 1, 2, 7);
     bolt_page(pages, 2, 2, 1);
     bolt_put(root, 1, 4);

@@ -1,3 +1,4 @@
+/* Builds published statuses for the tests of output formats. */
 #include "cluster_scene.h"
 
 #include <stdio.h>

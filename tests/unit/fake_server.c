@@ -1,3 +1,4 @@
+/* A TCP server for tests that runs a handler for each connection. */
 #include "fake_server.h"
 
 #include <arpa/inet.h>
@@ -65,7 +66,7 @@ void fake_server_start(struct fake_server *server, fake_handler handler, void *s
 {
     struct sockaddr_in address;
 
-    signal(SIGPIPE, SIG_IGN); /* as in the program: OpenSSL writes to whoever has gone */
+    signal(SIGPIPE, SIG_IGN); /* as in the agent, because OpenSSL may write to a closed connection */
     memset(server, 0, sizeof *server);
     server->handler = handler;
     server->self = self;
@@ -79,7 +80,7 @@ void fake_server_start(struct fake_server *server, fake_handler handler, void *s
 
 void fake_server_stop_listening(struct fake_server *server)
 {
-    pthread_mutex_lock(&server->listener_lock); /* a handler may do it, too */
+    pthread_mutex_lock(&server->listener_lock); /* a handler may call this function too */
     if (server->listener >= 0) {
         shutdown(server->listener, SHUT_RDWR);
         pthread_join(server->acceptor, NULL);

@@ -1,5 +1,5 @@
-/* A server of raw sockets for tests: a thread for each connection runs the test's own handler, which may do to the wire
- * what it likes. */
+/* A TCP server for tests. Each connection has a thread that runs the test's handler, which has full control of the
+ * socket. */
 #pragma once
 
 #include <pthread.h>
@@ -10,12 +10,12 @@
 enum { FAKE_CONNECTIONS_MAX = 64, FAKE_REQUEST_BYTES = 16384 };
 
 struct fake_server;
-/* The connection is closed after it returns. */
+/* The server closes the connection when the handler returns. */
 typedef void (*fake_handler)(struct fake_server *server, int connection);
 
 struct fake_server {
     fake_handler handler;
-    void *self; /* the test's */
+    void *self; /* the test's context */
     char url[64];
     int listener;
     atomic_int connections, requests;
@@ -27,27 +27,28 @@ struct fake_server {
         pthread_t thread;
         int fd;
     } open[FAKE_CONNECTIONS_MAX];
-    char last_request[FAKE_REQUEST_BYTES]; /* under `lock` while connections live */
+    char last_request[FAKE_REQUEST_BYTES]; /* protected by `lock` while connections are open */
 };
 
 void fake_server_start(struct fake_server *server, fake_handler handler, void *self);
-void fake_server_stop(struct fake_server *server); /* ends handlers that read, write or sleep through fake_*() */
+void fake_server_stop(struct fake_server *server); /* interrupts handlers that block in fake_*() calls */
 void fake_server_stop_listening(struct fake_server *server);
 
-/* One whole request, head and body; false at the end of the connection. */
+/* Reads one complete request, with its body. Returns false when the connection is closed. */
 bool fake_read(struct fake_server *server, int connection, char request[FAKE_REQUEST_BYTES]);
 bool fake_send(int connection, const char *text);
-/* With status line, Content-Length and the body. */
+/* Sends a response with a status line, Content-Length and the body. */
 bool fake_reply(int connection, int status, const char *body);
-/* Closing will send a reset. */
+/* Makes close() send a TCP reset. */
 void fake_reset(int connection);
-/* False when the server is being stopped. */
+/* Returns false if the server is stopping. */
 bool fake_sleep(struct fake_server *server, int milliseconds);
-/* Until the peer closes, or the server is stopped. */
+/* Reads requests without responding, until the peer closes or the server stops. */
 void fake_stay_silent(struct fake_server *server, int connection);
 
-/* A listening socket whose queue is full: a SYN gets no answer. Returns the listener; `out_fillers` hold it full. */
+/* Returns a listening socket whose accept queue is full, so that a SYN gets no response. The connections in
+ * `out_fillers` keep it full. */
 enum { BLACK_HOLE_FILLERS = 8 };
 int fake_black_hole(char url[64], int out_fillers[BLACK_HOLE_FILLERS]);
-/* A port of 127.0.0.1 on which nobody listens. */
+/* Returns a port of 127.0.0.1 that has no listener. */
 int fake_refusing_port(void);

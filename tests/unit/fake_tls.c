@@ -1,3 +1,4 @@
+/* An HTTPS server for tests that sends scripted responses. */
 #include "fake_tls.h"
 
 #include <openssl/pem.h>
@@ -26,7 +27,7 @@ static void extend(X509 *certificate, X509 *authority, int kind, const char *val
     X509_EXTENSION_free(extension);
 }
 
-/* `authority` NULL = an authority itself. */
+/* With `authority` NULL, issues a self-signed CA certificate. */
 static X509 *issue(EVP_PKEY *key, const char *name, X509 *authority, EVP_PKEY *authority_key, const char *address)
 {
     X509 *certificate = X509_new();
@@ -74,7 +75,8 @@ static SSL_CTX *make_context(const char *ca_file, const char *address)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     EVP_PKEY *authority_key = EVP_EC_gen("P-256"), *key = EVP_EC_gen("P-256");
-    X509 *authority = issue(authority_key, ca_file, NULL, NULL, NULL); /* each has another name */
+    X509 *authority =
+        issue(authority_key, ca_file, NULL, NULL, NULL); /* the file name gives each CA a unique subject */
     X509 *certificate = issue(key, "api", authority, authority_key, address);
 
     die_unless(context != NULL && SSL_CTX_use_certificate(context, certificate) == 1 &&

@@ -1,3 +1,4 @@
+/* A fake I/O interface and a simulated clock for tests of the sidecar and of init. */
 #include "fake_world.h"
 
 #include <assert.h>
@@ -10,8 +11,8 @@
 
 #include "scratch.h"
 
-/* Time that was spent waiting for who hangs: nobody really waits, the program's own clock goes on. */
-static _Atomic int64_t waited_ms; /* a server of the test may let some pass, too */
+/* Simulated waiting time. It is added to the process's clocks, so that no test has to sleep. */
+static _Atomic int64_t waited_ms; /* atomic, because a test's server thread may advance it too */
 
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
@@ -62,7 +63,7 @@ static bool look(void *self, const struct poll_request *request, struct deadline
     return true;
 }
 
-/* Addresses are http://INDEX: of the list. */
+/* Addresses have the form http://INDEX, where INDEX is the position in the member list. */
 static size_t index_of(const char *address) { return (size_t)(address[strlen("http://")] - '0'); }
 
 static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
@@ -262,7 +263,7 @@ static void event(void *self, bool is_warning, const char *reason, const struct 
     snprintf(fake->last_event_text, sizeof fake->last_event_text, "%s", message->text);
 }
 
-/* It stands still but for what a test lets pass, or spends on who hangs: how fast the machine is decides no test. */
+/* The clock advances only by simulated waits and jumps, so no test depends on the speed of the machine. */
 static int64_t now_ms(void *self)
 {
     static int64_t began_ms;
@@ -424,7 +425,7 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
     fake->verdict = reason;
 }
 
-/* Of duties that take a turn outside of the loop. */
+/* The state of the tasks that tests run outside the sidecar's loop. */
 static struct {
     const struct sidecar_task *task;
     void *memory;

@@ -1,5 +1,6 @@
-/* A world of a test's own for a sidecar or an init: answers what the test wrote down, and counts who was asked. Its
- * clock stands still but for `jumped_ms` and fake_world_let_pass(). The list is that of `view`. */
+/* A fake I/O interface for the sidecar and for init. It returns the responses that the test has set, and counts the
+ * calls. Its clock advances only by `jumped_ms`, fake_world_let_pass() and simulated waits. The member list is that of
+ * `view`. */
 #pragma once
 
 #include "../stubs/stub_world.h"
@@ -7,55 +8,55 @@
 
 struct fake_world {
     struct world world;
-    struct settings settings; /* data and plan directory lie in the scratch folder */
+    struct settings settings; /* the data and plan directories are in the scratch directory */
     struct record_store store;
     int64_t jumped_ms;
 
-    /* -- what is answered -- */
+    /* -- responses -- */
     struct cluster_view view;
-    struct pod_facts own_pod, other_pod; /* the second for any pod that is asked for by name */
+    struct pod_facts own_pod, other_pod; /* other_pod: any pod that is requested by name */
     struct stateful_set_facts set;
     struct set_record record;
-    bool record_is_unreadable, swap_fails, api_hangs, etcd_hangs; /* hangs = answers at the deadline, for 3 s at most */
-    bool others_are_silent; /* statuses and gauges of anybody else take their whole deadline, and nobody answers */
-    bool only_writes_hang;  /* of the record: it can be read though api_hangs */
-    bool is_poked;          /* somebody asks for something: what gives way ends at once */
+    bool record_is_unreadable, swap_fails, api_hangs, etcd_hangs; /* hangs = returns at the deadline, or after 3 s */
+    bool others_are_silent;                /* status and metrics requests to other members time out */
+    bool only_writes_hang;                 /* the set record can be read despite api_hangs */
+    bool is_poked;                         /* a request is pending: interruptible calls return immediately */
     bool answers_status[MEMBERS_MAX];      /* by index in the view's list */
-    bool shows_connected, gauges_unread;   /* the gauges of all voters */
-    bool counts_bytes;                     /* they tell received_bytes, too */
-    uint64_t received_bytes, bytes_a_read; /* what they have received of anybody, and how much more at each read */
+    bool shows_connected, gauges_unread;   /* the peer metrics of all voters */
+    bool counts_bytes;                     /* the metrics include received_bytes */
+    uint64_t received_bytes, bytes_a_read; /* the counter for any peer, and its increase at each read */
     uint64_t raft_index[MEMBERS_MAX];      /* committed and applied, by index */
-    struct etcd_answer answer;             /* of every write */
-    bool tells_list;                       /* the view's, with the answer to an add */
-    bool has_own_list;                     /* the first member tells the view's list without a quorum */
-    enum reach reach;                      /* of every URL; ACCEPTS at first */
-    int64_t silence_ms;                    /* so much may a silent member cost at each question: a second at first */
+    struct etcd_answer answer;             /* the response to every write */
+    bool tells_list;                       /* the response to an add has the view's member list */
+    bool has_own_list;                     /* the first member reports the view's list without a quorum */
+    enum reach reach;                      /* for every URL; initially REACH_ACCEPTS */
+    int64_t silence_ms;                    /* the longest allowed timeout of a probe; initially 1 s */
 
-    /* -- what was asked -- */
+    /* -- recorded calls -- */
     unsigned own_pod_reads, other_pod_reads, set_reads, record_reads, record_swaps, looks, status_calls, gauge_reads,
         removals, moves, promotions, adds, updates, reaches, nudges;
     unsigned events, verdicts, events_before_verdict;
     struct member_id removed, promoted;
-    char written_to[URL_BYTES]; /* the last add, removal or update */
+    char written_to[URL_BYTES]; /* the endpoint of the last add, removal or update */
     bool last_event_is_warning;
     char last_event[64], last_event_text[1024], other_pod_name[NAME_BYTES];
     enum reason verdict;
-    bool is_interruptible; /* as was last told */
+    bool is_interruptible; /* the last value that was set */
 };
 
-/* `folder`: of scratch.h; data and plan directory are made in it. A cluster of members 1 to `voters`, slots etcd-0 and
- * on, all healthy and recorded; we are the first. */
+/* Creates the data and plan directories in `folder` (see scratch.h), and a cluster of the members 1 to `voters` in the
+ * pods etcd-0 and up. All are healthy and recorded, and the first is the local member. */
 void fake_world_init(struct fake_world *fake, const char *folder, size_t voters);
-/* The program's own clock goes on by so much. */
+/* Advances the process's clocks by `ms`. */
 void fake_world_let_pass(int64_t ms);
-/* A sidecar in it: a voter with a quorum whose start is long settled. */
+/* Initializes a sidecar whose member is a voter with a quorum, and has finished starting. */
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar);
-/* One turn of one duty, by what `sidecar->turn` says; then sidecar->report has what it shows. It remembers until the
- * next fake_world_sidecar(). */
+/* Runs one iteration of `task` on `sidecar->iteration`, and stores its report in `sidecar->report`. The task keeps its
+ * state until the next fake_world_sidecar(). */
 void fake_world_take(struct sidecar *sidecar, const struct sidecar_task *task);
-/* One evaluation of the leave that somebody asks for in this way. True: it is answered. */
+/* Runs one iteration of the leave task for a request of the kind `how`. Returns true if the request was answered. */
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how);
-/* The duty's own struct, for its own tests; its private header names the fields. */
+/* Returns the task's state, for the tests of that task. The task's private header declares the fields. */
 void *fake_world_memory(const struct sidecar_task *task);
 
 enum { FAKE_CLUSTER = 0xc1 };

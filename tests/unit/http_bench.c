@@ -1,3 +1,4 @@
+/* Helpers and server handlers for the tests of the HTTP client. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,12 +1,11 @@
-/* The HTTP client in a test's hands: one request or a batch of them, what became of each, and the servers that such
- * tests ask. */
+/* Helpers for the tests of the HTTP client: single requests, batches, their results, and server handlers. */
 #pragma once
 
 #include "fake_server.h"
 #include "usher/http/http_client.h"
 
-/* A deadline that a test waits for, one that must never be reached, and what "long before" it means on a loaded
- * machine. */
+/* SHORT_MS is a timeout that a test waits for. LONG_MS must never be reached. SOON_MS means "well before LONG_MS" on a
+ * loaded machine. */
 enum { SHORT_MS = 300, LONG_MS = 60000, SOON_MS = 20000 };
 
 struct answer {
@@ -24,11 +23,11 @@ void add_request(struct http_batch *batch, const char *url, const char *body, st
 void take_answer(void *self, struct http_batch *batch, void *tag,
                  const struct http_reply *reply); /* an http_on_reply */
 
-/* A batch of one. With LONG_MS it fails when the deadline had to end it. */
+/* Runs a batch of one request. With LONG_MS, the test fails if the request takes longer than SOON_MS. */
 struct answer ask_one(struct http_client *client, const char *url, const char *body, int limit_ms);
 
-/* Handlers of a fake_server: a good one, and those that answer with the words in its `self`, then close, reset or keep
- * silent. */
+/* Handlers for a fake_server. answer_each() responds to every request with 200. The others send the text in the
+ * server's `self`, and then close the connection, reset it, or leave it open. */
 void answer_each(struct fake_server *server, int connection);
 void say_after_request(struct fake_server *server, int connection);
 void say_and_reset(struct fake_server *server, int connection);

@@ -1,4 +1,5 @@
-/* A pod and its cluster for the tests of the join decision: facts that a test bends where its row differs. */
+/* The fixture for the tests of the join decision: a pod and its cluster. Each test changes the facts in which its case
+ * differs. */
 #pragma once
 
 #include <stdio.h>
@@ -19,7 +20,7 @@ enum { BENCH_CLUSTER = 0xc1, BENCH_OTHER_CLUSTER = 0xc2, BENCH_OURS = 0xa0 };
 
 static inline void bench_set(char *out, size_t bytes, const char *text) { snprintf(out, bytes, "%s", text); }
 
-/* Member `id` with peer URL http://pod-<n>:2380, started. */
+/* Adds a started member `id` with the peer URL http://pod-<n>:2380. */
 static inline struct member *bench_member(struct bench *bench, uint64_t id, unsigned n)
 {
     struct member *member = &bench->view.list.members[bench->view.list.count++];
@@ -46,7 +47,7 @@ static inline struct endpoint_view *bench_endpoint(struct bench *bench, uint64_t
     return endpoint;
 }
 
-/* A pod of slot pod-0 with an empty, fresh volume; three others (0xa1 to 0xa3) form a healthy cluster; the set record
+/* The pod is pod-0, with a new, empty volume. Three other members (0xa1 to 0xa3) form a healthy cluster. The set record
  * is empty. */
 static inline struct bench *bench_new(void)
 {
@@ -84,7 +85,7 @@ static inline struct bench *bench_new(void)
     return bench;
 }
 
-/* Nobody answers. */
+/* Makes every endpoint refuse connections. */
 static inline void bench_unreachable(struct bench *bench)
 {
     bench->view.live = LIVE_UNREACHABLE;
@@ -112,7 +113,7 @@ static inline void bench_with_data(struct bench *bench)
     bench->facts.wal.member.value = BENCH_OURS;
 }
 
-/* ... and the list holds that member, with our URL. */
+/* Adds the member BENCH_OURS to the member list, with our peer URL. */
 static inline struct member *bench_listed(struct bench *bench) { return bench_member(bench, BENCH_OURS, 0); }
 
 static inline void bench_recorded(struct bench *bench)
@@ -122,10 +123,11 @@ static inline void bench_recorded(struct bench *bench)
     bench->record.slot_count = 1;
     bench_set(bench->record.slots[0].name, NAME_BYTES, "pod-0");
     bench->record.slots[0].id.value = BENCH_OURS;
-    bench->record.endpoint_count = 1; /* a quorum told the list */
+    bench->record.endpoint_count = 1; /* the member list was read with a quorum */
 }
 
-/* When a wait looks again: soon where others bring what it waits for in a moment, or a look tells. */
+/* The expected delay until the next poll. It is short if the condition is likely to clear soon, or if another poll can
+ * settle it. */
 static inline int64_t bench_again_ms(const struct join_facts *facts, enum reason reason)
 {
     static const enum reason soon[] = {

@@ -1,3 +1,4 @@
+/* The fixture for the tests of the Kubernetes API client. */
 #include "kube_bench.h"
 
 #include <stdio.h>
@@ -55,7 +56,7 @@ struct asked ask(const char *method, const char *path, const char *body, int lim
     asked.status = reply.status;
     asked.is_missing = reply.is_missing;
     assert_true(asked.is_good == (reply.body != NULL) && asked.is_good == (err.text[0] == '\0'));
-    assert_null(strstr(err.text, "eyJ")); /* no token is ever told */
+    assert_null(strstr(err.text, "eyJ")); /* an error must never contain the token */
     memcpy(asked.problem, err.text, sizeof asked.problem);
     snprintf(asked.kind, sizeof asked.kind, "%s",
              asked.is_good ? json_string_value(json_object_get(reply.body, "kind")) : "");

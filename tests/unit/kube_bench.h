@@ -1,5 +1,5 @@
-/* The Kubernetes API's client in a test's hands: a service account's folder, a TLS server of the test's own
- * (fake_tls.h), one call. */
+/* The fixture for the tests of the Kubernetes API client: a service account directory, a TLS server (fake_tls.h), and
+ * helpers that make one call. */
 #pragma once
 
 #include <setjmp.h>
@@ -21,7 +21,7 @@ enum { LONG_MS = 60000, SOON_MS = 20000 };
     "{\"kind\":\"Status\",\"message\":\"in the server's words\",\"reason\":\"" reason                                  \
     "\",\"details\":{\"name\":\"" name "\",\"kind\":\"" kind "\"}}"
 
-/* One at a time: each test begins anew. */
+/* The tests share these. Each test initializes them again. */
 extern struct fake_tls tls;
 extern struct settings settings;
 extern struct kube_client client;

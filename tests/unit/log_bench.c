@@ -1,3 +1,4 @@
+/* Captures and checks log output in tests. */
 #include "log_bench.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* A set of three members for the tests of the restore decisions. We are pod-0, and a sound snapshot is staged on our
- * volume. */
+/* A set of three members for the tests of the restore decisions. The local pod is pod-0, and a valid snapshot is staged
+ * on its volume. */
 #pragma once
 
 #include "join_bench.h"
@@ -57,7 +57,7 @@ static inline void scene_stop_all(struct bench *bench)
         (void)set_record_note_stopped(&bench->record, bench->record.slots[i].name, SCENE_REVISION);
 }
 
-/* The request of `slot` has given up the old cluster. */
+/* The request of `slot` has begun, and the old cluster is abandoned. */
 static inline void scene_begin(struct bench *bench, const char *slot)
 {
     scene_request(bench, slot);
@@ -66,7 +66,7 @@ static inline void scene_begin(struct bench *bench, const char *slot)
         abort();
 }
 
-/* ... and the new cluster is recorded, with the first `voters` pods as its members 0xb0 and up. */
+/* Like scene_begin(), and the new cluster is recorded, with the first `voters` pods as its members 0xb0 and up. */
 static inline void scene_restored(struct bench *bench, unsigned voters)
 {
     scene_begin(bench, "pod-0");

@@ -1,3 +1,4 @@
+/* Temporary directories and file helpers for tests. */
 #include "scratch.h"
 
 #include <dirent.h>
@@ -107,7 +108,7 @@ bool scratch_exists(const char *path)
     return lstat(path, &entry) == 0;
 }
 
-/* out_first (may be NULL) gets the name of the first one. */
+/* Stores the name of the first matching entry in `out_first`, which may be NULL. */
 static unsigned count_entries(const char *directory, const char *prefix, char *out_first, size_t first_bytes)
 {
     DIR *open_directory = opendir(directory);

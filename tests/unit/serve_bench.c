@@ -1,3 +1,4 @@
+/* The fixture and the clients for the tests of the agent's HTTP server. */
 #include "serve_bench.h"
 
 #include <arpa/inet.h>
