@@ -72,6 +72,46 @@ static void a_wrong_learner_flag_on_the_last_member_also_corrects_earlier_ones(v
     assert_int_equal(member_list_voter_count(&view.list), 3);
 }
 
+static void list(size_t at, bool is_listed_learner, enum endpoint_state state, bool says_learner)
+{
+    view.live = LIVE_REACHABLE;
+    view.cluster.value = 0xc1;
+    view.list.members[at] =
+        (struct member){.id = {at + 1}, .is_learner = is_listed_learner, .client_urls = {.count = 1}};
+    view.list.count = at + 1;
+    if (state == ENDPOINT_UNKNOWN)
+        return;
+    view.endpoints[view.endpoint_count++] =
+        (struct endpoint_view){.state = state, .cluster = {0xc1}, .member = {at + 1}, .is_learner = says_learner};
+}
+
+/* etcd 3.6 beside 3.5 lists those as learners that 3.5 has promoted. */
+static void a_learner_flag_needs_the_status_of_its_member(void **state)
+{
+    (void)state;
+    memset(&view, 0, sizeof view);
+    list(0, true, ENDPOINT_SERVING, false);
+    list(1, true, ENDPOINT_UNKNOWN, false); /* down: as the list is wrong, it counts */
+    list(2, true, ENDPOINT_LEARNER, true);
+    list(3, true, ENDPOINT_UNKNOWN, false);
+    view.list.members[3].client_urls.count = 0; /* never started */
+    cluster_correct_learner_flags(&view, (struct member_id){1});
+    assert_false(view.list.members[0].is_learner || view.list.members[1].is_learner);
+    assert_true(view.list.members[2].is_learner && view.list.members[3].is_learner);
+}
+
+static void a_correct_list_changes_only_for_our_member(void **state)
+{
+    (void)state;
+    memset(&view, 0, sizeof view);
+    list(0, true, ENDPOINT_UNKNOWN, false); /* ours, whose etcd has ended: it may have been promoted */
+    list(1, true, ENDPOINT_UNKNOWN, false);
+    list(2, false, ENDPOINT_SERVING, false);
+    cluster_correct_learner_flags(&view, (struct member_id){1});
+    assert_false(view.list.members[0].is_learner);
+    assert_true(view.list.members[1].is_learner);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, NULL)
@@ -79,6 +119,8 @@ int main(void)
         TEST(the_next_leader_is_outside_our_set_or_has_the_lowest_ordinal),
         TEST(a_member_is_caught_up_within_1000_entries),
         TEST(a_wrong_learner_flag_on_the_last_member_also_corrects_earlier_ones),
+        TEST(a_learner_flag_needs_the_status_of_its_member),
+        TEST(a_correct_list_changes_only_for_our_member),
     };
     return cmocka_run_group_tests_name("cluster_facts", tests, NULL, NULL);
 }

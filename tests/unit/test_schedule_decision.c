@@ -122,6 +122,7 @@ static void second_leads(void) { cluster.leader.value = 2; }
 static void all_others_are_silent(void) { cluster.health.is_healthy[1] = cluster.health.is_healthy[2] = false; }
 static void first_is_alone(void) { view->list.count = 1; }
 static void third_joins(void) { view->list.members[2].is_learner = true; }
+static void third_joins_and_is_down(void) { third_joins(), cluster.health.is_healthy[2] = false; }
 static void second_is_of_the_other_side(void) { record->slots[1].id.value = 9; }
 static void record_is_not_read(void)
 {
@@ -146,6 +147,7 @@ static void whose_turn_it_is(void **state)
         {"only the leader is heard", all_others_are_silent, {2, -1, -1}},
         {"a cluster of one", first_is_alone, {0, -1, -1}},
         {"a learner is being filled", third_joins, {2 * P, P, -1}},
+        {"an unresponsive learner gets no head start", third_joins_and_is_down, {2 * P, P, -1}},
         {"the other side of a move has its own", second_is_of_the_other_side, {P, 0, 0}},
         {"no record tells who is of our set", record_is_not_read, {2 * P, 0, P}},
         {"no quorum", no_quorum, {-1, -1, -1}},

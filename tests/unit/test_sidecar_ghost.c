@@ -51,6 +51,7 @@ static unsigned api_calls(void)
 static void at_idle_the_api_is_not_asked(void **state)
 {
     (void)state;
+    fake.answers_status[0] = false; /* our own member never counts as down */
     turn(3600);
     assert_int_equal(api_calls(), 0);
     assert_in_range(fake.status_calls, 100, 130);
@@ -104,9 +105,15 @@ static void a_ghost_by_name_alone_is_told_of(void **state)
     }
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.example.com:2380");
     snprintf(fake.settings.pod_name, NAME_BYTES, "etcd-0");
-    turn(299);
+    fake.gauges_unread = true; /* it is reported only once the peer metrics show it as disconnected */
+    turn(400);
     assert_int_equal(fake.events, 0);
+    fake.gauges_unread = false;
+    log_bench_begin();
     turn(1000);
+    assert_int_equal(log_bench_count("Z warn "), 1);
+    log_bench_end();
+    assert_true(fake.last_event_is_warning);
     assert_int_equal(fake.removals, 0);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "GhostUnproven");
@@ -304,6 +311,7 @@ static void each_step_is_told_once(void **state)
     fake.answer = (struct etcd_answer){.outcome = CALL_REFUSED, .message = "unhealthy cluster"};
     while (fake.removals == 0)
         turn(1);
+    assert_int_equal(log_bench_count("etcd-2: "), 2);
     assert_int_equal(log_bench_count("member 3 failed: unhealthy cluster"), 1);
     log_bench_end();
 }
@@ -353,8 +361,69 @@ static void an_api_that_is_away_takes_no_time_back(void **state)
     fake.own_pod.answer = API_UNKNOWN;
     turn(60);
     fake.own_pod.answer = API_FOUND;
-    turn(80);
+    turn(20);
+    fake.set.answer = API_UNKNOWN;
+    turn(30);
+    fake.set.answer = API_FOUND;
+    turn(30);
     assert_int_equal(fake.removals, 1);
+}
+
+static bool polls_all_members(void) { return sidecar.polls_all[sidecar.task_index]; }
+
+static void all_members_are_polled_for_ten_seconds_while_a_removal_is_due(void **state)
+{
+    (void)state;
+    a_ghost();
+    fake.gauges_unread = true;
+    turn(310);
+    assert_true(polls_all_members());
+    turn(1);
+    assert_false(polls_all_members());
+    turn(20);
+    assert_true(polls_all_members());
+    sidecar.iteration.is_stopping = true;
+    turn(1);
+    assert_false(polls_all_members());
+}
+
+static void a_waiting_join_moves_the_next_check_to_five_seconds(void **state)
+{
+    unsigned calls;
+
+    (void)state;
+    turn(1);
+    calls = fake.status_calls;
+    sidecar.usher.other_learner.id.value = LAST + 1;
+    turn(5);
+    assert_int_equal(fake.status_calls, calls);
+    turn(1);
+    assert_true(fake.status_calls > calls);
+}
+
+static void an_unresponsive_api_costs_a_second_and_is_logged_at_debug_level(void **state)
+{
+    int64_t before_ms = fake.world.clock.now_ms(&fake);
+
+    (void)state;
+    a_ghost();
+    fake.api_hangs = true;
+    log_setup(LOG_FORMAT_TEXT, LOG_LEVEL_DEBUG, "etcd-usher");
+    log_bench_begin();
+    fake_world_take(&sidecar, &task_ghost);
+    assert_int_equal(log_bench_count("Z debug "), 1);
+    log_bench_end();
+    log_setup(LOG_FORMAT_TEXT, LOG_LEVEL_INFO, "etcd-usher");
+    assert_true(fake.world.clock.now_ms(&fake) - before_ms <= 1000);
+}
+
+static void a_pod_without_a_stateful_set_reads_nothing_else(void **state)
+{
+    (void)state;
+    a_ghost();
+    fake.own_pod.set_name[0] = '\0';
+    turn(1);
+    assert_int_equal(api_calls(), 1);
 }
 
 int main(void)
@@ -383,6 +452,10 @@ int main(void)
         TEST(the_first_of_the_list_is_a_ghost_like_others),
         TEST(a_learner_that_never_started_is_removed_at_once),
         TEST(an_api_that_is_away_takes_no_time_back),
+        TEST(all_members_are_polled_for_ten_seconds_while_a_removal_is_due),
+        TEST(a_waiting_join_moves_the_next_check_to_five_seconds),
+        TEST(an_unresponsive_api_costs_a_second_and_is_logged_at_debug_level),
+        TEST(a_pod_without_a_stateful_set_reads_nothing_else),
     };
     return cmocka_run_group_tests_name("sidecar_ghost", tests, NULL, NULL);
 }

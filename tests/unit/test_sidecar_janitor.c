@@ -47,12 +47,14 @@ static void turn(int seconds)
 static void the_dead_are_removed(void **state)
 {
     (void)state;
+    sidecar.iteration.own.raft_term = fake.view.endpoints[0].raft_term = 7;
     turn(AFTER_S - 1);
     assert_int_equal(fake.removals, 0);
     turn(45);
     assert_int_equal(fake.removals, 1);
     assert_int_equal(fake.removed.value, LAST + 1);
     assert_string_equal(fake.last_event, "DeadMemberRemoved");
+    assert_non_null(strstr(fake.last_event_text, "member 4 (etcd-3) was removed"));
     assert_in_range(fake.gauge_reads, 23, 27); /* our own in each round, and those of all, twice */
     assert_int_equal(fake.own_pod_reads + fake.set_reads + fake.record_reads, 0);
 }
@@ -146,13 +148,40 @@ static void who_may_not_care_asks_nobody(void **state)
     }
 }
 
+static void traffic_from_the_first_member_of_the_list_keeps_it(void **state)
+{
+    (void)state;
+    fake.answers_status[0] = false;
+    fake.answers_status[LAST] = true;
+    fake.bytes_a_read = 1;
+    sidecar.iteration.id.value = sidecar.iteration.own.leader.value = 2;
+    for (int i = 0; i < 2 * AFTER_S; i++) {
+        turn(1);
+        assert_false(sidecar.polls_all[sidecar.task_index]); /* no removal is due */
+    }
+}
+
+static void the_member_list_of_another_cluster_is_ignored(void **state)
+{
+    (void)state;
+    sidecar.usher.view.cluster.value = 9;
+    turn(1);
+    assert_int_equal(fake.status_calls, 0);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_dead_are_removed),         TEST(one_at_a_time),  TEST(life_in_between_starts_anew),
-        TEST(what_the_gauges_show_holds),   TEST(gone_meanwhile), TEST(another_one_leads_meanwhile),
+        TEST(the_dead_are_removed),
+        TEST(one_at_a_time),
+        TEST(life_in_between_starts_anew),
+        TEST(what_the_gauges_show_holds),
+        TEST(gone_meanwhile),
+        TEST(another_one_leads_meanwhile),
         TEST(who_may_not_care_asks_nobody),
+        TEST(traffic_from_the_first_member_of_the_list_keeps_it),
+        TEST(the_member_list_of_another_cluster_is_ignored),
     };
     return cmocka_run_group_tests_name("sidecar_janitor", tests, NULL, NULL);
 }

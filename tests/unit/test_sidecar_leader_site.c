@@ -1,5 +1,5 @@
 /* --leader-side=ours in the sidecar: when it queries the other agents, and where it sends the leadership transfer. The
- * decision is tested in test_lead_decision.c. */
+ * decision is tested in test_leader_site_decision.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
-/* Whose seat a member fills, which number of replicas brings a lost quorum back, and who is a learner by its own word.
- */
+/* Which set and pod own a member, and which number of replicas restores a lost quorum. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,16 +8,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/sidecar/leave_decision.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/disk/state_file.h"
 
-enum { CLUSTER = 0xc1, OURS = 1 };
+enum { CLUSTER = 0xc1 };
 
 static struct set_record record;
 static struct stateful_set_facts set;
 static struct url_list ours;
-static const struct member_owners book = {.record = &record, .set = &set, .peer_urls = &ours};
+static const struct member_owners owners = {.record = &record, .set = &set, .peer_urls = &ours};
 
 /* Slots etcd-0 to etcd-2 with the members 1 to 3; we are etcd-0. */
 static void begin(const char *domain)
@@ -44,7 +42,7 @@ static struct member member_at(uint64_t id, const char *url)
     return member;
 }
 
-static void whose_seat(void **state)
+static void which_members_belong_to_our_set(void **state)
 {
     static const struct {
         const char *domain, *url;
@@ -71,12 +69,12 @@ static void whose_seat(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member member = member_at(rows[i].id, rows[i].url);
         begin(rows[i].domain);
-        if (member_owner_is_our_set(&book, &member) != rows[i].is_ours)
+        if (member_owner_is_our_set(&owners, &member) != rows[i].is_ours)
             fail_msg("%s beside %s", rows[i].url, rows[i].domain);
     }
 }
 
-static void whose_seat_is_left(void **state)
+static void which_members_were_scaled_down(void **state)
 {
     struct member third = member_at(3, "http://etcd-2.example.com:2380"),
                   renewed = member_at(9, "http://etcd-2.example.com:2380");
@@ -85,25 +83,25 @@ static void whose_seat_is_left(void **state)
 
     (void)state;
     begin("example.com");
-    assert_false(member_owner_is_scaled_down(&book, &third, &ordinal));
+    assert_false(member_owner_is_scaled_down(&owners, &third, &ordinal));
     set.replicas = 2;
-    assert_true(member_owner_is_scaled_down(&book, &third, &ordinal));
+    assert_true(member_owner_is_scaled_down(&owners, &third, &ordinal));
     assert_int_equal(ordinal, 2);
-    assert_false(member_owner_is_scaled_down(&book, &renewed, &ordinal)); /* may be the other side's by now */
+    assert_false(member_owner_is_scaled_down(&owners, &renewed, &ordinal)); /* may be the other side's by now */
     record.slots[0].id.value = 3; /* one ID in two slots, and one of them is wanted */
-    assert_false(member_owner_is_scaled_down(&book, &third, NULL));
+    assert_false(member_owner_is_scaled_down(&owners, &third, NULL));
     begin("etcd");
-    assert_true(member_owner_is_scaled_down(&book, &unrecorded, &ordinal));
+    assert_true(member_owner_is_scaled_down(&owners, &unrecorded, &ordinal));
     assert_int_equal(ordinal, 5);
     set.answer = API_UNKNOWN;
-    assert_false(member_owner_is_scaled_down(&book, &unrecorded, NULL));
+    assert_false(member_owner_is_scaled_down(&owners, &unrecorded, NULL));
     set.answer = API_NOT_FOUND;
-    assert_true(member_owner_is_scaled_down(&book, &unrecorded, NULL));
+    assert_true(member_owner_is_scaled_down(&owners, &unrecorded, NULL));
     assert_false(member_owner_is_scaled_down(&(struct member_owners){0}, &unrecorded, NULL));
 }
 
 /* A name like ours proves nothing, and a person can look; whom the record knows is no such guess. */
-static void whose_seat_may_be_left(void **state)
+static void which_members_may_have_been_scaled_down(void **state)
 {
     struct member third = member_at(3, "http://etcd-2.example.com:2380"),
                   renewed = member_at(9, "http://etcd-2.example.com:2380");
@@ -111,13 +109,13 @@ static void whose_seat_may_be_left(void **state)
 
     (void)state;
     begin("example.com");
-    assert_false(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
+    assert_false(member_owner_may_be_scaled_down(&owners, &renewed, &ordinal));
     set.replicas = 2;
-    assert_true(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
+    assert_true(member_owner_may_be_scaled_down(&owners, &renewed, &ordinal));
     assert_int_equal(ordinal, 2);
-    assert_false(member_owner_may_be_scaled_down(&book, &third, &ordinal));
+    assert_false(member_owner_may_be_scaled_down(&owners, &third, &ordinal));
     renewed = member_at(9, "http://etcd-5.example.com:2380"); /* a slot that the record never had */
-    assert_true(member_owner_may_be_scaled_down(&book, &renewed, &ordinal));
+    assert_true(member_owner_may_be_scaled_down(&owners, &renewed, &ordinal));
     assert_int_equal(ordinal, 5);
 }
 
@@ -137,7 +135,7 @@ static void who_is_wanted_beside_us(void **state)
     assert_false(stateful_set_wants_others(&set, 1));
 }
 
-static void which_number_heals(void **state)
+static void which_range_restores_the_quorum(void **state)
 {
     static const struct {
         const char *name;
@@ -160,62 +158,62 @@ static void which_number_heals(void **state)
     };
 
     static const char urls[3][URL_BYTES];
-    struct missing_voters seats;
+    struct missing_voters missing;
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_id voters[3];
-        seats = (struct missing_voters){0};
+        missing = (struct missing_voters){0};
         bool is_found;
         begin("etcd");
         set.start = rows[i].start, set.replicas = rows[i].replicas;
         for (unsigned k = 0; k < 3; k++)
             voters[k].value = rows[i].first + k;
-        is_found = member_owner_find_missing(&book, voters, urls, rows[i].voters, &seats);
-        if (is_found != (rows[i].missing > 0) || seats.start != rows[i].heals_start ||
-            seats.replicas != rows[i].heals_replicas || seats.count != rows[i].missing)
-            fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)seats.replicas, (int)seats.start,
-                     (int)seats.count);
+        is_found = member_owner_find_missing(&owners, voters, urls, rows[i].voters, &missing);
+        if (is_found != (rows[i].missing > 0) || missing.start != rows[i].heals_start ||
+            missing.replicas != rows[i].heals_replicas || missing.count != rows[i].missing)
+            fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)missing.replicas, (int)missing.start,
+                     (int)missing.count);
     }
     begin("etcd"); /* etcd-1 was brought back, and its volume is empty */
     set.replicas = 2;
     record.slots[1].is_empty = true;
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
-    assert_int_equal(seats.replicas, 3);
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
+    assert_int_equal(missing.replicas, 3);
     record.slots[1].is_empty = false;
     record.slots[1].has_left = true; /* it was taken out since: of two voters both are needed */
     set.replicas = 1;
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
-    assert_int_equal(seats.count, 1);
-    assert_int_equal(seats.replicas, 3);
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
+    assert_int_equal(missing.count, 1);
+    assert_int_equal(missing.replicas, 3);
     record.slots[1].has_left = false;
     set.replicas = 2;
     record.slots[1].is_empty = true;
     record.slots[2].is_empty = true; /* nobody is left to bring it back */
-    assert_false(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &seats));
+    assert_false(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
     record.state = RECORD_UNREADABLE;
     assert_false(
-        member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &(struct missing_voters){0}));
+        member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &(struct missing_voters){0}));
 }
 
 /* The list is in no order of theirs. */
-static void missing_seats_are_told_by_ordinal(void **state)
+static void missing_voters_are_sorted_by_ordinal(void **state)
 {
     static const char urls[3][URL_BYTES];
-    struct missing_voters seats = {0};
+    struct missing_voters missing = {0};
 
     (void)state;
     begin("etcd");
     set.replicas = 0;
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{2}, {3}, {1}}, urls, 3, &seats));
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{2}, {3}, {1}}, urls, 3, &missing));
     for (int64_t i = 0; i < 3; i++)
-        assert_int_equal(seats.ordinals[i], i);
+        assert_int_equal(missing.ordinals[i], i);
 }
 
 /* Its pod is wanted and will tell; whose volumes are missing stands in the record. */
-static void a_wanted_seat_is_no_guess(void **state)
+static void a_wanted_pod_is_no_guess(void **state)
 {
-    struct missing_voters seats = {0};
+    struct missing_voters missing = {0};
     char urls[3][URL_BYTES] = {"", "http://etcd-1.example.com:2380"};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -224,16 +222,16 @@ static void a_wanted_seat_is_no_guess(void **state)
     record.slots[1] = record.slots[2];
     record.slot_count = 2;
     set.start = set.replicas = 1;
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
-    assert_int_equal(seats.count, 2);
-    assert_false(seats.is_guess);
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
+    assert_int_equal(missing.count, 2);
+    assert_false(missing.is_guess);
 }
 
 /* etcd-1 is wanted and never told its member, or told a former one: its empty volume holds no voter, whoever that was.
  */
 static void an_empty_volume_holds_no_voter(void **state)
 {
-    struct missing_voters seats = {0};
+    struct missing_voters missing = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -244,15 +242,15 @@ static void an_empty_volume_holds_no_voter(void **state)
     for (unsigned former = 0; former < 2; former++) {
         record.slots[1].id.value = former * 77;
         record.slots[1].is_empty = false;
-        assert_false(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
+        assert_false(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
         record.slots[1].is_empty = true;
-        assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
-        assert_int_equal(seats.replicas, 3);
+        assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
+        assert_int_equal(missing.replicas, 3);
     }
     set.replicas = 1; /* its pod is gone, and may have joined after it came up empty, with no word in the record */
     record.slots[1].id.value = 0;
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
-    assert_int_equal(seats.replicas, 2);
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
+    assert_int_equal(missing.replicas, 2);
 }
 
 /* etcd-1 runs on the volume of a member that was replaced: no pod of the two will bring the voter back. */
@@ -261,7 +259,7 @@ static void an_old_backup_holds_no_voter(void **state)
     static struct cluster_view seen;
     const struct member_owners looked = {
         .record = &record, .set = &set, .peer_urls = &ours, .view = &seen, .cluster = {CLUSTER}};
-    struct missing_voters seats = {0};
+    struct missing_voters missing = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
 
@@ -271,15 +269,15 @@ static void an_old_backup_holds_no_voter(void **state)
     record.slots[1].id.value = 77;
     snprintf(urls[1], URL_BYTES, "http://etcd-1.etcd.space.svc:2380");
     assert_false(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3,
-                                           &seats)); /* the record may be late */
+                                           &missing)); /* the record may be late */
     seen.endpoints[seen.endpoint_count++] =
         (struct endpoint_view){.state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {77}};
-    assert_true(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
-    assert_int_equal(seats.replicas, 3);
+    assert_true(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
+    assert_int_equal(missing.replicas, 3);
 }
 
 /* The record was emptied, and only etcd-0 has told it since: the others are known by their names. */
-static void whom_the_record_lacks_its_name_tells(void **state)
+static void an_unrecorded_voter_is_found_by_name(void **state)
 {
     static const struct {
         const char *domain, *theirs;
@@ -293,7 +291,7 @@ static void whom_the_record_lacks_its_name_tells(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct missing_voters seats = {0};
+        struct missing_voters missing = {0};
         struct state_file notes = {.voters = {{1}, {2}, {3}}};
         const struct state_file *known = &notes;
         begin(rows[i].domain);
@@ -301,56 +299,14 @@ static void whom_the_record_lacks_its_name_tells(void **state)
         set.replicas = 1;
         for (unsigned k = 1; k < 3 && rows[i].theirs[0] != '\0'; k++)
             snprintf(notes.voter_urls[k], URL_BYTES, "http://etcd-%u.%s:2380", k, rows[i].theirs);
-        if (member_owner_find_missing(&book, known->voters, known->voter_urls, 3, &seats) != rows[i].is_found ||
-            seats.is_guess != rows[i].is_guess || seats.replicas != (rows[i].is_found ? 2 : 0))
-            fail_msg("%s: %d, a guess: %d", rows[i].theirs, (int)seats.replicas, seats.is_guess);
+        if (member_owner_find_missing(&owners, known->voters, known->voter_urls, 3, &missing) != rows[i].is_found ||
+            missing.is_guess != rows[i].is_guess || missing.replicas != (rows[i].is_found ? 2 : 0))
+            fail_msg("%s: %d, a guess: %d", rows[i].theirs, (int)missing.replicas, missing.is_guess);
         record.state = RECORD_UNREADABLE; /* then all are */
         snprintf(notes.voter_urls[0], URL_BYTES, "%s", ours.url[0]);
-        assert_int_equal(member_owner_find_missing(&book, known->voters, known->voter_urls, 3, &seats),
+        assert_int_equal(member_owner_find_missing(&owners, known->voters, known->voter_urls, 3, &missing),
                          rows[i].is_found);
     }
-}
-
-static struct cluster_view view;
-
-static void list(size_t at, bool is_listed_learner, enum endpoint_state state, bool says_learner)
-{
-    view.live = LIVE_REACHABLE;
-    view.cluster.value = CLUSTER;
-    view.list.members[at] =
-        (struct member){.id = {at + 1}, .is_learner = is_listed_learner, .client_urls = {.count = 1}};
-    view.list.count = at + 1;
-    if (state == ENDPOINT_UNKNOWN)
-        return;
-    view.endpoints[view.endpoint_count++] =
-        (struct endpoint_view){.state = state, .cluster = {CLUSTER}, .member = {at + 1}, .is_learner = says_learner};
-}
-
-/* etcd 3.6 beside 3.5 lists those as learners that 3.5 has promoted. */
-static void a_learner_says_so_itself(void **state)
-{
-    (void)state;
-    memset(&view, 0, sizeof view);
-    list(0, true, ENDPOINT_SERVING, false);
-    list(1, true, ENDPOINT_UNKNOWN, false); /* down: as the list is wrong, it counts */
-    list(2, true, ENDPOINT_LEARNER, true);
-    list(3, true, ENDPOINT_UNKNOWN, false);
-    view.list.members[3].client_urls.count = 0; /* never started */
-    cluster_correct_learner_flags(&view, (struct member_id){OURS});
-    assert_false(view.list.members[0].is_learner || view.list.members[1].is_learner);
-    assert_true(view.list.members[2].is_learner && view.list.members[3].is_learner);
-}
-
-static void a_list_that_is_right_stays(void **state)
-{
-    (void)state;
-    memset(&view, 0, sizeof view);
-    list(0, true, ENDPOINT_UNKNOWN, false); /* ours, whose etcd has ended: it may have been promoted */
-    list(1, true, ENDPOINT_UNKNOWN, false);
-    list(2, false, ENDPOINT_SERVING, false);
-    cluster_correct_learner_flags(&view, (struct member_id){OURS});
-    assert_false(view.list.members[0].is_learner);
-    assert_true(view.list.members[1].is_learner);
 }
 
 static void any_of_the_peer_urls_can_give_the_ordinal(void **state)
@@ -359,13 +315,13 @@ static void any_of_the_peer_urls_can_give_the_ordinal(void **state)
 
     (void)state;
     begin("example.com");
-    assert_int_equal(member_owner_ordinal_by_name(&book, &member), 123456789);
+    assert_int_equal(member_owner_ordinal_by_name(&owners, &member), 123456789);
     assert_int_equal(member_owner_ordinal_by_name(&(struct member_owners){0}, &member), -1);
     set = stateful_set_named("e-1");
     ours = (struct url_list){2, {"http://e-1.example.com:2380", "http://10.0.0.1:2380"}};
     member.peer_urls = (struct url_list){2, {"http://e-0.example.com:2380", "http://10.0.0.2:2380"}};
-    assert_int_equal(member_owner_ordinal_by_name(&book, &member), 0);
-    assert_true(member_owner_may_be_our_set(&book, &member));
+    assert_int_equal(member_owner_ordinal_by_name(&owners, &member), 0);
+    assert_true(member_owner_may_be_our_set(&owners, &member));
 }
 
 static void a_slot_without_a_member_id_proves_nothing(void **state)
@@ -375,7 +331,7 @@ static void a_slot_without_a_member_id_proves_nothing(void **state)
     (void)state;
     begin("example.com");
     record.slots[2].id.value = 0;
-    assert_false(member_owner_is_our_set(&book, &member));
+    assert_false(member_owner_is_our_set(&owners, &member));
 }
 
 static void the_slots_of_an_unreadable_record_are_ignored(void **state)
@@ -391,10 +347,10 @@ static void the_slots_of_an_unreadable_record_are_ignored(void **state)
     record.state = RECORD_UNREADABLE;
     record.slots[1].is_empty = record.slots[2].has_left = true;
     set.replicas = 1;
-    assert_false(member_owner_is_our_set(&book, &third));
-    assert_false(member_owner_is_scaled_down(&book, &third, NULL));
-    assert_true(member_owner_may_be_scaled_down(&book, &third, &ordinal));
-    assert_true(member_owner_find_missing(&book, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
+    assert_false(member_owner_is_our_set(&owners, &third));
+    assert_false(member_owner_is_scaled_down(&owners, &third, NULL));
+    assert_true(member_owner_may_be_scaled_down(&owners, &third, &ordinal));
+    assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
     assert_int_equal(missing.count, 2);
 }
 
@@ -407,13 +363,13 @@ static void ordinal_zero_can_be_scaled_down(void **state)
     (void)state;
     begin("example.com");
     set.start = 1;
-    assert_true(member_owner_is_scaled_down(&book, &first, NULL));
-    assert_true(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    assert_true(member_owner_is_scaled_down(&owners, &first, NULL));
+    assert_true(member_owner_find_missing(&owners, &(struct member_id){9}, urls, 1, &missing));
     assert_false(missing.is_guess); /* the record has that slot */
     record.slots[0].is_empty = true;
-    assert_false(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    assert_false(member_owner_find_missing(&owners, &(struct member_id){9}, urls, 1, &missing));
     record.slot_count = 0;
-    assert_true(member_owner_find_missing(&book, &(struct member_id){9}, urls, 1, &missing));
+    assert_true(member_owner_find_missing(&owners, &(struct member_id){9}, urls, 1, &missing));
     assert_true(missing.is_guess);
 }
 
@@ -428,36 +384,101 @@ static void missing_voters_need_a_known_set_and_at_most_32_voters(void **state)
     for (size_t i = 0; i < 33; i++)
         voters[i].value = 3;
     set.replicas = 1;
-    assert_true(member_owner_find_missing(&book, voters, urls, 32, &missing));
-    assert_false(member_owner_find_missing(&book, voters, urls, 33, &missing));
+    assert_true(member_owner_find_missing(&owners, voters, urls, 32, &missing));
+    assert_false(member_owner_find_missing(&owners, voters, urls, 33, &missing));
     assert_false(member_owner_find_missing(&(struct member_owners){0}, voters, urls, 1, &missing));
     set.is_deleted = true;
-    assert_false(member_owner_find_missing(&book, voters, urls, 1, &missing));
+    assert_false(member_owner_find_missing(&owners, voters, urls, 1, &missing));
     set.is_deleted = false;
     set.replicas = -1;
-    assert_false(member_owner_find_missing(&book, voters, urls, 1, &missing));
+    assert_false(member_owner_find_missing(&owners, voters, urls, 1, &missing));
+}
+
+static void a_pod_name_is_the_set_name_and_a_decimal_ordinal(void **state)
+{
+    static const struct {
+        const char *set, *pod;
+        int64_t ordinal;
+    } rows[] = {{"etcd", "etcd-0", 0},
+                {"etcd", "etcd-10", 10},
+                {"etcd", "etcd-109", 109},
+                {"e", "e-1", 1},
+                {"etcd", "etcd-2147483647", 2147483647},
+                {"etcd", "etcd-2147483650", -1},
+                {"etcd", "etcd-01", -1},
+                {"etcd", "etcd-", -1},
+                {"etcd", "etcd-1x", -1},
+                {"etcd", "etcd_1", -1},
+                {"etcd", "etcx-1", -1},
+                {"", "-1", -1}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        if (stateful_set_ordinal(rows[i].set, rows[i].pod) != rows[i].ordinal)
+            fail_msg("%s in the set %s", rows[i].pod, rows[i].set);
+}
+
+static void a_set_name_that_does_not_fit_is_unknown(void **state)
+{
+    char pod[300];
+
+    (void)state;
+    assert_int_equal(stateful_set_named("etcd").name[0], '\0');
+    snprintf(pod, sizeof pod, "%0255d-1", 0);
+    assert_int_equal(stateful_set_named(pod).name[254], '0');
+    snprintf(pod, sizeof pod, "%0256d-1", 0);
+    assert_int_equal(stateful_set_named(pod).name[0], '\0');
+}
+
+static void only_a_known_range_excludes_an_ordinal(void **state)
+{
+    static const struct {
+        int64_t start, replicas, ordinal;
+        enum tri excludes;
+    } rows[] = {{0, 1, 0, TRI_NO},
+                {0, 1, 1, TRI_YES},
+                {0, 0, 1, TRI_UNKNOWN},
+                {-1, 1, 1, TRI_UNKNOWN},
+                {0, 1, -1, TRI_UNKNOWN}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        set = (struct stateful_set_facts){.answer = API_FOUND, .start = rows[i].start, .replicas = rows[i].replicas};
+        if (stateful_set_excludes(&set, rows[i].ordinal) != rows[i].excludes)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void an_ordered_set_waits_for_us_while_it_has_pods_to_create(void **state)
+{
+    (void)state;
+    set = (struct stateful_set_facts){.answer = API_FOUND, .is_ordered = true, .replicas = 3};
+    for (set.created = -1; set.created <= 3; set.created++)
+        assert_int_equal(stateful_set_waits_for_us(&set), set.created != -1 && set.created != 3);
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whose_seat),
-        cmocka_unit_test(whose_seat_is_left),
-        cmocka_unit_test(whose_seat_may_be_left),
+        cmocka_unit_test(which_members_belong_to_our_set),
+        cmocka_unit_test(which_members_were_scaled_down),
+        cmocka_unit_test(which_members_may_have_been_scaled_down),
         cmocka_unit_test(who_is_wanted_beside_us),
-        cmocka_unit_test(which_number_heals),
-        cmocka_unit_test(missing_seats_are_told_by_ordinal),
-        cmocka_unit_test(a_wanted_seat_is_no_guess),
+        cmocka_unit_test(which_range_restores_the_quorum),
+        cmocka_unit_test(missing_voters_are_sorted_by_ordinal),
+        cmocka_unit_test(a_wanted_pod_is_no_guess),
         cmocka_unit_test(an_empty_volume_holds_no_voter),
         cmocka_unit_test(an_old_backup_holds_no_voter),
-        cmocka_unit_test(whom_the_record_lacks_its_name_tells),
-        cmocka_unit_test(a_learner_says_so_itself),
-        cmocka_unit_test(a_list_that_is_right_stays),
+        cmocka_unit_test(an_unrecorded_voter_is_found_by_name),
         cmocka_unit_test(any_of_the_peer_urls_can_give_the_ordinal),
         cmocka_unit_test(a_slot_without_a_member_id_proves_nothing),
         cmocka_unit_test(the_slots_of_an_unreadable_record_are_ignored),
         cmocka_unit_test(ordinal_zero_can_be_scaled_down),
         cmocka_unit_test(missing_voters_need_a_known_set_and_at_most_32_voters),
+        cmocka_unit_test(a_pod_name_is_the_set_name_and_a_decimal_ordinal),
+        cmocka_unit_test(a_set_name_that_does_not_fit_is_unknown),
+        cmocka_unit_test(only_a_known_range_excludes_an_ordinal),
+        cmocka_unit_test(an_ordered_set_waits_for_us_while_it_has_pods_to_create),
     };
-    return cmocka_run_group_tests_name("seat", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("member_owner", tests, NULL, NULL);
 }

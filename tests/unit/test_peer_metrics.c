@@ -114,5 +114,5 @@ int main(void)
         cmocka_unit_test(a_failed_read_resets_the_watch),
         cmocka_unit_test(only_successful_reads_are_stored_up_to_the_limit),
     };
-    return cmocka_run_group_tests_name("hearing", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("peer_metrics", tests, NULL, NULL);
 }
