@@ -1,4 +1,4 @@
-/* Damaged data is a lost volume that is still there: once it is shown, and while the others can spare it. */
+/* Damaged data is treated like a lost volume, but only if the damage is proven and the other members have a quorum. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,72 +9,73 @@
 #include "join_bench.h"
 #include "usher/core/join/join_decision.h"
 
-static void nothing(struct bench *bench) { (void)bench; }
+static void unchanged(struct bench *bench) { (void)bench; }
 static void etcd_runs(struct bench *bench) { bench->facts.etcd_runs_here = TRI_YES; }
 static void lock_unknown(struct bench *bench) { bench->facts.etcd_runs_here = TRI_UNKNOWN; }
-static void others_gone(struct bench *bench) { bench_no_quorum(bench); }
+static void no_quorum(struct bench *bench) { bench_no_quorum(bench); }
 static void not_listed(struct bench *bench) { bench->view.list.count--; }
 static void other_cluster(struct bench *bench) { bench->view.cluster.value = BENCH_OTHER_CLUSTER; }
-static void copy_lives(struct bench *bench) { bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING); }
-static void asks_a_person(struct bench *bench) { bench->facts.settings.lost_data = DATA_POLICY_REFUSE; }
+static void copy_responds(struct bench *bench) { bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING); }
+static void policy_refuses(struct bench *bench) { bench->facts.settings.lost_data = DATA_POLICY_REFUSE; }
 static void newest_of_all(struct bench *bench)
 {
     bench->facts.database.applied_index = 9;
     bench->view.endpoints[0].raft_index = 8;
 }
-static void no_room(struct bench *bench)
+static void no_free_space(struct bench *bench)
 {
     bench->facts.free_bytes = 10;
     bench->view.endpoints[0].db_size_bytes = 1000;
 }
-static void log_of_v2(struct bench *bench)
+static void wal_has_v2_entries(struct bench *bench)
 {
     bench->facts.log = WAL_COMPAT_UP_TO_3_5;
     bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.6.17");
 }
 static void permitted(struct bench *bench)
 {
-    asks_a_person(bench);
+    policy_refuses(bench);
     permit_list_parse(&bench->facts.file_permits, "archive=a0", PERMIT_FROM_FILE);
 }
 static void permitted_for_another(struct bench *bench)
 {
-    asks_a_person(bench);
+    policy_refuses(bench);
     permit_list_parse(&bench->facts.file_permits, "archive=a1", PERMIT_FROM_FILE);
 }
 static void permitted_without_quorum(struct bench *bench)
 {
     permitted(bench);
-    others_gone(bench);
+    no_quorum(bench);
 }
 
-static void each_case(void **state)
+static void each_row_gives_its_decision(void **state)
 {
     static const struct {
         const char *name;
-        void (*bend)(struct bench *bench);
+        void (*arrange)(struct bench *bench);
         enum data_health health;
         enum join_action action;
         enum reason reason;
     } rows[] = {
-        {"damaged, two others have it all", nothing, DATA_DAMAGED, JOIN_ARCHIVE, REASON_ARCHIVE_DAMAGED},
-        {"sound, and the others came back from a backup", newest_of_all, DATA_INTACT, JOIN_REFUSE,
+        {"damaged, and the other members have a quorum", unchanged, DATA_DAMAGED, JOIN_ARCHIVE, REASON_ARCHIVE_DAMAGED},
+        {"intact, and the other members were restored from a backup", newest_of_all, DATA_INTACT, JOIN_REFUSE,
          REASON_CLUSTER_IS_OLDER},
-        {"an etcd runs on it", etcd_runs, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"whether one runs is not known", lock_unknown, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"the others are no quorum", others_gone, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
-        {"not in the list", not_listed, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
-        {"another cluster's list", other_cluster, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
-        {"a copy is the member", copy_lives, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"a person is to be asked", asks_a_person, DATA_DAMAGED, JOIN_REFUSE, REASON_DATA_DAMAGED},
-        {"no room beside it", no_room, DATA_DAMAGED, JOIN_REFUSE, REASON_NO_SPACE_TO_ARCHIVE},
-        {"whole data is never moved by itself", nothing, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
-        {"whole, and nobody else is there", others_gone, DATA_INTACT, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"intact, but this etcd cannot replay its log", log_of_v2, DATA_INTACT, JOIN_REFUSE, REASON_LOG_OF_V2},
-        {"not read", nothing, DATA_HEALTH_UNKNOWN, JOIN_UNKNOWN, REASON_UNKNOWN},
-        {"a person says so", permitted, DATA_INTACT, JOIN_ARCHIVE, REASON_ARCHIVE_BY_PERMIT},
-        {"a person named another", permitted_for_another, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
-        {"no permit outweighs the quorum", permitted_without_quorum, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
+        {"etcd is running on the data", etcd_runs, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"unknown whether etcd is running", lock_unknown, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"the other members have no quorum", no_quorum, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
+        {"not in the member list", not_listed, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
+        {"the member list is of another cluster", other_cluster, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},
+        {"a copy of the data runs as this member", copy_responds, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"the lost-data policy is to refuse", policy_refuses, DATA_DAMAGED, JOIN_REFUSE, REASON_DATA_DAMAGED},
+        {"no free space for an archive", no_free_space, DATA_DAMAGED, JOIN_REFUSE, REASON_NO_SPACE_TO_ARCHIVE},
+        {"intact data is never archived automatically", unchanged, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
+        {"intact, and there is no quorum", no_quorum, DATA_INTACT, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"intact, but this etcd cannot replay the WAL", wal_has_v2_entries, DATA_INTACT, JOIN_REFUSE, REASON_LOG_OF_V2},
+        {"the data was not checked", unchanged, DATA_HEALTH_UNKNOWN, JOIN_UNKNOWN, REASON_UNKNOWN},
+        {"a permit names this member", permitted, DATA_INTACT, JOIN_ARCHIVE, REASON_ARCHIVE_BY_PERMIT},
+        {"a permit names another member", permitted_for_another, DATA_INTACT, JOIN_REFUSE, REASON_ETCD_NOT_UP},
+        {"a permit does not override the quorum check", permitted_without_quorum, DATA_DAMAGED, JOIN_WAIT,
+         REASON_DATA_DAMAGED_WAIT},
     };
 
     (void)state;
@@ -83,7 +84,7 @@ static void each_case(void **state)
         struct join_decision decision;
         bench_with_data(bench);
         bench_listed(bench);
-        rows[i].bend(bench);
+        rows[i].arrange(bench);
         decision = damage_decide(&bench->facts, rows[i].health);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason)
             fail_msg("%s: %s, %s", rows[i].name, join_action_name(decision.action), reason_name(decision.reason));
@@ -95,6 +96,6 @@ static void each_case(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_case)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_gives_its_decision)};
     return cmocka_run_group_tests_name("damage_decision", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* A permit that a person gave and that does nothing: told where it is about this pod, and where no later step may need
- * it. */
+/* Permits that have no effect. The agent reports such a permit if it concerns this pod and no later step can need it.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,8 @@
 #include "join_bench.h"
 #include "usher/core/join/join_decision.h"
 
-/* Our data is a0's, and the decision is about a1, and cluster c1. */
+/* Returns the name in the idle permit, or "". The local data is of member a0; the decision concerns member a1 and
+ * cluster c1. */
 static const char *idle(const char *in_file, const char *in_record, enum join_action action, enum reason reason)
 {
     static char name[PERMIT_NAME_BYTES];
@@ -29,17 +30,17 @@ static const char *idle(const char *in_file, const char *in_record, enum join_ac
     return name;
 }
 
-static void each_permit(void **state)
+static void only_unused_permits_for_this_pod_are_idle(void **state)
 {
     static const struct {
         const char *in_file, *in_record, *idle;
     } rows[] = {
-        {"archive=ff", "", "ff"}, /* it lies beside our data */
-        {"", "archive=ff", ""},   /* each pod reads the record: another one's */
+        {"archive=ff", "", "ff"}, /* the file is on this pod's volume */
+        {"", "archive=ff", ""},   /* all pods read the record, so it may be for another pod */
         {"", "archive=a0", "a0"},        {"", "replace=a1", "a1"},
         {"", "archive=pod-0", "pod-0"},  {"", "archive=pod-1", ""},
-        {"", "rescue=ff", "ff"},                                /* which nothing acts upon */
-        {"", "forget=c1", "c1"},         {"", "forget=a1", ""}, /* a cluster is no member */
+        {"", "rescue=ff", "ff"},                                /* rescue= never has an effect */
+        {"", "forget=c1", "c1"},         {"", "forget=a1", ""}, /* a1 is a member ID, not a cluster ID */
         {"", "forget=a-nonce", ""},      {"start=a0", "", ""},  /* it was used */
         {"start=a0,start=a2", "", "a2"}, {"archive=a0", "replace=a1", "a0"},
     };
@@ -52,8 +53,8 @@ static void each_permit(void **state)
     }
 }
 
-/* A step on the way may be followed by one that needs it, and so may a wait. */
-static void only_at_the_end_of_a_way(void **state)
+/* After an intermediate step or a temporary wait, a later decision may still need the permit. */
+static void only_a_final_decision_makes_a_permit_idle(void **state)
 {
     (void)state;
     assert_string_equal(idle("archive=ff", "", JOIN_START, REASON_START_LISTED), "ff");
@@ -63,7 +64,7 @@ static void only_at_the_end_of_a_way(void **state)
     assert_string_equal(idle("archive=ff", "", JOIN_ADD, REASON_ADD_LEARNER), "");
 }
 
-static void without_a_record_there_is_the_file(void **state)
+static void a_missing_or_unreadable_record_has_no_idle_permit(void **state)
 {
     const struct join_decision refused = {.action = JOIN_REFUSE};
     struct bench *bench = bench_new();
@@ -92,10 +93,10 @@ static void one_is_a_valid_id(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_permit),
-        cmocka_unit_test(only_at_the_end_of_a_way),
+        cmocka_unit_test(only_unused_permits_for_this_pod_are_idle),
+        cmocka_unit_test(only_a_final_decision_makes_a_permit_idle),
         cmocka_unit_test(one_is_a_valid_id),
-        cmocka_unit_test(without_a_record_there_is_the_file),
+        cmocka_unit_test(a_missing_or_unreadable_record_has_no_idle_permit),
     };
     return cmocka_run_group_tests_name("idle_permit", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* --initial-cluster: every member, every peer URL, keys that cannot collide, and nothing at all rather than half. */
+/* Rendering of --initial-cluster: it lists every peer URL of every member under unique keys, and is empty after an
+ * error. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -45,7 +46,7 @@ static void each_member_and_each_url_is_named(void **state)
     free(list);
 }
 
-/* Another member has our name, or our name looks like a key: no two keys are equal all the same. */
+/* Keys stay unique even if another member has our name, or our name looks like a generated key. */
 static void keys_cannot_collide(void **state)
 {
     struct member_list *list = list_of_two();
@@ -59,30 +60,31 @@ static void keys_cannot_collide(void **state)
     free(list);
 }
 
-static void nothing_rather_than_half(void **state)
+static void an_error_leaves_no_partial_output(void **state)
 {
     struct member_list *list = list_of_two();
-    size_t whole = strlen("m-ab=http://a:2380,me=http://b:2380");
+    size_t full_length = strlen("m-ab=http://a:2380,me=http://b:2380");
     char text[256];
 
     (void)state;
     assert_false(
-        initial_cluster_render(list, (struct member_id){0xee}, "me", text, sizeof text)); /* we are not in it */
+        initial_cluster_render(list, (struct member_id){0xee}, "me", text, sizeof text)); /* not in the member list */
     assert_string_equal(text, "");
     assert_false(initial_cluster_render(list, (struct member_id){0}, "me", text, sizeof text));
     assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "", text, sizeof text));
-    assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, whole));
+    assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, full_length));
     assert_string_equal(text, "");
-    assert_true(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, whole + 1));
-    snprintf(list->members[0].peer_urls.url[0], URL_BYTES, "http://a,b:2380"); /* etcd would read two members there */
+    assert_true(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, full_length + 1));
+    snprintf(list->members[0].peer_urls.url[0], URL_BYTES,
+             "http://a,b:2380"); /* etcd would parse this as two members */
     assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, sizeof text));
     assert_string_equal(text, "");
-    list->members[0].peer_urls.count = 0; /* etcd would count one member less */
+    list->members[0].peer_urls.count = 0; /* etcd would miss this member */
     assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "me", text, sizeof text));
     free(list);
 }
 
-static void the_founder_names_itself_alone(void **state)
+static void the_bootstrap_member_lists_only_itself(void **state)
 {
     struct member_list *list = list_of_two();
     const struct url_list *urls = &list->members[0].peer_urls;
@@ -115,9 +117,11 @@ static void nothing_is_written_beyond_the_buffer(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_member_and_each_url_is_named), cmocka_unit_test(keys_cannot_collide),
-        cmocka_unit_test(nothing_rather_than_half),          cmocka_unit_test(nothing_is_written_beyond_the_buffer),
-        cmocka_unit_test(the_founder_names_itself_alone),
+        cmocka_unit_test(each_member_and_each_url_is_named),
+        cmocka_unit_test(keys_cannot_collide),
+        cmocka_unit_test(an_error_leaves_no_partial_output),
+        cmocka_unit_test(nothing_is_written_beyond_the_buffer),
+        cmocka_unit_test(the_bootstrap_member_lists_only_itself),
     };
     return cmocka_run_group_tests_name("initial_cluster", tests, NULL, NULL);
 }

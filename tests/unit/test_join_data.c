@@ -51,7 +51,8 @@ static void url_of_another(struct bench *b)
 {
     data(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://pod-1:2380");
 }
-/* Two volumes were swapped. The other one's member already runs: listed with our URL, but at another address. */
+/* Two volumes were swapped. The other volume's member is already running: it is listed with our URL, but responds at
+ * another address. */
 static void volumes_swapped(struct bench *b)
 {
     url_of_another(b), b->facts.volume.is_of_other_slot = TRI_YES, bench_permit(b, "start=a0");
@@ -61,11 +62,11 @@ static void volumes_swapped_other_is_down(struct bench *b)
 {
     volumes_swapped(b), b->view.endpoints[0].member.value = 0;
 }
-static void url_of_one_on_our_host(struct bench *b)
+static void url_of_a_member_on_our_host(struct bench *b)
 {
     url_of_another(b), bench_set(b->view.endpoints[0].address, URL_BYTES, "http://pod-1:2379");
 }
-static void url_of_one_that_is_down(struct bench *b) { url_of_another(b), b->view.endpoints[0].member.value = 0; }
+static void url_of_a_member_that_is_down(struct bench *b) { url_of_another(b), b->view.endpoints[0].member.value = 0; }
 static void url_one_of_two(struct bench *b)
 {
     data(b), b->facts.settings.peer_urls.count = 2;
@@ -172,8 +173,8 @@ static const struct join_case cases[] = {
     CASE(entry_elsewhere, REFUSE, ENTRY_ELSEWHERE, 0xa0, 0xc1, ""),
     CASE(url_changed_learner, REMOVE, LEARNER_URLS_CHANGED, 0xa0, 0xc1, ""),
     CASE(url_of_another, START, START_LISTED, 0xa0, 0xc1, ""), /* that member responds on another host */
-    CASE(url_of_one_on_our_host, REFUSE, URL_HELD_BY_OTHER, 0xa1, 0xc1, ""),
-    CASE(url_of_one_that_is_down, REFUSE, URL_HELD_BY_OTHER, 0xa1, 0xc1, ""),
+    CASE(url_of_a_member_on_our_host, REFUSE, URL_HELD_BY_OTHER, 0xa1, 0xc1, ""),
+    CASE(url_of_a_member_that_is_down, REFUSE, URL_HELD_BY_OTHER, 0xa1, 0xc1, ""),
     CASE(volumes_swapped, START, START_LISTED, 0xa0, 0xc1, "start=a0"),
     CASE(volumes_swapped_other_is_down, REFUSE, ENTRY_ELSEWHERE, 0xa0, 0xc1, ""),
     CASE(url_one_of_two, START, START_LISTED, 0xa0, 0xc1, ""),

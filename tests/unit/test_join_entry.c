@@ -1,5 +1,5 @@
-/* Which entry of the member list is that of an empty volume: by its peer URL, by the set record, or by what was added
- * for it. A wrong one would be taken out. */
+/* How an empty volume finds its entry in the member list: by peer URL, by the set record, or by the member ID that was
+ * added for it. A wrong match would remove another member. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,31 +9,34 @@
 
 #include "join_bench.h"
 
-static void nobodys(struct bench *b) { (void)b; }
+static void unlisted(struct bench *b) { (void)b; }
 static void by_url(struct bench *b) { bench_listed(b); }
 static void at_another_url(struct bench *b)
 {
     by_url(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380");
 }
 
-/* Added for this very volume; its URL is another one since. */
-static void outgrown(struct bench *b)
+/* The member was added for this volume, and the peer URL has changed since. */
+static void added_with_an_old_url(struct bench *b)
 {
     at_another_url(b), b->view.list.members[3].client_urls.count = 0;
     b->facts.volume.join_record.cluster.value = BENCH_CLUSTER, b->facts.volume.join_record.member.value = BENCH_OURS;
 }
-static void outgrown_elsewhere(struct bench *b)
+static void added_in_another_cluster(struct bench *b)
 {
-    outgrown(b), b->facts.volume.join_record.cluster.value = BENCH_OTHER_CLUSTER;
+    added_with_an_old_url(b), b->facts.volume.join_record.cluster.value = BENCH_OTHER_CLUSTER;
 }
-static void outgrown_and_started(struct bench *b) { outgrown(b), b->view.list.members[3].client_urls.count = 1; }
+static void added_and_started(struct bench *b)
+{
+    added_with_an_old_url(b), b->view.list.members[3].client_urls.count = 1;
+}
 
-/* The name in the list leads here, too. */
+/* The listed host name also resolves to our address. */
 static void by_another_name(struct bench *b)
 {
     at_another_url(b), b->facts.here.count = 1, b->facts.here.ids[0].value = BENCH_OURS;
 }
-static void by_another_name_of_who_lives(struct bench *b)
+static void by_another_name_of_a_running_member(struct bench *b)
 {
     by_another_name(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
 }
@@ -47,7 +50,7 @@ static void by_another_name_beside_slots(struct bench *b)
 }
 
 static void by_record(struct bench *b) { at_another_url(b), bench_recorded(b); }
-static void by_a_record_of_many(struct bench *b)
+static void by_record_with_a_shared_name(struct bench *b)
 {
     by_record(b), bench_set(b->view.list.members[0].name, NAME_BYTES, "pod-0");
 }
@@ -56,33 +59,33 @@ static void by_both(struct bench *b) { by_url(b), bench_recorded(b); }
 
 static const struct {
     const char *name;
-    void (*bend)(struct bench *bench);
+    void (*arrange)(struct bench *bench);
     enum our_entry_state state;
     bool is_in_record;
 } rows[] = {
-    {"none is", nobodys, OUR_ENTRY_ABSENT, false},
+    {"no entry matches", unlisted, OUR_ENTRY_ABSENT, false},
     {"by its URL", by_url, OUR_ENTRY_STARTED, false},
     {"it has another URL", at_another_url, OUR_ENTRY_ABSENT, false},
-    {"added for this volume, whose URL has changed", outgrown, OUR_ENTRY_NOT_STARTED, false},
-    {"added for it in another cluster", outgrown_elsewhere, OUR_ENTRY_ABSENT, false},
-    {"added for it, and somebody has run as it", outgrown_and_started, OUR_ENTRY_ABSENT, false},
-    {"its name leads here", by_another_name, OUR_ENTRY_STARTED, false},
-    {"its name leads here, and it lives elsewhere", by_another_name_of_who_lives, OUR_ENTRY_ABSENT, false},
-    {"its name leads here, and another slot has it", by_another_name_of_a_slot, OUR_ENTRY_ABSENT, false},
-    {"its name leads here, and other slots have others", by_another_name_beside_slots, OUR_ENTRY_STARTED, false},
+    {"added for this volume, whose URL has changed", added_with_an_old_url, OUR_ENTRY_NOT_STARTED, false},
+    {"added for this volume in another cluster", added_in_another_cluster, OUR_ENTRY_ABSENT, false},
+    {"added for this volume, but the member has started", added_and_started, OUR_ENTRY_ABSENT, false},
+    {"its name resolves here", by_another_name, OUR_ENTRY_STARTED, false},
+    {"its name resolves here, but it runs elsewhere", by_another_name_of_a_running_member, OUR_ENTRY_ABSENT, false},
+    {"its name resolves here, but it is of another slot", by_another_name_of_a_slot, OUR_ENTRY_ABSENT, false},
+    {"its name resolves here, and no other slot has it", by_another_name_beside_slots, OUR_ENTRY_STARTED, false},
     {"by the record alone", by_record, OUR_ENTRY_STARTED, true},
-    {"by the record, and another member has our name", by_a_record_of_many, OUR_ENTRY_ABSENT, false},
+    {"by the record, and another member has our name", by_record_with_a_shared_name, OUR_ENTRY_ABSENT, false},
     {"by the record of another cluster", by_another_clusters_record, OUR_ENTRY_ABSENT, false},
     {"by both", by_both, OUR_ENTRY_STARTED, true},
 };
 
-static void each_row(void **state)
+static void each_row_finds_its_entry(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
         struct our_entry entry;
-        rows[i].bend(bench);
+        rows[i].arrange(bench);
         entry = our_entry_find(&bench->facts);
         if (entry.state != rows[i].state || entry.is_in_record != rows[i].is_in_record || entry.is_in_join_record ||
             (entry.member != NULL && entry.member->id.value != BENCH_OURS))
@@ -94,6 +97,6 @@ static void each_row(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_finds_its_entry)};
     return cmocka_run_group_tests_name("join_entry", tests, NULL, NULL);
 }

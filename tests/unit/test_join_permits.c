@@ -1,5 +1,5 @@
-/* What a refusal offers is what would let it pass: no permit against a sign of life, and a name for data that has no
- * ID. */
+/* Permits in the join decision. A refusal suggests only a permit that would resolve it, and none if the member may be
+ * running. Data without a member ID is identified by its slot name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,18 +9,18 @@
 #include "../../agent/core/join/join_rows.h"
 #include "join_bench.h"
 
-/* Our slot's member has started before, this volume is empty, and it is ten seconds on. */
-static struct bench *lost(enum peer_connectivity gauge)
+/* Our slot's member has started before, this volume is empty, and the agent has polled for 10 s. */
+static struct bench *lost(enum peer_connectivity connectivity)
 {
     struct bench *bench = bench_new();
     bench_listed(bench);
     bench_recorded(bench);
-    bench->facts.our_connectivity = gauge;
+    bench->facts.our_connectivity = connectivity;
     bench->facts.polled_for_ms = JOIN_POLL_WINDOW_MS;
     return bench;
 }
 
-static void no_permit_is_offered_against_a_sign_of_life(void **state)
+static void no_permit_replaces_a_connected_member(void **state)
 {
     struct bench *bench = lost(CONNECTIVITY_CONNECTED);
     struct join_decision decision = join_decide(&bench->facts);
@@ -33,7 +33,7 @@ static void no_permit_is_offered_against_a_sign_of_life(void **state)
     free(bench);
 }
 
-static void the_policy_offers_none_against_a_sign_of_life_either(void **state)
+static void a_policy_refusal_suggests_no_permit_for_a_connected_member(void **state)
 {
     struct bench *bench = lost(CONNECTIVITY_CONNECTED);
     struct join_decision decision;
@@ -46,8 +46,9 @@ static void the_policy_offers_none_against_a_sign_of_life_either(void **state)
     free(bench);
 }
 
-/* Who knows the permit may give it; a command that removes is printed only against a member that is shown down. */
-static void an_unknown_gauge_offers_nothing_and_is_outweighed(void **state)
+/* An operator may still give the permit, but the agent suggests a removal only for a member that is known to be
+ * disconnected. */
+static void unknown_connectivity_suggests_no_permit_but_accepts_one(void **state)
 {
     struct bench *bench = lost(CONNECTIVITY_UNKNOWN);
 
@@ -63,7 +64,7 @@ static void an_unknown_gauge_offers_nothing_and_is_outweighed(void **state)
     free(bench);
 }
 
-static void remains_without_room_are_dropped_by_the_slot_s_name(void **state)
+static void remains_without_free_space_are_dropped_by_slot_name(void **state)
 {
     struct bench *bench = bench_new();
     struct join_decision decision;
@@ -112,8 +113,8 @@ static void an_unreadable_record_grants_nothing(void **state)
     free(bench);
 }
 
-/* The cluster would have a voter fewer, and nobody in its place. */
-static void nobody_is_replaced_by_an_etcd_that_cannot_start(void **state)
+/* The cluster would lose a voter and get no replacement. */
+static void no_member_is_replaced_if_etcd_cannot_start(void **state)
 {
     struct bench *bench = lost(CONNECTIVITY_UNKNOWN);
 
@@ -125,22 +126,23 @@ static void nobody_is_replaced_by_an_etcd_that_cannot_start(void **state)
     free(bench);
 }
 
-/* Given for another day, or for what needs none by now: data starts, and nothing has to be taken out first. */
-static void a_permit_that_nobody_asks_for_is_not_used(void **state)
+/* The permit is for another occasion, or is no longer needed: etcd starts on the data, and nothing has to be removed
+ * first. */
+static void an_unneeded_permit_is_not_used(void **state)
 {
     static const char *const permits[] = {"start=a0",  "archive=a0",    "drop=a0",   "replace=a0",
                                           "forget=c1", "archive=pod-0", "drop=pod-0"};
 
     (void)state;
     for (size_t i = 0; i < sizeof permits / sizeof permits[0]; i++) {
-        for (unsigned is_seen = 0; is_seen < 2; is_seen++) {
+        for (unsigned is_reachable = 0; is_reachable < 2; is_reachable++) {
             struct bench *bench = bench_new();
             struct join_decision decision;
             bench_with_data(bench);
             bench_listed(bench);
             bench_recorded(bench);
             bench_permit(bench, permits[i]);
-            if (is_seen == 0)
+            if (is_reachable == 0)
                 bench_unreachable(bench);
             decision = join_decide(&bench->facts);
             assert_int_equal(decision.action, JOIN_START);
@@ -150,8 +152,8 @@ static void a_permit_that_nobody_asks_for_is_not_used(void **state)
     }
 }
 
-/* A lost volume that is proven, and a removed member's data: the table does by itself what the permit says. */
-static void what_needs_no_permit_uses_none(void **state)
+/* If the loss of the volume is proven, the agent replaces the member automatically and does not use the permit. */
+static void an_automatic_replacement_uses_no_permit(void **state)
 {
     struct bench *bench = lost(CONNECTIVITY_DISCONNECTED);
 
@@ -164,8 +166,8 @@ static void what_needs_no_permit_uses_none(void **state)
     free(bench);
 }
 
-/* Moving it aside mends nothing that another user could read. */
-static void data_that_is_denied_is_not_given_up(void **state)
+/* Archiving does not fix a permission error: another user could still read the data. */
+static void a_permission_error_suggests_no_archive(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -178,8 +180,9 @@ static void data_that_is_denied_is_not_given_up(void **state)
     free(bench);
 }
 
-/* First whose data it is, then whether there is room to move it: each question has its own permit. */
-static void one_permit_leads_to_the_next_question(void **state)
+/* The agent first checks whose data it is, then whether there is space to archive it. Each refusal has its own permit.
+ */
+static void each_successive_refusal_needs_its_own_permit(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -199,13 +202,13 @@ static void one_permit_leads_to_the_next_question(void **state)
     free(bench);
 }
 
-/* Who joins anew needs room for the cluster's data beside its own. What is not ours, or cannot be read, goes aside at
- * any price: its volume is of no use before. */
-static void what_a_permit_moves_aside_needs_room(void **state)
+/* A member that rejoins needs space for the cluster's database beside the archive. Foreign or unreadable data is
+ * archived regardless of free space, because the volume is unusable until then. */
+static void archiving_our_own_data_by_permit_needs_free_space(void **state)
 {
     static const struct {
-        enum reason question;
-        bool needs_room;
+        enum reason refusal;
+        bool needs_space;
     } rows[] = {{REASON_STALE_REFUSED, true},      {REASON_CLUSTER_IS_OLDER, true}, {REASON_DATA_DAMAGED, true},
                 {REASON_ETCD_NOT_UP, true},        {REASON_FOREIGN_CLUSTER, false}, {REASON_FOREIGN_SLOT, false},
                 {REASON_FORGOTTEN_CLUSTER, false}, {REASON_DATA_UNREADABLE, false}, {REASON_DATA_TORN, false}};
@@ -213,24 +216,24 @@ static void what_a_permit_moves_aside_needs_room(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
-        struct join_decision question = {.action = JOIN_REFUSE, .reason = rows[i].question};
+        struct join_decision refusal = {.action = JOIN_REFUSE, .reason = rows[i].refusal};
         bench_with_data(bench);
         bench->view.endpoints[0].db_size_bytes = 11;
         bench_permit(bench, "archive=a0");
         bench->facts.free_bytes = 11;
-        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_ARCHIVE);
+        assert_int_equal(join_apply_permits(&bench->facts, refusal).action, JOIN_ARCHIVE);
         bench->facts.free_bytes = 10;
-        if (join_apply_permits(&bench->facts, question).action != (rows[i].needs_room ? JOIN_REFUSE : JOIN_ARCHIVE))
-            fail_msg("%s", reason_name(rows[i].question));
+        if (join_apply_permits(&bench->facts, refusal).action != (rows[i].needs_space ? JOIN_REFUSE : JOIN_ARCHIVE))
+            fail_msg("%s", reason_name(rows[i].refusal));
         free(bench);
     }
 }
 
-/* docs/design.md, Permits: what a person can say yes to, and what that does. */
-static void each_question_has_its_permits(void **state)
+/* docs/design.md, Permits: the refusals that a permit can override, and the resulting decisions. */
+static void each_refusal_has_its_permits(void **state)
 {
     static const struct {
-        enum reason question;
+        enum reason refusal;
         const char *permit;
         enum join_action action;
         enum reason then;
@@ -262,44 +265,44 @@ static void each_question_has_its_permits(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
-        const struct join_decision question = {
-            .action = JOIN_REFUSE, .reason = rows[i].question, .target = {BENCH_OURS + 1}};
+        const struct join_decision refusal = {
+            .action = JOIN_REFUSE, .reason = rows[i].refusal, .target = {BENCH_OURS + 1}};
         struct join_decision decision;
         bench_with_data(bench), bench_listed(bench), bench_recorded(bench);
         bench_set(bench->record.claim.nonce, NONCE_BYTES, "n1");
         bench->facts.free_bytes = bench->view.endpoints[0].db_size_bytes = 11;
         bench_permit(bench, rows[i].permit);
-        decision = join_apply_permits(&bench->facts, question);
+        decision = join_apply_permits(&bench->facts, refusal);
         if (decision.action != rows[i].action || decision.reason != rows[i].then ||
             decision.used_permit.kind != bench->facts.file_permits.permits[0].kind)
-            fail_msg("%s with %s: %s, %s", reason_name(rows[i].question), rows[i].permit,
+            fail_msg("%s with %s: %s, %s", reason_name(rows[i].refusal), rows[i].permit,
                      join_action_name(decision.action), reason_name(decision.reason));
         free(bench);
     }
 }
 
-/* A cluster that nobody can bring back is given up where the question is about it. */
+/* forget= applies if the refusal concerns the recorded cluster and no volume can bring that cluster back. */
 static void a_lost_cluster_is_forgotten(void **state)
 {
-    static const enum reason questions[] = {REASON_CLUSTERS_DISAGREE, REASON_FORGOTTEN_ANSWERS,
-                                            REASON_RECORD_OF_ANOTHER, REASON_RECORD_HAS_CLUSTER};
+    static const enum reason refusals[] = {REASON_CLUSTERS_DISAGREE, REASON_FORGOTTEN_ANSWERS, REASON_RECORD_OF_ANOTHER,
+                                           REASON_RECORD_HAS_CLUSTER};
 
     (void)state;
-    for (size_t i = 0; i < sizeof questions / sizeof questions[0]; i++) {
+    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         struct bench *bench = bench_new();
-        const struct join_decision question = {.action = JOIN_WAIT, .reason = questions[i]};
+        const struct join_decision refusal = {.action = JOIN_WAIT, .reason = refusals[i]};
         bench_recorded(bench);
         bench_permit(bench, "forget=c1");
-        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_FORGET);
+        assert_int_equal(join_apply_permits(&bench->facts, refusal).action, JOIN_FORGET);
         bench->record.slots[bench->record.slot_count++] = (struct record_slot){.name = "pod-1", .id = {BENCH_OURS + 9}};
-        assert_int_equal(join_apply_permits(&bench->facts, question).action, JOIN_WAIT); /* pod-1 may hold it */
+        assert_int_equal(join_apply_permits(&bench->facts, refusal).action, JOIN_WAIT); /* pod-1 may have its data */
         free(bench);
     }
 }
 
-/* Another cluster answers than the recorded one. To forget that is offered only when no volume is left that could bring
- * it back. */
-static void a_recorded_cluster_is_given_up_when_nobody_has_it(void **state)
+/* A cluster other than the recorded one responds. forget= is suggested only if no volume still has the recorded
+ * cluster's data. */
+static void forget_is_suggested_only_if_no_volume_has_the_cluster(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -320,20 +323,20 @@ static void a_recorded_cluster_is_given_up_when_nobody_has_it(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_permit_is_offered_against_a_sign_of_life),
-        cmocka_unit_test(the_policy_offers_none_against_a_sign_of_life_either),
-        cmocka_unit_test(an_unknown_gauge_offers_nothing_and_is_outweighed),
-        cmocka_unit_test(remains_without_room_are_dropped_by_the_slot_s_name),
+        cmocka_unit_test(no_permit_replaces_a_connected_member),
+        cmocka_unit_test(a_policy_refusal_suggests_no_permit_for_a_connected_member),
+        cmocka_unit_test(unknown_connectivity_suggests_no_permit_but_accepts_one),
+        cmocka_unit_test(remains_without_free_space_are_dropped_by_slot_name),
         cmocka_unit_test(data_with_an_id_is_not_dropped_by_a_name),
         cmocka_unit_test(an_unreadable_record_grants_nothing),
-        cmocka_unit_test(nobody_is_replaced_by_an_etcd_that_cannot_start),
-        cmocka_unit_test(a_permit_that_nobody_asks_for_is_not_used),
-        cmocka_unit_test(what_needs_no_permit_uses_none),
-        cmocka_unit_test(data_that_is_denied_is_not_given_up),
-        cmocka_unit_test(one_permit_leads_to_the_next_question),
-        cmocka_unit_test(a_recorded_cluster_is_given_up_when_nobody_has_it),
-        cmocka_unit_test(what_a_permit_moves_aside_needs_room),
-        cmocka_unit_test(each_question_has_its_permits),
+        cmocka_unit_test(no_member_is_replaced_if_etcd_cannot_start),
+        cmocka_unit_test(an_unneeded_permit_is_not_used),
+        cmocka_unit_test(an_automatic_replacement_uses_no_permit),
+        cmocka_unit_test(a_permission_error_suggests_no_archive),
+        cmocka_unit_test(each_successive_refusal_needs_its_own_permit),
+        cmocka_unit_test(forget_is_suggested_only_if_no_volume_has_the_cluster),
+        cmocka_unit_test(archiving_our_own_data_by_permit_needs_free_space),
+        cmocka_unit_test(each_refusal_has_its_permits),
         cmocka_unit_test(a_lost_cluster_is_forgotten),
     };
     return cmocka_run_group_tests_name("join_permits", tests, NULL, NULL);

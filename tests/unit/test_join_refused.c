@@ -1,5 +1,5 @@
-/* etcd refuses a member add because a voter is away: who is asked next, and what is told of whom. And the ways of the
- * peer URLs, asked right before an add alone. */
+/* etcd refuses a member add because a voter is unavailable: which endpoint gets the retry, and which member the message
+ * names. Also tests that peer URLs are probed only immediately before an add. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,8 +46,8 @@ static void add(void)
     assert_true(again_in_ms > 0);
 }
 
-/* Not every voter need have lost the connection (peers that go over to TLS one by one). */
-static void each_voter_is_asked_in_turn(void **state)
+/* Only some voters may have lost the connection, for example during a rolling switch to peer TLS. */
+static void retries_rotate_through_the_voters(void **state)
 {
     static const char *const asked[] = {"http://0", "http://1", "http://2", "http://0"};
 
@@ -56,14 +56,14 @@ static void each_voter_is_asked_in_turn(void **state)
         add();
         assert_string_equal(fake.written_to, asked[i]);
     }
-    fake.answer.refusal = REFUSAL_TOO_MANY_LEARNERS; /* which all would say */
+    fake.answer.refusal = REFUSAL_TOO_MANY_LEARNERS; /* every voter would return this error */
     add();
     add();
     assert_string_equal(fake.written_to, "http://0");
 }
 
-/* A voter that restarts is back in seconds; one that stays away is named with its ID, slot and URL. */
-static void who_is_away_for_long_is_named(void **state)
+/* A restarting voter is back within seconds. If it stays unavailable, the message gives its ID, slot and URL. */
+static void a_voter_that_stays_unavailable_is_named(void **state)
 {
     (void)state;
     usher.view.endpoints[2].member.value = 0;
@@ -80,8 +80,8 @@ static void who_is_away_for_long_is_named(void **state)
     assert_null(strstr(err.text, "etcd-1"));
 }
 
-/* All answer, and one has no connection to the others: nobody is to be removed for that. */
-static void who_does_not_reach_whom_is_named(void **state)
+/* All voters respond, but one has no peer connections. The message must not suggest a removal. */
+static void a_missing_peer_connection_is_named(void **state)
 {
     char text[WAIT_DETAILS_BYTES];
 
@@ -95,13 +95,13 @@ static void who_does_not_reach_whom_is_named(void **state)
     assert_non_null(strstr(text, "all voters respond"));
 }
 
-static void ways_are_asked_right_before_an_add_alone(void **state)
+static void peer_urls_are_probed_only_before_an_add(void **state)
 {
     (void)state;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.settings.join.slot_name[0] = 'x';
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://new:2380");
-    fake.settings.data_dir[0] = '\0'; /* nothing is decided there */
+    fake.settings.data_dir[0] = '\0'; /* without a data directory, no add is due */
     observe_join(&usher);
     assert_int_equal(fake.reaches, 0);
     assert_false(usher.facts.reachability.is_asked);
@@ -119,10 +119,10 @@ static void ways_are_asked_right_before_an_add_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_voter_is_asked_in_turn, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(who_is_away_for_long_is_named, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(who_does_not_reach_whom_is_named, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(ways_are_asked_right_before_an_add_alone, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(retries_rotate_through_the_voters, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_voter_that_stays_unavailable_is_named, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_missing_peer_connection_is_named, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(peer_urls_are_probed_only_before_an_add, set_up, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

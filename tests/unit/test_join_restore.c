@@ -24,7 +24,7 @@ static void others_lost(void)
     (void)(set_record_note_lost(&bench->record, "pod-1") && set_record_note_lost(&bench->record, "pod-2"));
 }
 static void one_has_newer_data(void) { (void)set_record_note_stopped(&bench->record, "pod-2", SCENE_REVISION + 1); }
-static void newer_data_is_given_up(void) { bench->record.restore.accepts_newer_data = true; }
+static void newer_data_may_be_discarded(void) { bench->record.restore.accepts_newer_data = true; }
 static void withdrawn(void) { (void)set_record_withdraw_restore(&bench->record, "cancelled"); }
 static void etcd_runs(void) { bench->facts.etcd_runs_here = TRI_YES; }
 static void empty_volume(void) { bench->facts.wal = (struct wal_facts){.state = WAL_NONE}; }
@@ -33,7 +33,7 @@ static void restored_data(void) { bench->facts.wal.cluster.value = BENCH_OTHER_C
 static void no_snapshot(void) { bench->facts.snapshot.bytes = 0; }
 static void never_bootstraps(void) { bench->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
 static void stale_setting(void) { bench->facts.settings.restores = true, bench->facts.restore = RESTORE_READY; }
-static void noted_stop(void) { bench->facts.volume.is_stopped_for_restore = true; }
+static void stop_in_state_file(void) { bench->facts.volume.is_stopped_for_restore = true; }
 static void unreadable_record(void) { bench->record = (struct set_record){.state = RECORD_UNREADABLE}; }
 static void other_site_serves(void) { bench->facts.restored.cluster.value = BENCH_OTHER_CLUSTER; }
 static void backup_recorded(void) { bench->record.snapshot.at_s = 1; }
@@ -47,7 +47,7 @@ static void recorded(void)
 static void earlier_nonce(void) { bench_set(bench->facts.volume.nonce, NONCE_BYTES, "ee"); }
 static void third_cluster(void) { bench->facts.wal.cluster.value = 0xc3; }
 
-static void old_member_answers(void)
+static void old_member_responds(void)
 {
     bench->view.live = LIVE_NO_QUORUM;
     bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_NO_QUORUM);
@@ -61,7 +61,7 @@ static void added_for_our_volume(void)
     bench->facts.volume.join_record.member.value = 0xe1;
 }
 
-static void old_quorum_answers(void)
+static void old_quorum_responds(void)
 {
     bench->view.live = LIVE_REACHABLE;
     bench->view.cluster.value = BENCH_CLUSTER;
@@ -70,7 +70,7 @@ static void old_quorum_answers(void)
 }
 
 /* As agent/join/observe_restore.c derives it. */
-static void answers_at(uint64_t revision, uint64_t raft_index)
+static void responds_at(uint64_t revision, uint64_t raft_index)
 {
     struct endpoint_view *endpoint;
 
@@ -83,8 +83,8 @@ static void answers_at(uint64_t revision, uint64_t raft_index)
     bench->facts.record_unread_ms = 3600 * 1000;
 }
 
-static void restored_cluster_answers(void) { answers_at(12, 10); }
-static void original_cluster_answers(void) { answers_at(11, 10); }
+static void restored_cluster_responds(void) { responds_at(12, 10); }
+static void original_cluster_responds(void) { responds_at(11, 10); }
 static void record_is_denied(void) { bench->facts.is_record_denied = true; }
 static void given_endpoint_is_foreign(void) { bench_endpoint(bench, 0xe0, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
 
@@ -95,38 +95,41 @@ static const struct row {
     enum reason reason;
 } rows[] = {
     {"R0 a stopped member stays down without the record",
-     {noted_stop, unreadable_record},
+     {stop_in_state_file, unreadable_record},
      JOIN_WAIT,
      REASON_RECORD_NOT_READABLE},
-    {"R0 so does one whose cluster another agent has replaced",
+    {"R0 so does a member whose cluster another agent has replaced",
      {other_site_serves, unreadable_record},
      JOIN_WAIT,
      REASON_RECORD_NOT_READABLE},
     {"R0 an empty volume joins no restored cluster without the record",
-     {empty_volume, unreadable_record, restored_cluster_answers},
+     {empty_volume, unreadable_record, restored_cluster_responds},
      JOIN_WAIT,
      REASON_RECORD_NOT_READABLE},
-    {"it joins any other cluster",
-     {empty_volume, unreadable_record, original_cluster_answers},
+    {"an empty volume joins any other cluster without the record",
+     {empty_volume, unreadable_record, original_cluster_responds},
      JOIN_ADD,
      REASON_ADD_LEARNER},
-    {"it joins if the record is forbidden",
-     {empty_volume, unreadable_record, restored_cluster_answers, record_is_denied},
+    {"an empty volume joins if access to the record is denied",
+     {empty_volume, unreadable_record, restored_cluster_responds, record_is_denied},
      JOIN_ADD,
      REASON_ADD_LEARNER},
     {"R0 does not stop a join that has begun",
-     {empty_volume, unreadable_record, restored_cluster_answers, added_for_our_volume},
+     {empty_volume, unreadable_record, restored_cluster_responds, added_for_our_volume},
      JOIN_START_JOINING,
      REASON_START_JOINING},
-    {"R0 does not apply to an empty record", {noted_stop, empty_record}, JOIN_START, REASON_START_UNSEEN},
+    {"R0 does not apply to an empty record", {stop_in_state_file, empty_record}, JOIN_START, REASON_START_UNSEEN},
     {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
-    {"the same, later",
+    {"data of a superseded restore, once the new cluster is recorded",
      {begun_by_another, recorded, third_cluster, earlier_nonce},
      JOIN_ARCHIVE,
      REASON_ARCHIVE_REPLACED},
     {"foreign data", {begun_by_another, recorded, third_cluster}, JOIN_REFUSE, REASON_FOREIGN_CLUSTER},
-    {"any other member starts without it", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
-    {"a withdrawn request starts the old data", {requested, noted_stop, withdrawn}, JOIN_START, REASON_START_UNSEEN},
+    {"a member that was not stopped starts without the record", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
+    {"a withdrawn request starts the old data",
+     {requested, stop_in_state_file, withdrawn},
+     JOIN_START,
+     REASON_START_UNSEEN},
     {"no stop is confirmed while etcd runs", {requested, etcd_runs}, JOIN_WAIT, REASON_ETCD_LIVES_UNPLANNED},
     {"G5 a foreign cluster", {empty_volume, given_endpoint_is_foreign}, JOIN_REFUSE, REASON_CLUSTERS_DISAGREE},
     {"G5 our successor: wait for --join",
@@ -134,9 +137,12 @@ static const struct row {
      JOIN_WAIT,
      REASON_CLUSTERS_DISAGREE},
     {"R1", {requested_by_another}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
-    {"R1 beside a live quorum", {requested_by_another, old_quorum_answers}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R1 beside a live quorum",
+     {requested_by_another, old_quorum_responds},
+     JOIN_CONFIRM_STOP,
+     REASON_RESTORE_STOPPING},
     {"R2 our own site first", {requested_to_join, we_stopped, other_site_serves}, JOIN_WAIT, REASON_RESTORE_STOPPING},
-    {"R2 nothing is given up before the new cluster serves",
+    {"R2 nothing is discarded before the new cluster serves",
      {requested_to_join, all_stopped},
      JOIN_WAIT,
      REASON_RESTORE_AWAITS_SITE},
@@ -149,8 +155,8 @@ static const struct row {
     {"R4 the snapshot is gone", {requested, we_stopped, no_snapshot}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
     {"R4 newer data", {requested, all_stopped, one_has_newer_data}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER},
     {"R5", {requested, we_stopped}, JOIN_WAIT, REASON_RESTORE_STOPPING},
-    {"R6 a quorum", {requested, all_stopped, old_quorum_answers}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
-    {"R6 one member", {requested, all_stopped, old_member_answers}, JOIN_WAIT, REASON_RESTORE_STOPPING},
+    {"R6 a quorum", {requested, all_stopped, old_quorum_responds}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
+    {"R6 one member", {requested, all_stopped, old_member_responds}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R6 the first endpoint", {requested, all_stopped, first_endpoint_is_old}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R7 whatever the bootstrap policy",
      {requested, all_stopped, never_bootstraps},
@@ -158,7 +164,7 @@ static const struct row {
      REASON_RESTORE_BEGINS},
     {"R7 without lost members", {requested, we_stopped, others_lost}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
     {"R7 with consent",
-     {requested, all_stopped, one_has_newer_data, newer_data_is_given_up},
+     {requested, all_stopped, one_has_newer_data, newer_data_may_be_discarded},
      JOIN_BEGIN_RESTORE,
      REASON_RESTORE_BEGINS},
     {"R8 archive", {begun}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
@@ -166,9 +172,12 @@ static const struct row {
     {"R8 bootstrap", {begun, empty_volume, never_bootstraps}, JOIN_BOOTSTRAP, REASON_BOOTSTRAP_FROM_SNAPSHOT},
     {"R8 never an empty cluster", {begun, empty_volume, no_snapshot}, JOIN_WAIT, REASON_RESTORE_UNUSABLE},
     {"restored data starts", {begun, restored_data}, JOIN_START, REASON_START_UNSEEN},
-    {"the others archive once it is recorded", {begun_by_another, recorded}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
-    {"also beside a returning site",
-     {begun_by_another, recorded, old_quorum_answers},
+    {"the other members archive once the new cluster is recorded",
+     {begun_by_another, recorded},
+     JOIN_ARCHIVE,
+     REASON_ARCHIVE_REPLACED},
+    {"they also archive if a site of the old cluster returns",
+     {begun_by_another, recorded, old_quorum_responds},
      JOIN_ARCHIVE,
      REASON_ARCHIVE_REPLACED},
 };
@@ -187,7 +196,7 @@ static struct join_decision decide_from_saved_facts(void)
     return join_decide(&facts);
 }
 
-static void row_holds(void **state)
+static void row_gives_its_decision(void **state)
 {
     const struct row *row = *state;
     struct join_decision decision;
@@ -205,7 +214,7 @@ static void row_holds(void **state)
     free(bench);
 }
 
-static void a_recorded_backup_is_not_passed_over(void **state)
+static void a_recorded_backup_calls_for_a_restore_instead_of_forget(void **state)
 {
     struct join_decision decision;
 
@@ -224,7 +233,7 @@ static void a_recorded_backup_is_not_passed_over(void **state)
     free(bench);
 }
 
-/* Changes one fact of a fresh scene, and expects that objection. */
+/* Changes one fact of a new scene, and checks the resulting objection. */
 #define OBJECTS(change, expected)                                                                                      \
     do {                                                                                                               \
         struct join_facts *facts = &(bench = scene_new())->facts;                                                      \
@@ -321,7 +330,7 @@ int main(void)
 {
     enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 7 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
-        cmocka_unit_test(a_recorded_backup_is_not_passed_over),
+        cmocka_unit_test(a_recorded_backup_calls_for_a_restore_instead_of_forget),
         cmocka_unit_test(only_the_named_slot_bootstraps_a_restore_in_progress),
         cmocka_unit_test(a_replaced_site_needs_a_restore),
         cmocka_unit_test(superseded_data_is_archived_without_its_cluster),
@@ -332,6 +341,6 @@ int main(void)
 
     for (size_t i = 0; i < ROWS; i++)
         tests[OTHERS + i] = (struct CMUnitTest){
-            .name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
+            .name = rows[i].name, .test_func = row_gives_its_decision, .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("join_restore", tests, NULL, NULL);
 }

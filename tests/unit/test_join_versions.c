@@ -1,4 +1,5 @@
-/* Versions of etcd as facts of a join: refused before the add, with nobody registered. */
+/* Version checks of a join. An incompatible etcd is refused before the member add, so the membership does not change.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,12 +12,12 @@
 #include "usher/core/cluster/cluster_view.h"
 
 struct row {
-    const char *name, *ours, *members[3]; /* of 0xa1 to 0xa3; "" = asked in vain, NULL = not asked */
+    const char *name, *ours, *members[3]; /* of 0xa1 to 0xa3; "" = no response, NULL = not queried */
     enum join_action action;
     enum reason reason;
 };
 
-static void say_versions(struct bench *bench, const char *const members[3])
+static void set_versions(struct bench *bench, const char *const members[3])
 {
     for (unsigned n = 0; n < 3; n++) {
         bench->view.list.members[n].was_asked_version = members[n] != NULL;
@@ -24,7 +25,7 @@ static void say_versions(struct bench *bench, const char *const members[3])
     }
 }
 
-static void an_empty_volume_joins_only_whom_it_may_meet(void **state)
+static void an_empty_volume_joins_only_compatible_members(void **state)
 {
     static const struct row rows[] = {
         {"3.6 beside 3.4", "3.6.17", {"3.4.23", "3.4.23", "3.4.23"}, JOIN_REFUSE, REASON_VERSION_TOO_NEW},
@@ -36,14 +37,14 @@ static void an_empty_volume_joins_only_whom_it_may_meet(void **state)
         {"in the middle of an upgrade", "3.5.36", {"3.6.17", "3.5.36", ""}, JOIN_ADD, REASON_ADD_LEARNER},
         {"ours is not known", "", {"3.4.23", "3.4.23", "3.4.23"}, JOIN_ADD, REASON_ADD_LEARNER},
         {"theirs are not known", "3.6.17", {"", "", ""}, JOIN_ADD, REASON_ADD_LEARNER},
-        {"one was never asked", "3.6.17", {"3.5.36", "3.5.36", NULL}, JOIN_WAIT, REASON_FACTS_INCOMPLETE},
+        {"one member was not queried", "3.6.17", {"3.5.36", "3.5.36", NULL}, JOIN_WAIT, REASON_FACTS_INCOMPLETE},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
         struct join_decision decision;
-        say_versions(bench, rows[i].members);
+        set_versions(bench, rows[i].members);
         bench_set(bench->facts.etcd_version, VERSION_BYTES, rows[i].ours);
         decision = join_decide(&bench->facts);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason)
@@ -52,18 +53,18 @@ static void an_empty_volume_joins_only_whom_it_may_meet(void **state)
     }
 }
 
-/* Who could be asked before our ADD may keep silent after it. */
-static void an_entry_stays_though_others_fall_silent(void **state)
+/* A member that reported its version before our member add may stop responding after it. */
+static void our_learner_is_removed_only_for_a_reported_version(void **state)
 {
     static const struct row rows[] = {
-        {"the older ones are silent", "3.5.36", {"3.6.17", "", ""}, JOIN_START_JOINING, REASON_START_JOINING},
-        {"all say that they are newer",
+        {"the older members do not respond", "3.5.36", {"3.6.17", "", ""}, JOIN_START_JOINING, REASON_START_JOINING},
+        {"all members report a newer version",
          "3.5.36",
          {"3.6.17", "3.6.17", "3.6.17"},
          JOIN_REMOVE,
          REASON_VERSION_TAKEN_BACK},
-        {"it would end an older one", "3.6.17", {"3.5.36", "", "3.4.23"}, JOIN_REMOVE, REASON_VERSION_TAKEN_BACK},
-        {"not asked yet", "3.6.17", {"3.5.36", "3.5.36", NULL}, JOIN_WAIT, REASON_FACTS_INCOMPLETE},
+        {"it would crash an older member", "3.6.17", {"3.5.36", "", "3.4.23"}, JOIN_REMOVE, REASON_VERSION_TAKEN_BACK},
+        {"one member is not queried yet", "3.6.17", {"3.5.36", "3.5.36", NULL}, JOIN_WAIT, REASON_FACTS_INCOMPLETE},
     };
 
     (void)state;
@@ -74,7 +75,7 @@ static void an_entry_stays_though_others_fall_silent(void **state)
         ours->client_urls.count = 0;
         ours->is_learner = true;
         bench->facts.volume.join_record.member = ours->id;
-        say_versions(bench, rows[i].members);
+        set_versions(bench, rows[i].members);
         bench_set(bench->facts.etcd_version, VERSION_BYTES, rows[i].ours);
         decision = join_decide(&bench->facts);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason)
@@ -83,8 +84,8 @@ static void an_entry_stays_though_others_fall_silent(void **state)
     }
 }
 
-/* Nobody could come up in the place of who is taken out. */
-static void in_a_downgrade_a_lost_voter_stays(void **state)
+/* No replacement could start after the removal. */
+static void a_lost_voter_is_not_removed_during_a_downgrade(void **state)
 {
     struct bench *bench = bench_new();
     struct join_decision decision;
@@ -101,7 +102,7 @@ static void in_a_downgrade_a_lost_voter_stays(void **state)
     free(bench);
 }
 
-static void what_ends_an_etcd_is_said_before(void **state)
+static void incompatible_data_is_reported_before_etcd_starts(void **state)
 {
     static const struct {
         const char *ours;
@@ -129,28 +130,28 @@ static void what_ends_an_etcd_is_said_before(void **state)
     free(bench);
 }
 
-static void lowest_and_highest_are_told(void **state)
+static void lowest_and_highest_versions_are_reported(void **state)
 {
     struct bench *bench = bench_new();
     struct version_range range;
     char text[VERSIONS_BYTES];
 
     (void)state;
-    say_versions(bench, (const char *const[3]){"3.5.36", "3.6.17", ""});
+    set_versions(bench, (const char *const[3]){"3.5.36", "3.6.17", ""});
     assert_int_equal(member_versions(&bench->view, &range), VERSIONS_SOME_REPORTED);
     assert_int_equal(range.lowest.minor, 5);
     assert_int_equal(range.highest.minor, 6);
     member_versions_text(&bench->view, text);
     assert_string_equal(text, "3.5.36,3.6.17");
-    say_versions(bench, (const char *const[3]){"", "", ""});
+    set_versions(bench, (const char *const[3]){"", "", ""});
     member_versions_text(&bench->view, text);
     assert_string_equal(text, "");
     free(bench);
 }
 
-/* An upgrade from 3.4 to 3.5 is nearly done, and the member that is left of 3.4 keeps silent: it would panic at the
- * first entry of a 3.6. */
-static void the_cluster_speaks_for_who_keeps_silent(void **state)
+/* An upgrade from 3.4 to 3.5 is nearly done, and the last 3.4 member does not respond. It would panic on the first Raft
+ * entry from a 3.6 member. */
+static void the_cluster_version_covers_unresponsive_members(void **state)
 {
     static const struct {
         const char *cluster, *ours;
@@ -163,7 +164,7 @@ static void the_cluster_speaks_for_who_keeps_silent(void **state)
     struct bench *bench = bench_new();
 
     (void)state;
-    say_versions(bench, (const char *const[3]){"3.5.36", "3.5.36", ""});
+    set_versions(bench, (const char *const[3]){"3.5.36", "3.5.36", ""});
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         bench_set(bench->view.version, VERSION_BYTES, rows[i].cluster);
         bench_set(bench->facts.etcd_version, VERSION_BYTES, rows[i].ours);
@@ -174,14 +175,14 @@ static void the_cluster_speaks_for_who_keeps_silent(void **state)
     free(bench);
 }
 
-/* Without a quorum, where our start is what it waits for: one member's own list names whom we would meet. */
-static void an_awaited_voter_is_judged_too(void **state)
+/* The cluster has no quorum until our etcd starts, so the versions come from one member's local member list. */
+static void the_version_of_an_awaited_voter_is_checked_too(void **state)
 {
     struct bench *bench = bench_new();
     struct join_decision decision;
 
     (void)state;
-    say_versions(bench, (const char *const[3]){"3.4.23", "", ""});
+    set_versions(bench, (const char *const[3]){"3.4.23", "", ""});
     bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.6.17");
     bench->view.live = LIVE_NO_QUORUM;
     assert_false(join_object_to_versions(&bench->facts, &decision));
@@ -195,13 +196,13 @@ static void an_awaited_voter_is_judged_too(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_volume_joins_only_whom_it_may_meet),
-        cmocka_unit_test(an_entry_stays_though_others_fall_silent),
-        cmocka_unit_test(in_a_downgrade_a_lost_voter_stays),
-        cmocka_unit_test(what_ends_an_etcd_is_said_before),
-        cmocka_unit_test(lowest_and_highest_are_told),
-        cmocka_unit_test(the_cluster_speaks_for_who_keeps_silent),
-        cmocka_unit_test(an_awaited_voter_is_judged_too),
+        cmocka_unit_test(an_empty_volume_joins_only_compatible_members),
+        cmocka_unit_test(our_learner_is_removed_only_for_a_reported_version),
+        cmocka_unit_test(a_lost_voter_is_not_removed_during_a_downgrade),
+        cmocka_unit_test(incompatible_data_is_reported_before_etcd_starts),
+        cmocka_unit_test(lowest_and_highest_versions_are_reported),
+        cmocka_unit_test(the_cluster_version_covers_unresponsive_members),
+        cmocka_unit_test(the_version_of_an_awaited_voter_is_checked_too),
     };
     return cmocka_run_group_tests_name("join_versions", tests, NULL, NULL);
 }

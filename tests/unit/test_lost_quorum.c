@@ -1,4 +1,4 @@
-/* When do lost volumes mean that no quorum comes back? */
+/* When lost volumes mean that the quorum is permanently lost. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,15 +12,15 @@
 
 static const struct lost_row {
     const char *name, *empty_slot;
-    size_t voters, marked, lost; /* the first so many slots came up empty */
+    size_t voters, marked, lost; /* the first `marked` slots have empty volumes */
     enum record_state state;
     bool is_lost;
 } rows[] = {
-    {"nobody's", NULL, 3, 0, 0, RECORD_CLUSTER, false},
+    {"no volume is lost", NULL, 3, 0, 0, RECORD_CLUSTER, false},
     {"one of three", NULL, 3, 1, 1, RECORD_CLUSTER, false},
     {"two of three", NULL, 3, 2, 2, RECORD_CLUSTER, true},
     {"one of three, and ours", "etcd-2", 3, 1, 2, RECORD_CLUSTER, true},
-    {"ours, which the record knows already", "etcd-0", 3, 1, 1, RECORD_CLUSTER, false},
+    {"ours, which is already recorded as empty", "etcd-0", 3, 1, 1, RECORD_CLUSTER, false},
     {"the only voter", NULL, 1, 1, 1, RECORD_CLUSTER, true},
     {"one of two", NULL, 2, 1, 1, RECORD_CLUSTER, true},
     {"two of four", NULL, 4, 2, 2, RECORD_CLUSTER, true},
@@ -29,7 +29,7 @@ static const struct lost_row {
     {"a record that cannot be read", NULL, 3, 3, 0, RECORD_UNREADABLE, false},
 };
 
-static void each_row_is_judged(void **state)
+static void quorum_is_lost_unless_a_majority_has_data(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -50,6 +50,6 @@ static void each_row_is_judged(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_judged)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(quorum_is_lost_unless_a_majority_has_data)};
     return cmocka_run_group_tests_name("lost_quorum", tests, NULL, NULL);
 }

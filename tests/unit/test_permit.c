@@ -1,4 +1,4 @@
-/* Permits as a person writes them: what is granted, and that anything else grants nothing. */
+/* Parsing of permits: what valid text grants, and that invalid text grants nothing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,13 +44,13 @@ static const struct row rows[] = {
     {"=a0", PERMIT_UNKNOWN, 0xa0, NULL, false, true},
     {"unknown=a0", PERMIT_UNKNOWN, 0xa0, NULL, false, true},
     {"replace=0", PERMIT_REPLACE, 0, NULL, false, false},
-    {"replace=100000000000000a0", PERMIT_REPLACE, 0xa0, NULL, false, false}, /* 17 digits: a name, no ID */
+    {"replace=100000000000000a0", PERMIT_REPLACE, 0xa0, NULL, false, false}, /* 17 digits: a name, not an ID */
     {"replace=0xa0", PERMIT_REPLACE, 0xa0, NULL, false, false},
     {"\tarchive=x\r", PERMIT_ARCHIVE, 0, "x", true, false},
     {"bad,replace=a0", PERMIT_REPLACE, 0xa0, NULL, true, true},
 };
 
-static void each_text_grants_what_it_says(void **state)
+static void each_text_grants_only_its_permits(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -62,7 +62,7 @@ static void each_text_grants_what_it_says(void **state)
     }
 }
 
-static void what_does_not_fit_grants_nothing(void **state)
+static void entries_beyond_the_limits_grant_nothing(void **state)
 {
     struct permit_list list = {0};
     char text[16 * 16 + 32] = "", longest[PERMIT_NAME_BYTES + 16] = "archive=";
@@ -86,7 +86,7 @@ static void what_does_not_fit_grants_nothing(void **state)
     assert_int_equal(list.permits[0].source, PERMIT_FROM_RECORD);
 }
 
-static void words_and_kinds_agree(void **state)
+static void each_kind_is_parsed_from_its_name(void **state)
 {
     (void)state;
     for (int kind = PERMIT_ARCHIVE; kind <= PERMIT_RESCUE; kind++) {
@@ -104,9 +104,9 @@ static void words_and_kinds_agree(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_text_grants_what_it_says),
-        cmocka_unit_test(what_does_not_fit_grants_nothing),
-        cmocka_unit_test(words_and_kinds_agree),
+        cmocka_unit_test(each_text_grants_only_its_permits),
+        cmocka_unit_test(entries_beyond_the_limits_grant_nothing),
+        cmocka_unit_test(each_kind_is_parsed_from_its_name),
     };
     return cmocka_run_group_tests_name("permit", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* A cluster that is founded from a snapshot: never without it, only where an empty one would be founded, and what is
- * left on the volume. */
+/* Bootstrap from a snapshot: it never happens without the snapshot, and only where an empty cluster would be
+ * bootstrapped. Also tests the cleanup of the volume. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,20 +23,20 @@
 
 static struct fake_world fake;
 static struct usher usher;
-static enum restore_state fetched; /* what the world says */
+static enum restore_state fetched; /* what fetch() returns */
 static unsigned fetches;
 static char launch[64 * 1024];
 
-static enum restore_state fetch(void *self, const char *path, char out_words[RESTORE_STATUS_BYTES])
+static enum restore_state fetch(void *self, const char *path, char out_status[RESTORE_STATUS_BYTES])
 {
     (void)self;
     fetches++;
     assert_string_equal(path, scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir));
-    snprintf(out_words, RESTORE_STATUS_BYTES, "the bucket is closed");
+    snprintf(out_status, RESTORE_STATUS_BYTES, "the bucket is closed");
     return fetched;
 }
 
-/* Nobody answers, nobody has founded, and this pod is the one that does. */
+/* No endpoint responds, no cluster is recorded, and this pod is the bootstrap member. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -59,21 +59,24 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum reason turn(void)
+static enum reason iterate(void)
 {
     struct usher_error err = {0};
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
 
-    if (!join_iteration(&usher, &turn, &err))
+    if (!join_iteration(&usher, &iteration, &err))
         fail_msg("%s", err.text);
     scratch_read(scratch_path("%s/launch", fake.settings.plan_dir), launch, sizeof launch);
-    return turn.decision.reason;
+    return iteration.decision.reason;
 }
 
-static void lay_snapshot(void) { scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), "x", 1); }
+static void write_snapshot(void)
+{
+    scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), "x", 1);
+}
 
-/* Whatever is wrong with the snapshot: neither a claim nor a plan that starts. */
-static void nothing_is_founded_without_it(void **state)
+/* Whatever is wrong with the snapshot, the agent writes neither a claim nor a plan that starts etcd. */
+static void no_bootstrap_without_the_snapshot(void **state)
 {
     static const struct {
         enum restore_state state;
@@ -86,28 +89,28 @@ static void nothing_is_founded_without_it(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fetched = rows[i].state;
-        assert_int_equal(turn(), rows[i].reason);
+        assert_int_equal(iterate(), rows[i].reason);
         assert_null(strstr(launch, "state=start"));
         assert_non_null(strstr(usher.progress.message.text, "the bucket is closed"));
         assert_int_equal(fake.record.state, RECORD_EMPTY);
     }
     fake.world.host.fetch_snapshot = stub_world(NULL).host.fetch_snapshot;
-    assert_int_equal(turn(), REASON_SNAPSHOT_COMES);
+    assert_int_equal(iterate(), REASON_SNAPSHOT_COMES);
 }
 
-static struct peer_agent neighbour;
+static struct peer_agent peer;
 
-static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                 struct peer_agent *out)
+static void read_agent_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                              struct peer_agent *out)
 {
     (void)self, (void)client_urls, (void)deadline;
     for (size_t i = 0; i < count; i++)
-        out[i] = neighbour;
+        out[i] = peer;
 }
 
-static void lay_machine_beside_us(void)
+static void add_peer_machine(void)
 {
-    fake.world.agents.read_states = tell;
+    fake.world.agents.read_states = read_agent_states;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://b:2379");
     fake.view.endpoint_count = 1;
@@ -115,63 +118,65 @@ static void lay_machine_beside_us(void)
     snprintf(fake.view.endpoints[0].address, URL_BYTES, "http://b:2379");
 }
 
-/* What speaks against an empty cluster speaks against a restored one, be the snapshot here or not, and nothing is
- * fetched for it. */
-static void the_others_are_heard_as_well(void **state)
+/* Whatever prevents an empty bootstrap also prevents a restore, with or without the snapshot, and nothing is
+ * downloaded. */
+static void other_agents_can_prevent_a_restore(void **state)
 {
     (void)state;
-    lay_machine_beside_us();
-    neighbour = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster.value = 0xc2};
-    assert_int_equal(turn(), REASON_CLUSTER_REMEMBERED);
-    lay_snapshot();
-    assert_int_equal(turn(), REASON_CLUSTER_REMEMBERED);
+    add_peer_machine();
+    peer = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster.value = 0xc2};
+    assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
+    write_snapshot();
+    assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
     assert_int_equal(fetches, 0);
-    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
 
-/* Launchers of before know format 1 alone, and an etcd without data must end by itself: `existing`. */
-static void what_the_launcher_is_told(void **state)
+/* The plan has format 2, because older launchers accept only format 1. Its cluster state is `existing`, so that an etcd
+ * without data exits. */
+static void the_plan_makes_the_launcher_restore(void **state)
 {
     enum plan_state plan = PLAN_UNKNOWN;
-    bool founds = false;
+    bool bootstraps = false;
 
     (void)state;
-    lay_snapshot();
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    write_snapshot();
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_int_equal(fetches, 0);
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
     assert_int_equal(strncmp(launch, "format=2\nstate=start\n", 21), 0);
     assert_non_null(strstr(launch, "\ninitial-cluster-state=existing\n"));
     assert_non_null(strstr(launch, scratch_path("\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=7\nend=1\n",
                                                 fake.settings.data_dir)));
-    assert_non_null(strstr(launch, scratch_path("-%s\n", usher.state_file.nonce))); /* a token of its own, and so IDs */
+    assert_non_null(strstr(
+        launch, scratch_path("-%s\n", usher.state_file.nonce))); /* a unique cluster token, and thus unique IDs */
     scratch_read(scratch_path("%s/etcd.env", fake.settings.plan_dir), launch, sizeof launch);
     assert_non_null(strstr(launch, "ETCD_INITIAL_CLUSTER_STATE='existing'"));
-    assert_int_equal(plan_read(&fake.settings, &plan, &founds), PLAN_FILE_READ);
-    assert_true(plan == PLAN_START && founds);
+    assert_int_equal(plan_read(&fake.settings, &plan, &bootstraps), PLAN_FILE_READ);
+    assert_true(plan == PLAN_START && bootstraps);
 }
 
-/* What its first etcd would fail by is told before anybody claims anything. */
-static void what_speaks_against_a_snapshot(void **state)
+/* A problem that would make the first etcd fail is reported before the bootstrap is claimed. */
+static void lack_of_space_and_the_last_failure_are_reported(void **state)
 {
     const char *end = scratch_path("%s/etcd-end", fake.settings.plan_dir);
 
     (void)state;
-    lay_snapshot();
+    write_snapshot();
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), INT64_C(1) << 42), 0);
-    assert_int_equal(turn(), REASON_NO_SNAPSHOT);
+    assert_int_equal(iterate(), REASON_NO_SNAPSHOT);
     assert_non_null(strstr(usher.progress.message.text, "needs 4398174 MB"));
     assert_int_equal(fake.record.state, RECORD_EMPTY);
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), 4711), 0);
     scratch_write(end, "Error: no", 9);
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_non_null(strstr(launch, "\ndatabase-bytes=4711\n"));
     assert_non_null(strstr(usher.progress.message.text, "the last restore attempt failed: Error: no"));
 }
 
-/* An etcd goes on with what an older one wrote, and would have to downgrade a newer one's cluster. */
-static void whose_snapshot_it_may_be(void **state)
+/* etcd accepts a snapshot of an older version. A snapshot of a newer version would need a downgrade. */
+static void a_snapshot_of_a_newer_etcd_is_refused(void **state)
 {
     static const struct {
         const char *ours, *written_by;
@@ -179,7 +184,7 @@ static void whose_snapshot_it_may_be(void **state)
     } rows[] = {{"3.5.21", "3.6.0", REASON_SNAPSHOT_TOO_NEW},
                 {"3.5.21", "3.5.0", REASON_BOOTSTRAP_FROM_SNAPSHOT},
                 {"3.6.4", "3.5.0", REASON_BOOTSTRAP_FROM_SNAPSHOT},
-                {"", "3.6.0", REASON_BOOTSTRAP_FROM_SNAPSHOT}}; /* nobody knows which etcd will run */
+                {"", "3.6.0", REASON_BOOTSTRAP_FROM_SNAPSHOT}}; /* the etcd version is unknown */
     static uint8_t pages[BOLT_BYTES];
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -187,14 +192,14 @@ static void whose_snapshot_it_may_be(void **state)
         snprintf(fake.settings.etcd_version, VERSION_BYTES, "%s", rows[i].ours);
         bolt_give_text(pages, "cluster", "clusterVersion", rows[i].written_by);
         scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), pages, sizeof pages);
-        assert_int_equal(turn(), rows[i].reason);
+        assert_int_equal(iterate(), rows[i].reason);
         if (rows[i].reason == REASON_SNAPSHOT_TOO_NEW)
             assert_non_null(strstr(usher.progress.message.text, "etcd 3.6.0, but this pod runs 3.5.21"));
     }
 }
 
-/* A person did, by the permit in the record of our two slots. */
-static void give_up_cluster(void)
+/* Records a cluster with two slots, and an operator's permit to replace it with a snapshot. */
+static void permit_restore(void)
 {
     fake.record =
         (struct set_record){.state = RECORD_CLUSTER, .cluster.value = FAKE_CLUSTER, .slot_count = 2, .version = "1"};
@@ -204,8 +209,8 @@ static void give_up_cluster(void)
     usher.observed.record_read_at_ms = -1;
 }
 
-/* A set gives its cluster up, and clients may still write to a pod that nobody has seen end. */
-static void nothing_is_given_up_while_a_pod_may_run(void **state)
+/* Clients may still write to a pod that is not known to have terminated. */
+static void the_restore_waits_while_an_old_pod_may_run(void **state)
 {
     static const struct {
         enum api_answer answer;
@@ -213,102 +218,102 @@ static void nothing_is_given_up_while_a_pod_may_run(void **state)
         enum reason reason;
     } rows[] = {{API_FOUND, true, REASON_RESTORE_HELD_UP},
                 {API_UNKNOWN, false, REASON_RESTORE_HELD_UP},
-                {API_FOUND, false, REASON_RESTORE_BEGINS}, /* the new one */
+                {API_FOUND, false, REASON_RESTORE_BEGINS}, /* the replacement pod */
                 {API_NOT_FOUND, false, REASON_RESTORE_BEGINS}};
 
     (void)state;
     fake.world.has_kubernetes = true;
-    lay_snapshot();
+    write_snapshot();
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        give_up_cluster();
+        permit_restore();
         fake.other_pod = (struct pod_facts){.answer = rows[i].answer, .is_deleted = rows[i].is_deleted};
         fake.other_pod_reads = 0;
-        assert_int_equal(turn(), rows[i].reason);
-        assert_int_equal(fake.other_pod_reads, 1); /* we run ourselves, and hold no data back */
+        assert_int_equal(iterate(), rows[i].reason);
+        assert_int_equal(fake.other_pod_reads, 1); /* only the other pod is read, not our own */
     }
 }
 
-/* The pod that held it up has ended, and another machine's etcd-usher hangs: it was asked in the look before, and is
- * asked again. */
-static void whoever_held_it_up_hides_nobody(void **state)
+/* The pod that delayed the restore has terminated, but the agent on another machine now hangs. That agent responded in
+ * the previous poll, and has to be queried again. */
+static void other_agents_are_queried_again_after_a_pod_terminates(void **state)
 {
     (void)state;
     fake.world.has_kubernetes = true;
-    lay_snapshot();
-    lay_machine_beside_us();
-    give_up_cluster();
-    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    write_snapshot();
+    add_peer_machine();
+    permit_restore();
+    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
-    assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
-    neighbour = (struct peer_agent){.word = PEER_AGENT_UNKNOWN};
+    assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
+    peer = (struct peer_agent){.word = PEER_AGENT_UNKNOWN};
     fake.other_pod = (struct pod_facts){.answer = API_NOT_FOUND};
-    assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
-    neighbour = (struct peer_agent){.word = PEER_AGENT_EMPTY};
-    assert_int_equal(turn(), REASON_RESTORE_BEGINS);
+    assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
+    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    assert_int_equal(iterate(), REASON_RESTORE_BEGINS);
 }
 
-/* A sidecar that was told less than init does not found an empty cluster in the place of the restored one. */
-static void who_was_told_less_keeps_the_plan(void **state)
+/* A sidecar that lacks init's restore settings does not bootstrap an empty cluster instead of the restored one. */
+static void a_sidecar_without_restore_settings_keeps_the_plan(void **state)
 {
     (void)state;
-    lay_snapshot();
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    write_snapshot();
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     fake.settings.join.restores = false;
     fake.settings.restore_from[0] = '\0';
-    assert_int_equal(turn(), REASON_BOOTSTRAP_PLANNED);
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_PLANNED);
     assert_int_equal(strncmp(launch, "format=2\n", 9), 0);
 }
 
-/* Where an empty founding would wait, this one does, and nothing is fetched. */
-static void a_set_that_exists_is_left_alone(void **state)
+/* If an empty bootstrap would wait, a restore waits too, and nothing is downloaded. */
+static void an_existing_cluster_is_not_restored(void **state)
 {
     (void)state;
     fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster.value = FAKE_CLUSTER};
-    assert_int_equal(turn(), REASON_RECORD_HAS_CLUSTER);
+    assert_int_equal(iterate(), REASON_RECORD_HAS_CLUSTER);
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     scratch_lay_member(fake.settings.data_dir);
-    assert_int_equal(turn(), REASON_START_UNSEEN);
+    assert_int_equal(iterate(), REASON_START_UNSEEN);
     assert_int_equal(fetches, 0);
 }
 
-/* Its launcher is at work: as if an etcd lived here. */
-static void while_it_is_restored(void **state)
+/* While the launcher restores the snapshot, the agent behaves as if etcd were running. */
+static void a_restore_in_progress_counts_as_a_running_etcd(void **state)
 {
     const char *data_dir = fake.settings.data_dir;
     int lock;
 
     (void)state;
-    lay_snapshot();
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    write_snapshot();
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     lock = open(scratch_path("%s/" RESTORE_SNAPSHOT, data_dir), O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(lock, LOCK_EX), 0);
     assert_true(wal_is_being_restored(data_dir));
-    assert_int_equal(turn(), REASON_ETCD_LIVES);
+    assert_int_equal(iterate(), REASON_ETCD_LIVES);
     close(lock);
     assert_false(wal_is_being_restored(data_dir));
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
 
 static void write_file(const char *path) { scratch_write(path, "x", 1); }
 
-/* A kill between the two renames leaves a WAL without its database: no member's data, and not yet anybody's. */
-static void what_a_restore_left(void **state)
+/* A kill between the two renames leaves a WAL without its database, which is not yet any member's data. */
+static void only_the_leftovers_of_a_restore_are_discarded(void **state)
 {
-    const char *folder = *state, *data = scratch_path("%s/d", folder), *wal = scratch_path("%s/w/wal", folder);
+    const char *dir = *state, *data = scratch_path("%s/d", dir), *wal = scratch_path("%s/w/wal", dir);
     struct usher_error err = {0};
 
     write_file(scratch_path("%s/" RESTORE_SNAPSHOT, data));
     write_file(scratch_path("%s/" RESTORE_FOLDER "/member/snap/db", data));
     write_file(scratch_path("%s" RESTORE_FOLDER "/0.wal", wal));
-    write_file(scratch_path("%s/0.wal", wal)); /* of an etcd that is none of ours */
+    write_file(scratch_path("%s/0.wal", wal)); /* of an unrelated etcd */
     assert_true(data_dir_discard_restore(data, wal, &err));
     assert_int_equal(scratch_count(data, ".usher"), 0);
     assert_true(scratch_exists(scratch_path("%s/0.wal", wal)) &&
                 !scratch_exists(scratch_path("%s" RESTORE_FOLDER, wal)));
-    write_file(scratch_path("%s/" RESTORE_DONE "/member/snap/db", data)); /* half in place */
+    write_file(scratch_path("%s/" RESTORE_DONE "/member/snap/db", data)); /* only the WAL was renamed */
     assert_true(data_dir_discard_restore(data, wal, &err));
     assert_false(scratch_exists(wal) || scratch_exists(scratch_path("%s/" RESTORE_DONE, data)));
-    write_file(scratch_path("%s/0.wal", wal)); /* all in place */
+    write_file(scratch_path("%s/0.wal", wal)); /* both renames are done */
     write_file(scratch_path("%s/member/snap/db", data));
     scratch_mkdir(scratch_path("%s/" RESTORE_DONE, data));
     assert_true(data_dir_discard_restore(data, wal, &err));
@@ -319,17 +324,17 @@ static void what_a_restore_left(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(nothing_is_founded_without_it, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(the_others_are_heard_as_well, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_the_launcher_is_told, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_speaks_against_a_snapshot, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(whose_snapshot_it_may_be, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(nothing_is_given_up_while_a_pod_may_run, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(whoever_held_it_up_hides_nobody, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(who_was_told_less_keeps_the_plan, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(a_set_that_exists_is_left_alone, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(while_it_is_restored, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(what_a_restore_left, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(no_bootstrap_without_the_snapshot, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(other_agents_can_prevent_a_restore, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_plan_makes_the_launcher_restore, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(lack_of_space_and_the_last_failure_are_reported, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_snapshot_of_a_newer_etcd_is_refused, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_restore_waits_while_an_old_pod_may_run, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(other_agents_are_queried_again_after_a_pod_terminates, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_sidecar_without_restore_settings_keeps_the_plan, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_existing_cluster_is_not_restored, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_restore_in_progress_counts_as_a_running_etcd, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(only_the_leftovers_of_a_restore_are_discarded, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests_name("restore", tests, NULL, NULL);
 }

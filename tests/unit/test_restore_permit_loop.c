@@ -1,4 +1,5 @@
-/* A set that has data goes back to a snapshot: who waits for whom, and that nothing is given up too early. */
+/* The join loop with the permit restore=: the order of the steps, what the agent waits for, and that no data is
+ * archived too early. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +26,8 @@ static struct usher usher;
 
 static void permit(const char *text) { permit_list_parse(&fake.record.permits, text, PERMIT_FROM_RECORD); }
 
-/* The volume has data of the recorded cluster, nobody answers, the permit is given, and the snapshot lies there. */
+/* The volume has data of the recorded cluster, no endpoint responds, the permit is given, and the snapshot is on the
+ * volume. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -48,32 +50,32 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum reason turn(void)
+static enum reason iterate(void)
 {
     struct usher_error err = {0};
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
 
-    if (!join_iteration(&usher, &turn, &err))
+    if (!join_iteration(&usher, &iteration, &err))
         fail_msg("%s", err.text);
-    return turn.decision.reason;
+    return iteration.decision.reason;
 }
 
 static bool has_data(void) { return scratch_exists(scratch_path("%s/member", fake.settings.data_dir)); }
 
-/* One step a turn, each with the record read anew. */
-static void from_the_old_cluster_to_the_new(void **state)
+/* Each iteration reads the set record again and takes one step. */
+static void a_restore_forgets_then_archives_then_bootstraps(void **state)
 {
     (void)state;
-    assert_int_equal(turn(), REASON_RESTORE_BEGINS);
+    assert_int_equal(iterate(), REASON_RESTORE_BEGINS);
     assert_true(fake.record.state == RECORD_EMPTY && set_record_replaced(&fake.record, (struct cluster_id){OLD}));
     assert_true(fake.record.permits.count == 0 && has_data());
-    assert_int_equal(turn(), REASON_ARCHIVE_REPLACED);
+    assert_int_equal(iterate(), REASON_ARCHIVE_REPLACED);
     assert_true(!has_data() && scratch_count(fake.settings.data_dir, "usher-archive-") == 1);
-    assert_int_equal(turn(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
+    assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
 }
 
-static void somebody_lives(void)
+static void an_old_member_responds(void)
 {
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoint_count = 1;
@@ -82,7 +84,7 @@ static void somebody_lives(void)
 }
 static void no_snapshot(void) { remove(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)); }
 static void no_setting(void) { fake.settings.join.restores = false; }
-static void another_founds(void)
+static void another_pod_bootstraps(void)
 {
     fake.settings.join.bootstrap = BOOTSTRAP_ONCE;
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "another");
@@ -92,26 +94,29 @@ static void another_cluster(void)
     fake.record.permits.count = 0;
     permit("restore=c1");
 }
-static void in_a_file(void)
+static void permit_in_a_file(void)
 {
     fake.record.permits.count = 0;
     scratch_write(scratch_path("%s/usher-permit", fake.settings.data_dir), "restore=beb09e27c6e55810", 24);
 }
 
 /* In each case the record and the data stay as they are. */
-static void nothing_is_given_up_too_early(void **state)
+static void nothing_is_discarded_before_the_preconditions_hold(void **state)
 {
     static const struct {
-        void (*bend)(void);
+        void (*arrange)(void);
         enum reason reason;
-    } rows[] = {{somebody_lives, REASON_RESTORE_HELD_UP}, {no_snapshot, REASON_SNAPSHOT_COMES},
-                {no_setting, REASON_START_UNSEEN},        {another_founds, REASON_RESTORE_AWAITED},
-                {another_cluster, REASON_START_UNSEEN},   {in_a_file, REASON_START_UNSEEN}};
+    } rows[] = {{an_old_member_responds, REASON_RESTORE_HELD_UP},
+                {no_snapshot, REASON_SNAPSHOT_COMES},
+                {no_setting, REASON_START_UNSEEN},
+                {another_pod_bootstraps, REASON_RESTORE_AWAITED},
+                {another_cluster, REASON_START_UNSEEN},
+                {permit_in_a_file, REASON_START_UNSEEN}};
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         enum reason reason;
-        rows[i].bend();
-        reason = turn();
+        rows[i].arrange();
+        reason = iterate();
         if (reason != rows[i].reason || fake.record.cluster.value != OLD || !has_data())
             fail_msg("case %zu: %s", i, reason_name(reason));
         scratch_remove(state);
@@ -119,38 +124,38 @@ static void nothing_is_given_up_too_early(void **state)
     }
 }
 
-/* Whoever comes when it is over, and whoever was never told from what: data makes way for a cluster that stands, and no
- * empty one is founded. */
-static void who_comes_later(void **state)
+/* An agent starts after the restore has begun, or has no snapshot configured. It archives its data only once the new
+ * cluster exists, and never bootstraps an empty cluster. */
+static void a_late_agent_archives_only_once_the_new_cluster_exists(void **state)
 {
     (void)state;
     assert_true(set_record_replace(&fake.record));
-    another_founds();
-    assert_int_equal(turn(), REASON_RESTORE_AWAITED);
+    another_pod_bootstraps();
+    assert_int_equal(iterate(), REASON_RESTORE_AWAITED);
     assert_true(has_data());
     fake.record.cluster.value = 0xc2;
     set_record_update_state(&fake.record);
-    fake.view.live = LIVE_REACHABLE; /* a quorum of the old one lives all the same */
+    fake.view.live = LIVE_REACHABLE; /* the old cluster still has a quorum */
     fake.view.cluster.value = OLD;
     fake.view.list.count = 1;
     fake.view.list.members[0] = (struct member){.id.value = OLD_MEMBER, .peer_urls = fake.settings.join.peer_urls};
-    assert_int_not_equal(turn(), REASON_ARCHIVE_REPLACED);
+    assert_int_not_equal(iterate(), REASON_ARCHIVE_REPLACED);
     assert_true(has_data());
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.list.count = 0;
     fake.view.cluster.value = 0;
-    assert_int_equal(turn(), REASON_ARCHIVE_REPLACED);
+    assert_int_equal(iterate(), REASON_ARCHIVE_REPLACED);
     fake.record.cluster.value = 0;
     set_record_update_state(&fake.record);
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     no_setting();
-    assert_int_equal(turn(), REASON_RESTORE_UNSAID);
+    assert_int_equal(iterate(), REASON_RESTORE_UNSAID);
     assert_int_equal(fake.record.state, RECORD_EMPTY);
 }
 
-static void the_record_keeps_it(void **state)
+static void the_replaced_cluster_survives_serialization(void **state)
 {
-    struct set_record back = {0};
+    struct set_record parsed = {0};
     struct bounded_text text;
     struct usher_error err = {0};
     json_t *config_map;
@@ -159,39 +164,41 @@ static void the_record_keeps_it(void **state)
     assert_true(set_record_replace(&fake.record) && !set_record_replace(&fake.record));
     bounded_text_init(&text, 8192);
     assert_true(record_json_write(&fake.record, "", 0, &text, &err));
-    assert_non_null(strstr(bounded_text_c(&text),
-                           "\"claim\"")); /* programs that know nothing of a restore found upon an empty record */
-    assert_true(record_json_read(bounded_text_c(&text), text.length_bytes, &back, &err));
+    assert_non_null(
+        strstr(bounded_text_c(&text),
+               "\"claim\"")); /* agents without restore support would bootstrap if the record looked empty */
+    assert_true(record_json_read(bounded_text_c(&text), text.length_bytes, &parsed, &err));
     bounded_text_done(&text);
-    assert_true(set_record_replaced(&back, (struct cluster_id){OLD}) && set_record_awaits_restore(&back));
-    assert_int_equal(back.state, RECORD_EMPTY);
-    back.cluster.value = 0xc2;
-    set_record_update_state(&back);
-    assert_false(set_record_awaits_restore(&back));
-    assert_true(set_record_forget(&back)); /* given up for an empty one */
-    assert_false(set_record_awaits_restore(&back));
-    assert_false(record_json_read("{\"replaced\": \"x\"}", 17, &back, &err));
+    assert_true(set_record_replaced(&parsed, (struct cluster_id){OLD}) && set_record_awaits_restore(&parsed));
+    assert_int_equal(parsed.state, RECORD_EMPTY);
+    parsed.cluster.value = 0xc2;
+    set_record_update_state(&parsed);
+    assert_false(set_record_awaits_restore(&parsed));
+    assert_true(set_record_forget(&parsed)); /* forgotten in favour of an empty cluster */
+    assert_false(set_record_awaits_restore(&parsed));
+    assert_false(record_json_read("{\"replaced\": \"x\"}", 17, &parsed, &err));
     config_map = json_pack("{s:s, s:{s:s}}", "kind", "ConfigMap", "metadata", "resourceVersion", "7");
     assert_true(kube_record_onto_json(&fake.record, config_map, &err) &&
-                kube_record_from_json(config_map, &back, &err));
+                kube_record_from_json(config_map, &parsed, &err));
     json_decref(config_map);
-    assert_true(set_record_replaced(&back, (struct cluster_id){OLD}) && set_record_awaits_restore(&back));
+    assert_true(set_record_replaced(&parsed, (struct cluster_id){OLD}) && set_record_awaits_restore(&parsed));
 }
 
-/* Who regrets the restore puts the old data back and names its cluster in the record: it is not moved aside again, and
- * a person says the rest. */
-static void the_record_names_it_again(void **state)
+/* To undo a restore, an operator puts the old data back and names its cluster in the record. The agent does not archive
+ * the data again, and waits for a permit. */
+static void data_of_a_cluster_that_is_recorded_again_is_not_archived(void **state)
 {
     (void)state;
     assert_true(set_record_replace(&fake.record));
     fake.record.cluster.value = OLD;
     set_record_update_state(&fake.record);
-    assert_int_equal(turn(), REASON_FORGOTTEN_CLUSTER);
+    assert_int_equal(iterate(), REASON_FORGOTTEN_CLUSTER);
     assert_true(has_data());
 }
 
-/* It could not make way: the set would have neither the old cluster nor a new one. */
-static void data_that_cannot_be_read(void **state)
+/* After a permission error the data could not be archived, so the StatefulSet would have neither the old cluster nor a
+ * new one. */
+static void a_permission_error_prevents_the_restore(void **state)
 {
     struct bench *bench = bench_new();
 
@@ -208,9 +215,9 @@ static void data_that_cannot_be_read(void **state)
     free(bench);
 }
 
-/* Its former data was another slot's, and went aside by a permit. It may not found, so the old cluster is not given up
- * for nobody. */
-static void a_founder_with_another_past(void **state)
+/* The volume had another slot's data, which a permit archived. This pod may not bootstrap, so the old cluster stays in
+ * the record. */
+static void a_volume_with_a_foreign_trace_prevents_the_restore(void **state)
 {
     struct usher_error err = {0};
     char moved[PATH_BYTES + 128];
@@ -218,49 +225,50 @@ static void a_founder_with_another_past(void **state)
     (void)state;
     assert_true(
         data_dir_archive(fake.settings.data_dir, "", "by-permit", (struct member_id){1}, moved, sizeof moved, &err));
-    assert_int_equal(turn(), REASON_VOLUME_HAS_TRACE);
+    assert_int_equal(iterate(), REASON_VOLUME_HAS_TRACE);
     assert_int_equal(fake.record.cluster.value, OLD);
 }
 
-/* Between its first start and its entry in the record. To stop all members then would stop the new ones. */
-static void the_restored_cluster_is_not_recorded_yet(void **state)
+/* The restored cluster has started but is not recorded yet. Advice to stop all members would now stop the new ones. */
+static void an_unrecorded_restored_cluster_is_awaited(void **state)
 {
     (void)state;
-    somebody_lives();
+    an_old_member_responds();
     assert_true(set_record_replace(&fake.record) && set_record_claim(&fake.record, "etcd-1", "77", ""));
-    assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
+    assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
     fake.view.endpoints[0].cluster.value = 0xc2;
-    assert_int_equal(turn(), REASON_RESTORE_AWAITED);
+    assert_int_equal(iterate(), REASON_RESTORE_AWAITED);
     assert_true(has_data());
 }
 
-/* A node is cut off, from us and from the API server: the pod that it shall end runs on. */
-static void whose_pod_has_not_ended_may_run(void **state)
+/* A node is partitioned from this pod and from the API server, so its terminating pod keeps running. */
+static void a_terminating_pod_delays_the_restore(void **state)
 {
     (void)state;
     fake.world.has_kubernetes = true;
     fake.record.slots[fake.record.slot_count++] = (struct record_slot){.name = "etcd-1", .id.value = OLD_MEMBER + 1};
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
-    assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
+    assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
     fake.other_pod.answer = API_UNKNOWN;
-    assert_int_equal(turn(), REASON_RESTORE_HELD_UP);
+    assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
     assert_int_equal(fake.record.cluster.value, OLD);
-    fake.other_pod = (struct pod_facts){.answer = API_FOUND}; /* a new one, which waits for us */
-    assert_int_equal(turn(), REASON_RESTORE_BEGINS);
+    fake.other_pod = (struct pod_facts){.answer = API_FOUND}; /* a new pod, which waits for this one */
+    assert_int_equal(iterate(), REASON_RESTORE_BEGINS);
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(from_the_old_cluster_to_the_new, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(nothing_is_given_up_too_early, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(who_comes_later, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(whose_pod_has_not_ended_may_run, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(the_record_names_it_again, set_up, scratch_remove),
-        cmocka_unit_test(data_that_cannot_be_read),
-        cmocka_unit_test_setup_teardown(a_founder_with_another_past, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(the_restored_cluster_is_not_recorded_yet, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(the_record_keeps_it, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_restore_forgets_then_archives_then_bootstraps, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(nothing_is_discarded_before_the_preconditions_hold, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_late_agent_archives_only_once_the_new_cluster_exists, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_terminating_pod_delays_the_restore, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(data_of_a_cluster_that_is_recorded_again_is_not_archived, set_up,
+                                        scratch_remove),
+        cmocka_unit_test(a_permission_error_prevents_the_restore),
+        cmocka_unit_test_setup_teardown(a_volume_with_a_foreign_trace_prevents_the_restore, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(an_unrecorded_restored_cluster_is_awaited, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_replaced_cluster_survives_serialization, set_up, scratch_remove),
     };
     return cmocka_run_group_tests_name("restore_permit_loop", tests, NULL, NULL);
 }

@@ -84,7 +84,7 @@ static void a_full_record_reuses_the_entry_of_any_member_that_has_left(void **st
     assert_false(record.slots[63].has_left);
 }
 
-static void a_member_list_shows_who_has_left_and_who_is_outside_the_set(void **state)
+static void a_member_list_reveals_removed_and_external_members(void **state)
 {
     static const struct member_list empty, list = {.count = 2, .members = {{.id = {2}}, {.id = {0xb0}}}};
 
@@ -170,7 +170,7 @@ int main(void)
         cmocka_unit_test_setup(a_slot_needs_a_name_and_a_member_id, set_up),
         cmocka_unit_test_setup(renaming_a_slot_keeps_the_others, set_up),
         cmocka_unit_test_setup(a_full_record_reuses_the_entry_of_any_member_that_has_left, set_up),
-        cmocka_unit_test_setup(a_member_list_shows_who_has_left_and_who_is_outside_the_set, set_up),
+        cmocka_unit_test_setup(a_member_list_reveals_removed_and_external_members, set_up),
         cmocka_unit_test_setup(every_client_url_is_remembered_until_it_is_unlisted, set_up),
         cmocka_unit_test_setup(after_a_migration_every_slot_has_left, set_up),
         cmocka_unit_test_setup(forgetting_clears_everything_about_the_cluster, set_up),

@@ -1,5 +1,5 @@
-/* Who dials our peer port, and for how long: a recorded /proc/net, and connections that come, stay and are made anew.
- */
+/* Inbound connections to the peer port, and their age: a recorded /proc/net, and connections that open, persist and
+ * reconnect. */
 #include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +24,7 @@ static int64_t held_ms(const char *address, int64_t now_ms)
     return tcp_callers_held_ms(&known, bytes, now_ms);
 }
 
-static void see(const char *text, int64_t now_ms)
+static void observe(const char *text, int64_t now_ms)
 {
     struct tcp_callers now = {0};
 
@@ -42,10 +42,10 @@ static int set_up(void **state)
 #define LINE(ours, remote, state, inode)                                                                               \
     "   0: " ours " " remote " " state " 00000000:00000000 00:00000000 00000000     0        0 " inode                 \
     " 1 0 20 4 30 10 -1\n"
-#define CALL(remote) LINE("0100090A:094C", remote, "01", "823300")
+#define INBOUND(remote) LINE("0100090A:094C", remote, "01", "823300")
 
-/* What the kernel alone holds, for a program that has not accepted it, is nobody's yet. */
-static void recorded_connections_that_nobody_took_do_not_count(void **state)
+/* A connection that is still in the accept queue has inode 0, and does not count. */
+static void unaccepted_connections_do_not_count(void **state)
 {
     struct tcp_callers callers;
 
@@ -54,18 +54,18 @@ static void recorded_connections_that_nobody_took_do_not_count(void **state)
     assert_int_equal(callers.count, 0);
     net_callers_read(USHER_TESTS_DIR "/unit/proc-net", 0, &callers);
     assert_int_equal(callers.count, 0);
-    see(LINE("0100090A:094C", "0700090A:D431", "01", "0"), NOW_MS);
+    observe(LINE("0100090A:094C", "0700090A:D431", "01", "0"), NOW_MS);
     assert_int_equal(known.count, 0);
-    see(CALL("0700090A:D431"), NOW_MS);
+    observe(INBOUND("0700090A:D431"), NOW_MS);
     assert_int_equal(known.count, 1);
 }
 
-static void what_is_no_call_is_left_out(void **state)
+static void only_established_inbound_connections_count(void **state)
 {
-    static const char *const odd[] = {
+    static const char *const lines[] = {
         LINE("0100090A:094B", "0700090A:D431", "01", "5"), /* another port of ours */
-        LINE("0100090A:D431", "0700090A:094C", "01", "5"), /* we called */
-        LINE("0100090A:094C", "0700090A:D431", "08", "5"), /* they have hung up */
+        LINE("0100090A:D431", "0700090A:094C", "01", "5"), /* an outbound connection */
+        LINE("0100090A:094C", "0700090A:D431", "08", "5"), /* CLOSE_WAIT */
         "0: 0100090A:094C 0700090A:D431 01\n",
         "0: 0100090A:094C 0700090A:D431 01 0 0 0 0 0 \n",
         LINE("0100090A:094C", "0700090A:D431", "01", "x"),
@@ -73,35 +73,35 @@ static void what_is_no_call_is_left_out(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++) {
-        see(odd[i], NOW_MS);
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        observe(lines[i], NOW_MS);
         if (known.count != 0)
-            fail_msg("row %zu counts: %s", i, odd[i]);
+            fail_msg("row %zu counts: %s", i, lines[i]);
     }
 }
 
-/* A certificate that is refused ends each connection, and the next one has another port. */
-static void only_a_connection_that_stays_grows_older(void **state)
+/* If a certificate is rejected, each connection closes, and the next one has another source port. */
+static void only_a_persistent_connection_ages(void **state)
 {
     (void)state;
     assert_int_equal(held_ms("::ffff:10.9.0.7", NOW_MS), -1);
-    see(CALL("0700090A:D431"), NOW_MS);
+    observe(INBOUND("0700090A:D431"), NOW_MS);
     assert_int_equal(held_ms("::ffff:10.9.0.7", NOW_MS), 0);
-    see(CALL("0700090A:D432") CALL("0800090A:D431"), NOW_MS + 100);
+    observe(INBOUND("0700090A:D432") INBOUND("0800090A:D431"), NOW_MS + 100);
     assert_int_equal(held_ms("::ffff:10.9.0.7", NOW_MS + 100), 0);
-    see(CALL("0700090A:D433") CALL("0700090A:D432"), NOW_MS + 200);
+    observe(INBOUND("0700090A:D433") INBOUND("0700090A:D432"), NOW_MS + 200);
     assert_int_equal(held_ms("::ffff:10.9.0.7", NOW_MS + 300), 200);
     assert_int_equal(held_ms("::ffff:10.9.0.8", NOW_MS + 300), -1);
 }
 
-static void who_finds_no_place_is_not_seen(void **state)
+static void connections_beyond_the_limit_are_ignored(void **state)
 {
     char text[(TCP_CALLERS_MAX + 8) * 128], *end = text;
 
     (void)state;
     for (unsigned i = 0; i < TCP_CALLERS_MAX + 8; i++)
         end += snprintf(end, 128, "0: 0100090A:094C 0700090A:%04X 01 0 0 0 0 0 7\n", 1000 + i);
-    see(text, NOW_MS);
+    observe(text, NOW_MS);
     assert_int_equal(known.count, TCP_CALLERS_MAX);
 }
 
@@ -120,8 +120,8 @@ static void any_port_and_inode_above_zero_count(void **state)
 static void the_oldest_connection_gives_the_age(void **state)
 {
     (void)state;
-    see(CALL("0700090A:D431"), 1000);
-    see(CALL("0700090A:D431") CALL("0700090A:D432"), 1200);
+    observe(INBOUND("0700090A:D431"), 1000);
+    observe(INBOUND("0700090A:D431") INBOUND("0700090A:D432"), 1200);
     assert_int_equal(held_ms("::ffff:10.9.0.7", 1300), 300);
 }
 
@@ -129,12 +129,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
     const struct CMUnitTest tests[] = {
-        TEST(recorded_connections_that_nobody_took_do_not_count),
-        TEST(what_is_no_call_is_left_out),
-        TEST(only_a_connection_that_stays_grows_older),
-        TEST(any_port_and_inode_above_zero_count),
-        TEST(the_oldest_connection_gives_the_age),
-        TEST(who_finds_no_place_is_not_seen),
+        TEST(unaccepted_connections_do_not_count), TEST(only_established_inbound_connections_count),
+        TEST(only_a_persistent_connection_ages),   TEST(any_port_and_inode_above_zero_count),
+        TEST(the_oldest_connection_gives_the_age), TEST(connections_beyond_the_limit_are_ignored),
     };
     return cmocka_run_group_tests_name("tcp_callers", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Who is connected to etcd: a recorded /proc/net, and text that no kernel writes. */
+/* Counting etcd's clients, from a recorded /proc/net and from malformed text. */
 #include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,18 +15,18 @@
 
 static const struct tcp_ports ports = {.client = 2379, .peer = 2380};
 
-static void assert_client(const struct tcp_clients *clients, size_t place, const char *address, uint32_t connections)
+static void assert_client(const struct tcp_clients *clients, size_t position, const char *address, uint32_t connections)
 {
     uint8_t wanted[TCP_ADDRESS_BYTES];
 
     assert_int_equal(inet_pton(AF_INET6, address, wanted), 1);
-    assert_memory_equal(clients->clients[place].address, wanted, sizeof wanted);
-    assert_int_equal(clients->clients[place].connections, connections);
+    assert_memory_equal(clients->clients[position].address, wanted, sizeof wanted);
+    assert_int_equal(clients->clients[position].connections, connections);
 }
 
-/* Recorded on Linux, at a pod of 10.9.0.1 and fd00:9::1: two clients, a member with its agent, loopback, itself, and
- * probes at another port. */
-static void recorded_clients_are_told_from_members(void **state)
+/* Recorded on Linux, in a pod with the addresses 10.9.0.1 and fd00:9::1. It has connections from two clients, a member
+ * and its agent, loopback and the pod itself, and probes on another port. */
+static void clients_are_distinguished_from_members(void **state)
 {
     struct tcp_clients clients;
 
@@ -39,7 +39,7 @@ static void recorded_clients_are_told_from_members(void **state)
     assert_client(&clients, 1, "fd00:9::7", 2);
 }
 
-static void what_cannot_be_read_is_not_none(void **state)
+static void a_failed_read_is_not_zero_clients(void **state)
 {
     const struct tcp_ports none = {.peer = 2380};
     struct tcp_clients clients;
@@ -53,9 +53,9 @@ static void what_cannot_be_read_is_not_none(void **state)
 #define LINE(remote, state)                                                                                            \
     "   0: 0100090A:094B " remote " " state " 00000000:00000000 00:00000000 00000000 0 0 1 1 0 20 4 30 10 -1\n"
 
-static void odd_text_is_skipped(void **state)
+static void malformed_text_is_skipped(void **state)
 {
-    static const char *const odd[] = {
+    static const char *const malformed[] = {
         "",
         "\n\n\n",
         "  sl  local_address rem_address   st\n",
@@ -67,7 +67,7 @@ static void odd_text_is_skipped(void **state)
         "0: 0100090A:094B 0700090A:D431\n",
         "0: 0100090A:094B 0700090A:D431 \n",
         "0: 0100090A:094B 0700090A:D431 0\n",
-        "0:0100090A:094B 0700090A:D431 01 \n", /* a blank is missing */
+        "0:0100090A:094B 0700090A:D431 01 \n", /* a space is missing */
         LINE("0700090A:D43", "01"),
         LINE("0700090A:", "01"),
         LINE("G", "01"),
@@ -77,23 +77,24 @@ static void odd_text_is_skipped(void **state)
         LINE("0700090a:D431", "01"),
         LINE("-700090A:D431", "01"),
         LINE("0700090A0700090A:D431", "01"),
-        LINE("0700090A:D431", "0A"), /* it listens */
+        LINE("0700090A:D431", "0A"), /* LISTEN */
         LINE("0700090A:D431", "06"), /* TIME_WAIT */
         LINE("0700090A:D431", "1"),
-        "0: 0100090A:094B 0700090A:D431 01", /* not whole yet */
+        "0: 0100090A:094B 0700090A:D431 01", /* an incomplete line */
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++) {
+    for (size_t i = 0; i < sizeof malformed / sizeof malformed[0]; i++) {
         struct tcp_clients clients = {0};
-        size_t length = strlen(odd[i]), taken = tcp_clients_parse(&clients, &ports, odd[i], length);
-        const char *end = strrchr(odd[i], '\n');
-        if (clients.count != 0 || clients.connections != 0 || taken != (end != NULL ? (size_t)(end - odd[i]) + 1 : 0))
-            fail_msg("row %zu: %zu clients, %zu bytes taken: %s", i, clients.count, taken, odd[i]);
+        size_t length = strlen(malformed[i]), consumed = tcp_clients_parse(&clients, &ports, malformed[i], length);
+        const char *end = strrchr(malformed[i], '\n');
+        if (clients.count != 0 || clients.connections != 0 ||
+            consumed != (end != NULL ? (size_t)(end - malformed[i]) + 1 : 0))
+            fail_msg("row %zu: %zu clients, %zu bytes taken: %s", i, clients.count, consumed, malformed[i]);
     }
 }
 
-static void a_byte_of_nothing_is_no_digit(void **state)
+static void a_nul_byte_is_not_a_digit(void **state)
 {
     static const char text[] = "0: 0100090A:094B 0700090\0:D431 01 \n0: 0100090A:094B 0700090A:D43\0 01 \n";
     struct tcp_clients clients = {0};
@@ -103,7 +104,7 @@ static void a_byte_of_nothing_is_no_digit(void **state)
     assert_int_equal(clients.count, 0);
 }
 
-/* Where etcd listens on all addresses its IPv4 clients stand in /proc/net/tcp6, else in /proc/net/tcp. */
+/* If etcd listens on all addresses, its IPv4 clients appear in /proc/net/tcp6, otherwise in /proc/net/tcp. */
 static void an_ipv4_client_is_the_same_in_both_tables(void **state)
 {
     static const char text[] =
@@ -117,7 +118,7 @@ static void an_ipv4_client_is_the_same_in_both_tables(void **state)
     assert_client(&clients, 0, "::ffff:10.9.0.7", 2);
 }
 
-static void more_addresses_than_places_are_counted(void **state)
+static void connections_beyond_the_address_limit_are_counted(void **state)
 {
     struct tcp_clients clients = {0};
     char line[256];
@@ -132,8 +133,8 @@ static void more_addresses_than_places_are_counted(void **state)
     assert_int_equal(clients.connections, 10 * TCP_CLIENTS_MAX);
 }
 
-/* A file that never has a line's end, and one that is longer than what is read. */
-static void a_file_without_end_has_one(void **state)
+/* A file without a newline, and a file that exceeds the read limit. */
+static void reading_a_huge_file_is_bounded(void **state)
 {
     static char text[NET_CLIENTS_FILE_BYTES + 1000 * 1000];
     const char *line = LINE("0700090A:D431", "01");
@@ -152,21 +153,21 @@ static void a_file_without_end_has_one(void **state)
                     (NET_CLIENTS_FILE_BYTES + 16 * 1024) / strlen(line));
 }
 
-static void they_are_counted_once_a_second(void **state)
+static void the_count_is_cached_for_a_second(void **state)
 {
     static const char two[] = LINE("0700090A:D431", "01") LINE("0700090A:D432", "01");
-    struct net_clients_cache kept = {0};
+    struct net_clients_cache cache = {0};
 
     scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two) / 2);
-    net_clients_refresh(&kept, *state, &(struct tcp_ports){0}, 0);
-    assert_false(kept.clients.was_read);
-    net_clients_refresh(&kept, *state, &ports, 0); /* as soon as the ports are known */
-    assert_int_equal(kept.clients.connections, 1);
+    net_clients_refresh(&cache, *state, &(struct tcp_ports){0}, 0);
+    assert_false(cache.clients.was_read);
+    net_clients_refresh(&cache, *state, &ports, 0); /* as soon as the ports are known */
+    assert_int_equal(cache.clients.connections, 1);
     scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two));
-    net_clients_refresh(&kept, *state, &ports, NET_CLIENTS_CACHE_MS - 1);
-    assert_int_equal(kept.clients.connections, 1);
-    net_clients_refresh(&kept, *state, &ports, NET_CLIENTS_CACHE_MS);
-    assert_int_equal(kept.clients.connections, 2);
+    net_clients_refresh(&cache, *state, &ports, NET_CLIENTS_CACHE_MS - 1);
+    assert_int_equal(cache.clients.connections, 1);
+    net_clients_refresh(&cache, *state, &ports, NET_CLIENTS_CACHE_MS);
+    assert_int_equal(cache.clients.connections, 2);
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
@@ -193,15 +194,15 @@ static void clients_are_sorted_by_their_connections(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(recorded_clients_are_told_from_members),
-        ROW(what_cannot_be_read_is_not_none),
-        cmocka_unit_test(odd_text_is_skipped),
-        cmocka_unit_test(a_byte_of_nothing_is_no_digit),
+        cmocka_unit_test(clients_are_distinguished_from_members),
+        ROW(a_failed_read_is_not_zero_clients),
+        cmocka_unit_test(malformed_text_is_skipped),
+        cmocka_unit_test(a_nul_byte_is_not_a_digit),
         cmocka_unit_test(an_ipv4_client_is_the_same_in_both_tables),
         cmocka_unit_test(clients_are_sorted_by_their_connections),
-        cmocka_unit_test(more_addresses_than_places_are_counted),
-        ROW(a_file_without_end_has_one),
-        ROW(they_are_counted_once_a_second),
+        cmocka_unit_test(connections_beyond_the_address_limit_are_counted),
+        ROW(reading_a_huge_file_is_bounded),
+        ROW(the_count_is_cached_for_a_second),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
