@@ -1,5 +1,4 @@
-/* What is written into the set record and the file of permits, and what is left
- * as it stands. */
+/* Tests the writes to the set record and the permit file, and what they leave unchanged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +19,7 @@ static struct fake_world fake;
 static struct usher usher;
 static struct usher_error err;
 
-/* The record of three slots, as it was just read. */
+/* A freshly read set record of three pods. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -33,44 +32,44 @@ static int set_up(void **state)
     return 0;
 }
 
-static bool is_held_by_somebody_else(void *self, const struct set_record *record, struct deadline deadline,
-                                     bool *out_conflict, struct usher_error *why)
+static bool swap_conflicts(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
+                           struct usher_error *why)
 {
     (void)self, (void)record, (void)deadline, (void)why;
     *out_conflict = true;
     return false;
 }
 
-static int64_t given_ms; /* for the last write */
+static int64_t timeout_ms; /* the timeout of the last write */
 
-static bool takes_note(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
-                       struct usher_error *why)
+static bool swap_and_save_timeout(void *self, const struct set_record *record, struct deadline deadline,
+                                  bool *out_conflict, struct usher_error *why)
 {
-    given_ms = deadline_left_ms(deadline);
+    timeout_ms = deadline_left_ms(deadline);
     return fake.store.swap(self, record, deadline, out_conflict, why);
 }
 
-/* Somebody waits for it: two seconds, and no more than he has. */
-static void a_write_has_its_time(void **state)
+/* The caller blocks on the write, so it gets two seconds, or less if the caller's deadline is earlier. */
+static void a_write_has_a_timeout(void **state)
 {
     (void)state;
-    usher.record_store.swap = takes_note;
+    usher.record_store.swap = swap_and_save_timeout;
     assert_true(apply_record_empty(&usher, &err));
-    assert_in_range(given_ms, 1500, 2000);
+    assert_in_range(timeout_ms, 1500, 2000);
     assert_true(apply_record_migrated(&usher, deadline_in_ms(500), &err));
-    assert_in_range(given_ms, 1, 500);
+    assert_in_range(timeout_ms, 1, 500);
 }
 
-static void only_what_was_written_stands(void **state)
+static void the_cached_record_changes_only_after_a_successful_write(void **state)
 {
     (void)state;
     fake.swap_fails = true;
     usher.observed.record_read_at_ms = 5;
     assert_false(apply_record_empty(&usher, &err));
     assert_non_null(strstr(err.text, "cannot write the set record"));
-    assert_int_equal(usher.observed.record_read_at_ms, -1); /* it may stand there all the same */
+    assert_int_equal(usher.observed.record_read_at_ms, -1); /* the write may have succeeded anyway */
     assert_false(usher.record.slots[0].is_empty);
-    usher.record_store.swap = is_held_by_somebody_else;
+    usher.record_store.swap = swap_conflicts;
     assert_false(apply_record_empty(&usher, &err));
     assert_non_null(strstr(err.text, "modified concurrently"));
     usher.record_store.swap = fake.store.swap;
@@ -78,16 +77,15 @@ static void only_what_was_written_stands(void **state)
     assert_true(apply_record_empty(&usher, &err));
     assert_true(usher.record.slots[0].is_empty && fake.record.slots[0].is_empty);
     assert_int_equal(usher.counters.record_writes, 1);
-    assert_true(apply_record_empty(&usher, &err)); /* it says so already */
+    assert_true(apply_record_empty(&usher, &err)); /* already recorded */
     assert_int_equal(usher.counters.record_writes, 1);
 }
 
-/* A nonce is of one founding. It is on the disk before anybody else can see it.
- */
-static void each_founding_has_its_own_nonce(void **state)
+/* Each bootstrap has its own nonce, which is written to disk before it is published in the set record. */
+static void each_bootstrap_has_its_own_nonce(void **state)
 {
     struct join_decision decision = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
-    struct state_file notes = {0};
+    struct state_file file = {0};
 
     (void)state;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
@@ -96,19 +94,19 @@ static void each_founding_has_its_own_nonce(void **state)
     scratch_write(scratch_path("%s/launched", fake.settings.plan_dir), "x", 1);
     fake.swap_fails = true;
     assert_false(apply_bootstrap(&usher, &decision, &err));
-    assert_int_equal(state_file_read(fake.settings.data_dir, &notes, &err), STATE_FILE_READ);
-    assert_string_equal(notes.nonce, "00000000000000070000000000000007");
-    assert_false(notes.nonce_was_used || notes.was_voter);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &file, &err), STATE_FILE_READ);
+    assert_string_equal(file.nonce, "00000000000000070000000000000007");
+    assert_false(file.nonce_was_used || file.was_voter);
     assert_true(scratch_exists(scratch_path("%s/launched", fake.settings.plan_dir)));
     fake.swap_fails = false;
     assert_true(apply_bootstrap(&usher, &decision, &err));
-    assert_string_equal(fake.record.claim.nonce, notes.nonce);
+    assert_string_equal(fake.record.claim.nonce, file.nonce);
     assert_string_equal(fake.record.claim.slot, "etcd-0");
     assert_int_equal(strlen(fake.record.claim.time), strlen("2026-01-01T00:00:00Z"));
     assert_false(scratch_exists(scratch_path("%s/launched", fake.settings.plan_dir)));
 }
 
-static void a_permit_is_taken_out_where_it_stands(void **state)
+static void a_permit_is_removed_from_its_source(void **state)
 {
     const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
     const struct permit_list *listed = &usher.facts.file_permits;
@@ -125,8 +123,7 @@ static void a_permit_is_taken_out_where_it_stands(void **state)
     assert_false(scratch_exists(path));
     assert_int_equal(fake.record_swaps, 0);
 
-    permit_list_parse(&fake.record.permits, "start=etcd-0",
-                      PERMIT_FROM_RECORD); /* somebody gave it since our last look */
+    permit_list_parse(&fake.record.permits, "start=etcd-0", PERMIT_FROM_RECORD); /* granted since our last read */
     assert_true(apply_drop_permit(&usher, &fake.record.permits.permits[0], &err));
     assert_int_equal(fake.record.permits.count, 0);
     assert_false(apply_drop_permit(
@@ -156,14 +153,14 @@ static void a_cluster_is_forgotten_or_replaced(void **state)
     assert_true(set_record_replaced(&fake.record, (struct cluster_id){FAKE_CLUSTER}));
 }
 
-/* It could be used twice. */
-static void but_not_while_the_permit_cannot_be_taken_out(void **state)
+/* Otherwise the permit could be used twice. */
+static void a_cluster_is_not_forgotten_if_the_permit_cannot_be_removed(void **state)
 {
     const char *path = scratch_path("%s/usher-permit", fake.settings.data_dir);
 
     (void)state;
     permit_list_parse(&usher.facts.file_permits, "forget=c1", PERMIT_FROM_FILE);
-    scratch_mkdir(path); /* which no file can be */
+    scratch_mkdir(path); /* a directory, so the file cannot be changed */
     assert_false(apply_forget(&usher, &usher.facts.file_permits.permits[0], &err));
     assert_int_equal(fake.record_swaps, 0);
     assert_int_equal(rmdir(path), 0);
@@ -179,7 +176,7 @@ static bool adopt(uint64_t cluster)
                               deadline_never(), &err);
 }
 
-static void a_record_takes_the_cluster_that_it_may(void **state)
+static void a_record_does_not_adopt_a_different_or_abandoned_cluster(void **state)
 {
     (void)state;
     assert_true(adopt(FAKE_CLUSTER));
@@ -198,29 +195,29 @@ static void a_record_takes_the_cluster_that_it_may(void **state)
     usher.record = (struct set_record){.state = RECORD_EMPTY};
     fake.swap_fails = true;
     assert_false(adopt(FAKE_CLUSTER));
-    usher.record_store.read = NULL; /* there is none to stand in */
+    usher.record_store.read = NULL; /* no set record is configured */
     assert_true(adopt(FAKE_CLUSTER));
 }
 
-/* It was given for an outage that is over. */
-static void a_cluster_that_lives_ends_its_permit(void **state)
+/* The restore permit was granted for an outage that is over. */
+static void a_running_cluster_cancels_its_restore_permit(void **state)
 {
-    static const char words[] = "removed a permit";
+    static const char message[] = "removed a permit";
 
     (void)state;
     log_bench_begin();
     assert_true(adopt(FAKE_CLUSTER));
-    assert_int_equal(log_bench_count(words), 0);
+    assert_int_equal(log_bench_count(message), 0);
     permit_list_parse(&usher.record.permits, "restore=c1,archive=a0", PERMIT_FROM_RECORD);
     assert_true(adopt(FAKE_CLUSTER));
     assert_int_equal(fake.record.permits.count, 1);
-    assert_int_equal(log_bench_count(words), 1);
+    assert_int_equal(log_bench_count(message), 1);
     assert_true(log_bench_count("the cluster is running") == 1 && log_bench_count(" warn ") == 1);
     log_bench_end();
 }
 
-/* Read anew: it is written by the last one of the set, once. */
-static void a_set_has_moved(void **state)
+/* The last member of the StatefulSet rereads the record and writes the mark only once. */
+static void a_migration_is_recorded_once(void **state)
 {
     (void)state;
     fake.record_is_unreadable = true;
@@ -234,7 +231,7 @@ static void a_set_has_moved(void **state)
     assert_true(apply_record_migrated(&usher, deadline_never(), &err));
 }
 
-static void the_last_good_snapshot_of_this_cluster(void **state)
+static void only_a_snapshot_of_this_cluster_is_recorded(void **state)
 {
     struct taken_snapshot snapshot = {.cluster = {7}, .revision = 5};
 
@@ -293,16 +290,16 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_write_has_its_time),
-        TEST(only_what_was_written_stands),
-        TEST(each_founding_has_its_own_nonce),
-        TEST(a_permit_is_taken_out_where_it_stands),
+        TEST(a_write_has_a_timeout),
+        TEST(the_cached_record_changes_only_after_a_successful_write),
+        TEST(each_bootstrap_has_its_own_nonce),
+        TEST(a_permit_is_removed_from_its_source),
         TEST(a_cluster_is_forgotten_or_replaced),
-        TEST(but_not_while_the_permit_cannot_be_taken_out),
-        TEST(a_record_takes_the_cluster_that_it_may),
-        TEST(a_cluster_that_lives_ends_its_permit),
-        TEST(a_set_has_moved),
-        TEST(the_last_good_snapshot_of_this_cluster),
+        TEST(a_cluster_is_not_forgotten_if_the_permit_cannot_be_removed),
+        TEST(a_record_does_not_adopt_a_different_or_abandoned_cluster),
+        TEST(a_running_cluster_cancels_its_restore_permit),
+        TEST(a_migration_is_recorded_once),
+        TEST(only_a_snapshot_of_this_cluster_is_recorded),
         TEST(a_failed_read_or_write_reports_its_cause),
         TEST(a_bootstrap_without_a_record_keeps_its_unused_nonce),
         TEST(earlier_permits_stay_in_a_file_that_others_cannot_read),

@@ -1,5 +1,5 @@
-/* Life and death by the voters' gauges, over two reads: rows of what each of three voters shows in the first and in the
- * second. */
+/* Tests how two reads of the voters' peer connection metrics show whether a member is connected. Each row gives what
+ * three voters report in the first read and in the second. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,16 +14,16 @@
 
 enum { VOTERS = 3, TARGET = 0xa0 };
 
-/* u unread, 0 shows it down, 1 shows it connected. L and F show it down and have no byte counter for it; they are a
- * leader's and a follower's metrics. */
+/* One character per voter: u = not read, 0 = target disconnected, 1 = target connected. L and F = disconnected and no
+ * byte counter for the target, in a leader's and a follower's metrics. */
 struct fake {
     const char *shows;
     int64_t now_ms;
     uint64_t received_bytes;
 };
 
-static void fake_gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
-                        struct deadline deadline, struct peer_metrics *out_readings)
+static void fake_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
+                              struct deadline deadline, struct peer_metrics *out_readings)
 {
     const struct fake *fake = self;
 
@@ -40,7 +40,7 @@ static void fake_gauges(void *self, const char *const *addresses, size_t count, 
 
 static int64_t fake_now_ms(void *self) { return ((const struct fake *)self)->now_ms; }
 
-/* Voters 1 to 3, the first leads; the target is a voter, too, when `target_is_voter`. */
+/* Voters 1 to 3, with voter 1 as the leader. The target is a voter too if `target_is_voter`. */
 static struct cluster_view *view_of(const char *version, bool target_is_voter)
 {
     struct cluster_view *view = calloc(1, sizeof *view);
@@ -71,13 +71,13 @@ struct row {
 
 static const struct row rows[] = {
     {"000", "000", 2000, CONNECTIVITY_DISCONNECTED},
-    {"000", "000", 1999, CONNECTIVITY_UNKNOWN}, /* too near */
-    {"000", "000", 6001, CONNECTIVITY_UNKNOWN}, /* too far: what was between? */
+    {"000", "000", 1999, CONNECTIVITY_UNKNOWN}, /* too close together */
+    {"000", "000", 6001, CONNECTIVITY_UNKNOWN}, /* too far apart: it may have connected in between */
     {"000", "000", 6000, CONNECTIVITY_DISCONNECTED},
-    {"u00", "u01", 2000, CONNECTIVITY_CONNECTED}, /* the leader's word is missing */
+    {"u00", "u01", 2000, CONNECTIVITY_CONNECTED}, /* the leader's metrics are missing */
     {"u01", "u00", 2000, CONNECTIVITY_UNKNOWN},   /* two of four voters: no quorum */
     {"00u", "00u", 2000, CONNECTIVITY_UNKNOWN},
-    {"uuu", "uuu", 2000, CONNECTIVITY_UNKNOWN}, /* silence is no death */
+    {"uuu", "uuu", 2000, CONNECTIVITY_UNKNOWN}, /* unreadable metrics prove nothing */
     {"uuu", "000", 2000, CONNECTIVITY_UNKNOWN},
     {"000", "uuu", 2000, CONNECTIVITY_UNKNOWN},
     {"u00", "00u", 2000, CONNECTIVITY_UNKNOWN}, /* only one was read twice */
@@ -87,20 +87,20 @@ static const struct row rows[] = {
 static enum peer_connectivity watch_twice(struct cluster_view *view, const struct row *row, uint64_t received_between)
 {
     struct fake fake = {row->first, 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
     struct connectivity_watch watch;
     enum peer_connectivity first;
 
     peer_connectivity_reset(&watch);
     first = connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
-    assert_int_not_equal(first, CONNECTIVITY_DISCONNECTED); /* one read never shows death */
+    assert_int_not_equal(first, CONNECTIVITY_DISCONNECTED); /* one read never proves a disconnection */
     fake.shows = row->second;
     fake.now_ms += row->apart_ms;
     fake.received_bytes += received_between;
     return connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
 }
 
-static void each_row_is_judged(void **state)
+static void two_reads_determine_connectivity(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -112,8 +112,8 @@ static void each_row_is_judged(void **state)
     }
 }
 
-/* Without the target's vote two of three are a quorum. */
-static void a_learner_s_death_needs_a_quorum_of_the_voters(void **state)
+/* A learner does not vote, so two of the three voters are a quorum. */
+static void a_learner_is_disconnected_if_a_quorum_of_voters_reports_it(void **state)
 {
     static const struct row row = {"00u", "00u", 2000, CONNECTIVITY_DISCONNECTED},
                             one = {"0uu", "0uu", 2000, CONNECTIVITY_UNKNOWN};
@@ -125,9 +125,9 @@ static void a_learner_s_death_needs_a_quorum_of_the_voters(void **state)
     free(view);
 }
 
-/* The gauge can leak on every version: a leader that received nothing outweighs it, and one that did outweighs gauges
- * that show nobody. */
-static void the_leader_s_ear_outweighs_the_gauges(void **state)
+/* Every etcd version can leak the connection metric, so the leader's received bytes override it: no traffic means
+ * disconnected, and traffic means connected. */
+static void traffic_at_the_leader_overrides_the_connection_metrics(void **state)
 {
     static const struct {
         struct row row;
@@ -148,21 +148,21 @@ static void the_leader_s_ear_outweighs_the_gauges(void **state)
     }
 }
 
-/* A copy is heard again and again; the last words of an etcd that ended a moment ago are heard once, and a gauge alone
- * is never heard. */
-static void an_etcd_that_runs_is_heard_twice(void **state)
+/* A running duplicate of the member sends traffic continuously. An etcd that has just exited shows traffic in only one
+ * interval, and the connection metric alone is never traffic. */
+static void a_running_etcd_shows_traffic_in_two_intervals(void **state)
 {
     static const struct {
         uint64_t received;
         const char *shows;
-        bool is_heard;
+        bool has_traffic;
     } steps[] = {
-        {0, "111", false}, {1, "111", false}, {0, "111", false}, /* silence again: those were last words */
-        {1, "111", false}, {1, "111", true},  {1, "u11", true},  /* no word of the leader takes nothing back */
+        {0, "111", false}, {1, "111", false}, {0, "111", false}, /* no more traffic: the etcd has exited */
+        {1, "111", false}, {1, "111", true},  {1, "u11", true},  /* missing leader metrics keep the result */
         {0, "111", true},  {0, "111", false},
     };
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.5.16", true);
     struct connectivity_watch watch;
 
@@ -172,7 +172,7 @@ static void an_etcd_that_runs_is_heard_twice(void **state)
         fake.received_bytes += steps[i].received;
         fake.shows = steps[i].shows;
         (void)connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000));
-        if (peer_connectivity_has_traffic(&watch, (struct member_id){TARGET}) != steps[i].is_heard)
+        if (peer_connectivity_has_traffic(&watch, (struct member_id){TARGET}) != steps[i].has_traffic)
             fail_msg("step %zu", i);
         assert_false(peer_connectivity_has_traffic(&watch, (struct member_id){TARGET + 1}));
         fake.now_ms += CONNECTIVITY_APART_MS;
@@ -180,7 +180,7 @@ static void an_etcd_that_runs_is_heard_twice(void **state)
     free(view);
 }
 
-static void let_lead(struct cluster_view *view, uint64_t leader, uint64_t raft_term)
+static void set_leader(struct cluster_view *view, uint64_t leader, uint64_t raft_term)
 {
     for (size_t i = 0; i < VOTERS; i++) {
         view->endpoints[i].leader.value = leader;
@@ -188,11 +188,11 @@ static void let_lead(struct cluster_view *view, uint64_t leader, uint64_t raft_t
     }
 }
 
-/* Followers hear little of each other: the silence of a time in which others led says nothing. */
-static void silence_counts_within_one_term(void **state)
+/* Followers exchange little traffic, so its absence proves nothing if another member was the leader in between. */
+static void missing_traffic_counts_only_within_one_term(void **state)
 {
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_gauges, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.6.4", true);
     struct connectivity_watch watch;
     static const struct {
@@ -200,16 +200,16 @@ static void silence_counts_within_one_term(void **state)
         enum peer_connectivity verdict;
     } steps[] = {
         {1, 7, CONNECTIVITY_CONNECTED}, /* the first read */
-        {2, 8, CONNECTIVITY_CONNECTED}, /* who leads only now */
+        {2, 8, CONNECTIVITY_CONNECTED}, /* a new leader */
         {2, 8, CONNECTIVITY_DISCONNECTED},
-        {2, 10, CONNECTIVITY_CONNECTED}, /* the same one again, and another in between */
+        {2, 10, CONNECTIVITY_CONNECTED}, /* the same leader, with another in between */
         {2, 10, CONNECTIVITY_DISCONNECTED},
     };
 
     (void)state;
     peer_connectivity_reset(&watch);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        let_lead(view, steps[i].leader, steps[i].raft_term);
+        set_leader(view, steps[i].leader, steps[i].raft_term);
         assert_int_equal(
             connectivity_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
             steps[i].verdict);
@@ -218,29 +218,29 @@ static void silence_counts_within_one_term(void **state)
     free(view);
 }
 
-/* A leader that was cut off goes on thinking that it leads, and so may one of another cluster. */
-static void the_newest_term_leads(void **state)
+/* A partitioned leader still reports itself as the leader, and so may a member of another cluster. */
+static void the_leader_of_the_highest_term_is_chosen(void **state)
 {
     struct cluster_view *view = view_of("3.6.4", true);
-    struct connectivity_sample *asked = calloc(1, sizeof *asked);
+    struct connectivity_sample *sample = calloc(1, sizeof *sample);
 
     (void)state;
-    if (asked == NULL)
+    if (sample == NULL)
         abort();
-    let_lead(view, 2, 8);
+    set_leader(view, 2, 8);
     view->endpoints[0].leader.value = 1;
     view->endpoints[0].raft_term = 7;
     view->endpoints[2].leader.value = 3;
     view->endpoints[2].raft_term = 9;
     view->endpoints[2].cluster.value = 0xbad;
-    peer_connectivity_choose(asked, view, (struct member_id){TARGET});
-    assert_true(asked->raft_term == 8 && !asked->is_leader[0] && asked->is_leader[1]);
-    free(asked);
+    peer_connectivity_choose(sample, view, (struct member_id){TARGET});
+    assert_true(sample->raft_term == 8 && !sample->is_leader[0] && sample->is_leader[1]);
+    free(sample);
     free(view);
 }
 
-/* Who advertises somebody else's address, ours say, has not been asked. */
-static void one_etcd_s_word_counts_once(void **state)
+/* A voter that advertises another member's address, such as ours, does not count as queried. */
+static void metrics_of_one_etcd_count_once(void **state)
 {
     static const struct row row = {"000", "000", 2000, CONNECTIVITY_UNKNOWN};
     struct cluster_view *view = view_of("3.5.16", true);
@@ -255,10 +255,10 @@ static void one_etcd_s_word_counts_once(void **state)
     free(view);
 }
 
-static uint64_t answers_at_1; /* which voter does: it is its second URL */
+static uint64_t answers_at_1; /* the voter that responds at http://1, its second URL */
 
-static void tell(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                 struct etcd_status *out, bool *known)
+static void fake_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                          struct etcd_status *out, bool *known)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -267,7 +267,7 @@ static void tell(void *self, const char *const *addresses, size_t count, struct 
     }
 }
 
-/* Its first client URL is for others: a voter is asked where it answers. */
+/* The voter's first client URL is unreachable from here, so it is queried at the URL that responds. */
 static void a_voter_is_found_by_its_other_url(void **state)
 {
     (void)state;
@@ -275,9 +275,9 @@ static void a_voter_is_found_by_its_other_url(void **state)
         struct cluster_view *view = view_of("3.5.16", true);
         struct fake fake = {"000u", 1000, 5};
         struct world world = {.self = &fake,
-                              .etcd.read_peer_metrics = fake_gauges,
+                              .etcd.read_peer_metrics = fake_peer_metrics,
                               .clock.now_ms = fake_now_ms,
-                              .etcd.read_statuses = tell};
+                              .etcd.read_statuses = fake_statuses};
         struct member *voter = &view->list.members[at];
         struct connectivity_watch watch;
         answers_at_1 = at + 1;
@@ -298,7 +298,7 @@ static void a_voter_is_found_by_its_other_url(void **state)
     }
 }
 
-static void without_a_list_nothing_is_known(void **state)
+static void connectivity_is_unknown_without_a_member_list(void **state)
 {
     struct cluster_view *view = view_of("3.5.16", true);
 
@@ -311,15 +311,15 @@ static void without_a_list_nothing_is_known(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_is_judged),
-        cmocka_unit_test(a_learner_s_death_needs_a_quorum_of_the_voters),
-        cmocka_unit_test(the_leader_s_ear_outweighs_the_gauges),
-        cmocka_unit_test(an_etcd_that_runs_is_heard_twice),
-        cmocka_unit_test(silence_counts_within_one_term),
-        cmocka_unit_test(the_newest_term_leads),
-        cmocka_unit_test(one_etcd_s_word_counts_once),
+        cmocka_unit_test(two_reads_determine_connectivity),
+        cmocka_unit_test(a_learner_is_disconnected_if_a_quorum_of_voters_reports_it),
+        cmocka_unit_test(traffic_at_the_leader_overrides_the_connection_metrics),
+        cmocka_unit_test(a_running_etcd_shows_traffic_in_two_intervals),
+        cmocka_unit_test(missing_traffic_counts_only_within_one_term),
+        cmocka_unit_test(the_leader_of_the_highest_term_is_chosen),
+        cmocka_unit_test(metrics_of_one_etcd_count_once),
         cmocka_unit_test(a_voter_is_found_by_its_other_url),
-        cmocka_unit_test(without_a_list_nothing_is_known),
+        cmocka_unit_test(connectivity_is_unknown_without_a_member_list),
     };
     return cmocka_run_group_tests_name("connectivity_watch", tests, NULL, NULL);
 }

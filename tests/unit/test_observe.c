@@ -1,4 +1,4 @@
-/* The facts that an observation takes from the volume and the plan directory, and the limits of its poll. */
+/* Tests the facts that an observation takes from the volume and the plan directory, and the limits of its poll. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +32,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum tri nobody_knows(void *self, const char *address, struct deadline deadline)
+static enum tri port_state_is_unknown(void *self, const char *address, struct deadline deadline)
 {
     (void)self;
     (void)address;
@@ -40,12 +40,12 @@ static enum tri nobody_knows(void *self, const char *address, struct deadline de
     return TRI_UNKNOWN;
 }
 
-/* Our own address is a name that does not resolve: nothing is known about an empty volume, but data that nobody holds
- * starts (I10). */
-static void data_starts_whatever_our_name_resolves_to(void **state)
+/* Our own address does not resolve. With an empty volume it is then unknown whether etcd runs here, but a member whose
+ * data is not locked may start (I10). */
+static void a_member_with_data_starts_even_if_its_name_does_not_resolve(void **state)
 {
     (void)state;
-    fake.world.network.port_accepts = nobody_knows;
+    fake.world.network.port_accepts = port_state_is_unknown;
     observe_disk(&usher);
     assert_int_equal(usher.facts.etcd_runs_here, TRI_UNKNOWN);
     scratch_lay_member(fake.settings.data_dir);
@@ -54,8 +54,8 @@ static void data_starts_whatever_our_name_resolves_to(void **state)
     assert_int_equal(usher.facts.etcd_runs_here, TRI_NO);
 }
 
-/* Each of them decides something, and none is asked for anywhere else. */
-static void what_lies_beside_the_data_is_a_fact(void **state)
+/* Each of these facts affects a decision, and is collected only here. */
+static void permits_and_the_wal_directory_are_observed(void **state)
 {
     static const char permits[] = "archive=a0, drop=etcd-0";
     char path[PATH_BYTES + 32];
@@ -82,17 +82,17 @@ static void what_lies_beside_the_data_is_a_fact(void **state)
     assert_int_equal(usher.facts.file_permits.count, 0);
 }
 
-static enum tri somebody_listens(void *self, const char *address, struct deadline deadline)
+static enum tri port_is_open(void *self, const char *address, struct deadline deadline)
 {
     (void)self, (void)address, (void)deadline;
     return TRI_YES;
 }
 
-/* What was read of the log before this etcd ran is of another day. */
-static void an_etcd_that_runs_writes_on(void **state)
+/* A running etcd appends to its WAL, so an earlier compatibility result is stale. */
+static void a_running_etcd_invalidates_the_wal_compatibility(void **state)
 {
     (void)state;
-    fake.world.network.port_accepts = somebody_listens;
+    fake.world.network.port_accepts = port_is_open;
     usher.facts.log = WAL_COMPAT_ALL;
     observe_join(&usher);
     assert_int_equal(usher.facts.etcd_runs_here, TRI_YES);
@@ -106,8 +106,8 @@ static int64_t gone_after(int64_t passed_ms)
     return usher_learner_gone_ms(&usher) / 1000;
 }
 
-/* Whoever is taken out for it was asked all the while: what was seen long ago says nothing. */
-static void a_learner_is_gone_for_as_long_as_somebody_asks(void **state)
+/* A learner is removed only if it was probed throughout the period. Old probe results do not count. */
+static void a_learner_counts_as_gone_only_while_it_is_probed(void **state)
 {
     (void)state;
     usher.view = fake.view;
@@ -124,7 +124,7 @@ static void a_learner_is_gone_for_as_long_as_somebody_asks(void **state)
     assert_int_equal(gone_after(10 * 1000), 0);
 }
 
-static const char *notes_path(void) { return scratch_path("%s/usher.json", fake.settings.data_dir); }
+static const char *state_file_location(void) { return scratch_path("%s/usher.json", fake.settings.data_dir); }
 
 /* "readable owner left join-record cluster nonce", each ID as "cluster/member". */
 static const char *volume(void)
@@ -141,38 +141,38 @@ static const char *volume(void)
     return text;
 }
 
-static void what_the_notes_say(void **state)
+static void the_state_file_supplies_the_volume_facts(void **state)
 {
-    struct state_file notes = {.slot = "etcd-9",
-                               .left = {{1}, {2}},
-                               .join_record = {{3}, {4}},
-                               .cluster = {5},
-                               .nonce = NONCE,
-                               .nonce_was_used = true};
+    struct state_file file = {.slot = "etcd-9",
+                              .left = {{1}, {2}},
+                              .join_record = {{3}, {4}},
+                              .cluster = {5},
+                              .nonce = NONCE,
+                              .nonce_was_used = true};
     struct usher_error err = {0};
 
     (void)state;
     assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
     assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
     assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_YES);
-    scratch_write(notes_path(), "torn", 4);
+    scratch_write(state_file_location(), "torn", 4);
     assert_string_equal(volume(), "1 '' 0/0 0/0 0 ''");
     assert_int_equal(usher.facts.volume.is_of_other_slot, TRI_UNKNOWN);
     assert_true(usher.observed.state_file_problem.text[0] != '\0');
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
     assert_string_equal(volume(), "2 'etcd-9' 1/2 3/4 5 '012' used trace");
     assert_string_equal(usher.observed.state_file_problem.text, "");
-    assert_int_equal(unlink(notes_path()), 0);
+    assert_int_equal(unlink(state_file_location()), 0);
     assert_string_equal(volume(), "2 '' 0/0 0/0 0 ''");
     assert_string_equal(usher.state_file.slot, "");
 }
 
-/* An empty directory beside a WAL is a wrong path, unless we emptied it ourselves: never a voter's, nor one that the
- * others know. */
-static void a_wal_beside_it(void **state)
+/* An empty data directory next to a WAL is a wrong path, unless the agent emptied it by archiving. That exception does
+ * not apply to a former voter or a registered member. */
+static void a_wal_next_to_an_empty_data_directory_indicates_a_wrong_path(void **state)
 {
-    struct state_file notes = {.was_voter = true};
+    struct state_file file = {.was_voter = true};
     struct usher_error err = {0};
 
     (void)state;
@@ -183,20 +183,20 @@ static void a_wal_beside_it(void **state)
     scratch_mkdir(scratch_path("%s/usher-archive-1", fake.settings.data_dir));
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
-    notes.was_voter = false;
-    notes.registered = fake.settings.join.peer_urls;
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    file.was_voter = false;
+    file.registered = fake.settings.join.peer_urls;
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_WAL_ELSEWHERE);
-    scratch_lay_member(fake.settings.data_dir); /* beside good data it is a backup */
+    scratch_lay_member(fake.settings.data_dir); /* next to valid data, the WAL is a backup */
     observe_disk(&usher);
     assert_int_equal(usher.facts.data_dir_state, DATA_DIR_GOOD);
 }
 
-static void what_the_database_says(void **state)
+static void the_database_supplies_keys_and_the_applied_index(void **state)
 {
     static uint8_t pages[BOLT_BYTES];
 
@@ -217,7 +217,7 @@ static void what_the_database_says(void **state)
     assert_int_equal(usher.facts.database.applied_index, 0);
 }
 
-static void what_this_pod_was_told_to_do(void **state)
+static void the_start_plan_is_observed(void **state)
 {
     static struct plan plan = {.state = PLAN_START, .reason = "start-listed"};
     struct usher_error err = {0};
@@ -239,77 +239,77 @@ static void what_this_pod_was_told_to_do(void **state)
 
 enum { FORGOTTEN = 0xf0 };
 
-static void our_own(struct state_file *notes) { snprintf(notes->slot, sizeof notes->slot, "etcd-0"); }
-static void of_nobody(struct state_file *notes) { notes->slot[0] = '\0'; }
-static void of_another_slot(struct state_file *notes) { snprintf(notes->slot, sizeof notes->slot, "etcd-1"); }
-static void of_a_former_name(struct state_file *notes)
+static void our_own(struct state_file *file) { snprintf(file->slot, sizeof file->slot, "etcd-0"); }
+static void without_an_owner(struct state_file *file) { file->slot[0] = '\0'; }
+static void of_another_pod(struct state_file *file) { snprintf(file->slot, sizeof file->slot, "etcd-1"); }
+static void of_a_former_name(struct state_file *file)
 {
-    of_another_slot(notes), notes->registered.count = 1;
-    snprintf(notes->registered.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* ours */
+    of_another_pod(file), file->registered.count = 1;
+    snprintf(file->registered.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* ours */
 }
-static void of_our_namespace(struct state_file *notes)
+static void of_our_namespace(struct state_file *file)
 {
-    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "ours");
+    snprintf(file->pod_namespace, sizeof file->pod_namespace, "ours");
 }
-static void of_another_namespace(struct state_file *notes)
+static void of_another_namespace(struct state_file *file)
 {
-    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "theirs");
+    snprintf(file->pod_namespace, sizeof file->pod_namespace, "theirs");
 }
-static void that_was_added(struct state_file *notes)
+static void that_was_added(struct state_file *file)
 {
-    notes->join_record.member.value = 7, notes->join_record.cluster.value = FAKE_CLUSTER;
+    file->join_record.member.value = 7, file->join_record.cluster.value = FAKE_CLUSTER;
 }
-static void that_was_left(struct state_file *notes)
+static void that_was_left(struct state_file *file)
 {
-    notes->left.member.value = 7, notes->left.cluster.value = FAKE_CLUSTER;
+    file->left.member.value = 7, file->left.cluster.value = FAKE_CLUSTER;
 }
-static void with_a_nonce(struct state_file *notes) { snprintf(notes->nonce, sizeof notes->nonce, "0123"); }
-static void that_founded(struct state_file *notes) { with_a_nonce(notes), notes->nonce_was_used = true; }
+static void with_a_nonce(struct state_file *file) { snprintf(file->nonce, sizeof file->nonce, "0123"); }
+static void that_bootstrapped(struct state_file *file) { with_a_nonce(file), file->nonce_was_used = true; }
 
-static void that_knew_others(struct state_file *notes)
+static void that_knew_others(struct state_file *file)
 {
-    notes->endpoint_count = 1;
-    snprintf(notes->endpoints[0], sizeof notes->endpoints[0], "http://1");
+    file->endpoint_count = 1;
+    snprintf(file->endpoints[0], sizeof file->endpoints[0], "http://1");
 }
 
-static void of_a_forgotten_cluster(struct state_file *notes)
+static void of_a_forgotten_cluster(struct state_file *file)
 {
-    that_was_added(notes), that_founded(notes), that_knew_others(notes);
-    notes->cluster.value = FORGOTTEN;
+    that_was_added(file), that_bootstrapped(file), that_knew_others(file);
+    file->cluster.value = FORGOTTEN;
 }
 
 static const struct {
     const char *name;
-    void (*change)(struct state_file *notes);
+    void (*change)(struct state_file *file);
     enum tri is_of_other_slot;
     bool has_trace, has_nonce, nonce_was_used;
 } cases[] = {
     {"our own", our_own, TRI_NO, false, false, false},
-    {"nobody's yet", of_nobody, TRI_NO, false, false, false},
-    {"another slot's", of_another_slot, TRI_YES, false, false, false},
+    {"no owner yet", without_an_owner, TRI_NO, false, false, false},
+    {"of another pod", of_another_pod, TRI_YES, false, false, false},
     {"of this machine under another name", of_a_former_name, TRI_NO, false, false, false},
     {"of our namespace", of_our_namespace, TRI_NO, false, false, false},
     {"of another namespace", of_another_namespace, TRI_YES, false, false, false},
     {"added once", that_was_added, TRI_NO, true, false, false},
     {"left once", that_was_left, TRI_NO, true, false, false},
-    {"about to found", with_a_nonce, TRI_NO, false, true, false},
-    {"has founded", that_founded, TRI_NO, false, true, true},
+    {"about to bootstrap", with_a_nonce, TRI_NO, false, true, false},
+    {"has bootstrapped", that_bootstrapped, TRI_NO, false, true, true},
     {"knew other members", that_knew_others, TRI_NO, true, false, false},
-    {"all of a cluster that a person gave up", of_a_forgotten_cluster, TRI_NO, false, false, false},
+    {"everything is from an abandoned cluster", of_a_forgotten_cluster, TRI_NO, false, false, false},
 };
 
-static void each_note_says_its_part(void **state)
+static void each_state_file_field_sets_its_fact(void **state)
 {
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct state_file notes = {0};
+        struct state_file file = {0};
         struct usher_error err = {0};
         const struct volume_facts *volume = &usher.facts.volume;
 
         fake_world_init(&fake, scratch_path("%s/%zu", (const char *)*state, i), 3);
         snprintf(fake.settings.pod_namespace, sizeof fake.settings.pod_namespace, "ours");
-        our_own(&notes);
-        cases[i].change(&notes);
-        assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+        our_own(&file);
+        cases[i].change(&file);
+        assert_true(state_file_write(fake.settings.data_dir, &file, &err));
         memset(&usher, 0, sizeof usher);
         usher_init(&usher, &fake.settings, &fake.world, &fake.store);
         usher.record = fake.record;
@@ -319,8 +319,8 @@ static void each_note_says_its_part(void **state)
             volume->has_trace != cases[i].has_trace || (volume->nonce[0] != '\0') != cases[i].has_nonce ||
             volume->nonce_was_used != cases[i].nonce_was_used)
             fail_msg("%s", cases[i].name);
-        assert_int_equal(volume->join_record.member.value, notes.join_record.member.value);
-        assert_int_equal(volume->left.member.value, notes.left.member.value);
+        assert_int_equal(volume->join_record.member.value, file.join_record.member.value);
+        assert_int_equal(volume->left.member.value, file.left.member.value);
     }
 }
 
@@ -459,15 +459,15 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(data_starts_whatever_our_name_resolves_to),
-        TEST(what_lies_beside_the_data_is_a_fact),
-        TEST(an_etcd_that_runs_writes_on),
-        TEST(a_learner_is_gone_for_as_long_as_somebody_asks),
-        TEST(what_the_notes_say),
-        TEST(a_wal_beside_it),
-        TEST(what_the_database_says),
-        TEST(what_this_pod_was_told_to_do),
-        TEST(each_note_says_its_part),
+        TEST(a_member_with_data_starts_even_if_its_name_does_not_resolve),
+        TEST(permits_and_the_wal_directory_are_observed),
+        TEST(a_running_etcd_invalidates_the_wal_compatibility),
+        TEST(a_learner_counts_as_gone_only_while_it_is_probed),
+        TEST(the_state_file_supplies_the_volume_facts),
+        TEST(a_wal_next_to_an_empty_data_directory_indicates_a_wrong_path),
+        TEST(the_database_supplies_keys_and_the_applied_index),
+        TEST(the_start_plan_is_observed),
+        TEST(each_state_file_field_sets_its_fact),
         TEST(names_of_one_letter_are_compared_too),
         TEST(an_unused_nonce_outlives_a_forgotten_cluster),
         TEST(a_wal_problem_is_cleared_with_its_cause),

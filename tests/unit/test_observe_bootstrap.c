@@ -1,5 +1,5 @@
-/* An empty volume and nobody who answers: whom init asks before it founds, and what it tells the set record while it
- * waits. */
+/* Tests init with an empty volume and no responding member: what it queries before it bootstraps, and what it writes to
+ * the set record while it waits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,8 +30,8 @@ static int set_up(void **state)
     return 0;
 }
 
-/* In each way to found the API is asked, and where somebody may have to scale. */
-static void the_set_is_asked_where_it_counts(void **state)
+/* The StatefulSet is read in every state that can lead to a bootstrap, and where an operator may have to scale it. */
+static void the_stateful_set_is_read_unless_the_record_is_unreadable(void **state)
 {
     static const struct {
         enum record_state record;
@@ -50,7 +50,7 @@ static void the_set_is_asked_where_it_counts(void **state)
         assert_int_equal(usher.facts.set.answer, cases[i].answer);
     }
     fake.record.state = RECORD_EMPTY;
-    fake.own_pod.set_name[0] = '\0'; /* a pod without a StatefulSet has no colleagues to ask about */
+    fake.own_pod.set_name[0] = '\0'; /* a pod without a StatefulSet has no sibling pods */
     observe_join(&usher);
     assert_int_equal(usher.facts.set.answer, API_NOT_FOUND);
     fake.own_pod.answer = API_UNKNOWN;
@@ -58,53 +58,53 @@ static void the_set_is_asked_where_it_counts(void **state)
     assert_int_equal(usher.facts.set.answer, API_UNKNOWN);
 }
 
-/* The last slot that comes up empty can tell by it that no data is left; once is enough. */
-static void the_record_hears_of_an_empty_volume(void **state)
+/* The mark lets the last pod that starts empty conclude that no data is left. It is written only once. */
+static void an_empty_volume_is_recorded_once(void **state)
 {
-    struct join_iteration turn;
+    struct join_iteration iteration;
     struct usher_error err = {0};
 
     (void)state;
-    assert_true(join_iteration(&usher, &turn, &err));
-    assert_int_equal(turn.decision.reason, REASON_RECORD_HAS_CLUSTER);
+    assert_true(join_iteration(&usher, &iteration, &err));
+    assert_int_equal(iteration.decision.reason, REASON_RECORD_HAS_CLUSTER);
     assert_true(fake.record.slots[0].is_empty && !fake.record.slots[1].is_empty && !fake.record.slots[2].is_empty);
     assert_int_equal(fake.record_swaps, 1);
-    assert_true(join_iteration(&usher, &turn, &err));
+    assert_true(join_iteration(&usher, &iteration, &err));
     assert_int_equal(fake.record_swaps, 1);
 }
 
-static void a_record_that_cannot_be_written_holds_nobody_up(void **state)
+static void a_failed_record_write_does_not_fail_the_iteration(void **state)
 {
-    struct join_iteration turn;
+    struct join_iteration iteration;
     struct usher_error err = {0};
 
     (void)state;
     fake.swap_fails = true;
-    assert_true(join_iteration(&usher, &turn, &err));
-    assert_int_equal(turn.decision.action, JOIN_WAIT);
+    assert_true(join_iteration(&usher, &iteration, &err));
+    assert_int_equal(iteration.decision.action, JOIN_WAIT);
 }
 
-/* What the etcd-ushers beside the endpoints say, by their order in the view. */
-static struct peer_agent words[2];
-static size_t asked;
+/* The responses of the agents at the endpoints, in the order of the endpoints in the cluster state. */
+static struct peer_agent responses[2];
+static size_t queried_count;
 
-static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                 struct peer_agent *out)
+static void read_agent_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                              struct peer_agent *out)
 {
     (void)self, (void)deadline;
-    asked = count;
+    queried_count = count;
     for (size_t i = 0; i < count; i++)
-        out[i] = words[strcmp(client_urls[i], fake.view.endpoints[0].address) == 0 ? 0 : 1];
+        out[i] = responses[strcmp(client_urls[i], fake.view.endpoints[0].address) == 0 ? 0 : 1];
 }
 
-/* Three machines, a, b and this one; nobody's etcd runs, and no set record says anything. */
+/* Three machines: a, b and this one. No etcd is running, and the set record is empty. */
 static void three_machines(enum reach reach)
 {
     static const char *const urls[] = {"http://a:2379", "http://b:2379", "http://ours:2379"};
 
-    memset(words, 0, sizeof words);
-    words[0].word = words[1].word = PEER_AGENT_ABSENT;
-    fake.world.agents.read_states = tell;
+    memset(responses, 0, sizeof responses);
+    responses[0].word = responses[1].word = PEER_AGENT_ABSENT;
+    fake.world.agents.read_states = read_agent_states;
     fake.world.has_kubernetes = false;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
@@ -136,7 +136,7 @@ static enum reason decided(void)
     return join_decide(&usher.facts).reason;
 }
 
-static void who_stands_first_founds(void **state)
+static void the_first_endpoint_bootstraps(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
@@ -144,16 +144,16 @@ static void who_stands_first_founds(void **state)
     assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://a:2379");
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    fake.settings.endpoint_count = 0; /* nobody says in which order the machines stand: the set record alone decides */
+    fake.settings.endpoint_count = 0; /* no endpoint order: the set record alone decides */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    fake.settings.endpoint_count = 2; /* we stand nowhere */
+    fake.settings.endpoint_count = 2; /* our URL is not among the endpoints */
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
-/* "ours" is where http://10.0.0.3:2379 leads, as --endpoints has it. */
-static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                    struct resolved_url *out)
+/* "ours" resolves to the same address as http://10.0.0.3:2379, the spelling in --endpoints. */
+static void resolve_urls(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                         struct resolved_url *out)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -163,13 +163,13 @@ static void look_up(void *self, const char *const *urls, size_t count, struct de
     }
 }
 
-static void our_place_is_found_by_another_spelling(void **state)
+static void our_position_is_found_by_resolved_address(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
     snprintf(fake.settings.endpoints[2], URL_BYTES, "http://10.0.0.3:2379");
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    fake.world.network.resolve_urls = look_up;
+    fake.world.network.resolve_urls = resolve_urls;
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     swap_endpoints(1, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
@@ -177,8 +177,8 @@ static void our_place_is_found_by_another_spelling(void **state)
     assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
-/* once:default, and all machines have that name: etcd's own default. */
-static void a_name_may_be_several_machines(void **state)
+/* The bootstrap mode is once:default, and every machine may have that name, because it is etcd's default. */
+static void several_machines_may_have_the_bootstrap_name(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
@@ -187,18 +187,18 @@ static void a_name_may_be_several_machines(void **state)
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     for (size_t i = 0; i < 2; i++) {
-        words[i].word = PEER_AGENT_EMPTY;
-        snprintf(words[i].name, NAME_BYTES, "%s", i == 0 ? "a" : "default");
+        responses[i].word = PEER_AGENT_EMPTY;
+        snprintf(responses[i].name, NAME_BYTES, "%s", i == 0 ? "a" : "default");
     }
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
-    assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://b:2379"); /* a has said that it is another one */
-    snprintf(words[1].name, NAME_BYTES, "b");
+    assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://b:2379"); /* a reported a different name */
+    snprintf(responses[1].name, NAME_BYTES, "b");
     assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
-/* All have the founder's name, and each machine's list begins with itself: both would found. Who has not looked yet may
- * be one, too. */
-static void two_founders_of_one_name_wait(void **state)
+/* Both machines have the bootstrap member's name and list themselves first, so both would bootstrap. An agent that does
+ * not know its position yet may be a rival too. */
+static void two_bootstrap_members_with_the_same_name_wait(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
@@ -207,47 +207,47 @@ static void two_founders_of_one_name_wait(void **state)
     fake.settings.join.has_set_record = false;
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "default");
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
-    words[1] = (struct peer_agent){
+    responses[1] = (struct peer_agent){
         .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .is_first_endpoint = TRI_YES};
     assert_int_equal(decided(), REASON_BOOTSTRAPPERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
-    words[1].is_first_endpoint = TRI_UNKNOWN;
+    responses[1].is_first_endpoint = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    words[1].is_first_endpoint = TRI_NO;
+    responses[1].is_first_endpoint = TRI_NO;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    words[1].is_first_endpoint = TRI_YES;
-    snprintf(words[1].client_url, URL_BYTES, "http://ours:2379"); /* it is we who answer there */
+    responses[1].is_first_endpoint = TRI_YES;
+    snprintf(responses[1].client_url, URL_BYTES, "http://ours:2379"); /* the response is from our own agent */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    snprintf(words[1].client_url, URL_BYTES, "http://b:2379");
-    snprintf(words[1].name, NAME_BYTES, "b");
+    snprintf(responses[1].client_url, URL_BYTES, "http://b:2379");
+    snprintf(responses[1].name, NAME_BYTES, "b");
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    snprintf(words[1].name, NAME_BYTES, "default");
-    fake.settings.join.has_set_record = true; /* it lets one of them claim */
+    snprintf(responses[1].name, NAME_BYTES, "default");
+    fake.settings.join.has_set_record = true; /* only one of them can claim the record */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     assert_int_equal(usher.observed.is_first_endpoint, TRI_NO);
 }
 
-/* Who signed beside our record: we, and whoever else reads that file. */
-static char signed_there[READERS_BYTES];
+/* The reader IDs registered next to our set record: ours, and those of other agents that read the same file. */
+static char reader_ids[READERS_BYTES];
 static bool lock_is_held;
 
-static bool sign(void *self, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
-                 struct usher_error *err)
+static bool register_reader(void *self, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
+                            struct usher_error *err)
 {
     (void)self, (void)deadline;
     if (lock_is_held)
         return usher_error_set(err, "cannot lock the record");
-    if (strstr(signed_there, ours) == NULL)
-        snprintf(signed_there + strlen(signed_there), 64, "%s\n", ours);
-    memcpy(out_ids, signed_there, sizeof signed_there);
+    if (strstr(reader_ids, ours) == NULL)
+        snprintf(reader_ids + strlen(reader_ids), 64, "%s\n", ours);
+    memcpy(out_ids, reader_ids, sizeof reader_ids);
     return true;
 }
 
-/* A set record on each machine's own disk, and each list begins with its own machine: both records are empty. */
-static void two_records_found_no_two_clusters(void **state)
+/* Each machine has a set record on its own disk and lists itself first. Both records are empty. */
+static void separate_records_do_not_bootstrap_two_clusters(void **state)
 {
     struct peer_agent other = {.word = PEER_AGENT_EMPTY,
                                .client_url = "http://b:2379",
@@ -257,22 +257,22 @@ static void two_records_found_no_two_clusters(void **state)
     (void)state;
     three_machines(REACH_REFUSED);
     swap_endpoints(0, 2);
-    signed_there[0] = '\0';
-    usher.record_store.readers = sign;
-    words[1] = other;
-    assert_int_equal(decided(), REASON_SILENT_ENDPOINTS); /* the other one has not heard of us yet */
+    reader_ids[0] = '\0';
+    usher.record_store.readers = register_reader;
+    responses[1] = other;
+    assert_int_equal(decided(), REASON_SILENT_ENDPOINTS); /* the other agent has not seen us yet */
     assert_int_equal(strlen(usher.observed.reader), READER_BYTES - 1);
     assert_int_equal(decided(), REASON_BOOTSTRAPPERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
-    words[1].is_first_endpoint = TRI_NO; /* with one list for all */
+    responses[1].is_first_endpoint = TRI_NO; /* all machines use the same endpoint list */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    words[1] = other;
-    strcat(signed_there, "00000000000000bb\n"); /* or one file for all: it lets one of them claim */
+    responses[1] = other;
+    strcat(reader_ids, "00000000000000bb\n"); /* or the same file, which only one can claim */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    words[1].is_first_endpoint = TRI_UNKNOWN;
+    responses[1].is_first_endpoint = TRI_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    words[1].is_first_endpoint = TRI_YES;
-    words[1].reader[0] = '\0'; /* an older program, or one that never founds */
+    responses[1].is_first_endpoint = TRI_YES;
+    responses[1].reader[0] = '\0'; /* an older agent, or one that never bootstraps */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     lock_is_held = true;
     assert_int_equal(decided(), REASON_RECORD_NOT_READABLE);
@@ -283,7 +283,7 @@ static void two_records_found_no_two_clusters(void **state)
     assert_string_equal(usher.observed.reader, "");
 }
 
-/* Record emptied, every etcd down: the etcd-ushers beside the other machines know what the record has lost. */
+/* The set record was cleared and every etcd is down, but the agents on the other machines still know the cluster. */
 static void the_others_may_remember_a_cluster(void **state)
 {
     (void)state;
@@ -291,81 +291,83 @@ static void the_others_may_remember_a_cluster(void **state)
     swap_endpoints(0, 2);
     fake.view.endpoints[0].reach = REACH_NO_NAME;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    assert_int_equal(asked, 1); /* nobody is there to be asked */
-    words[1].word = PEER_AGENT_UNKNOWN;
+    assert_int_equal(queried_count, 1); /* an unresolvable host is not queried */
+    responses[1].word = PEER_AGENT_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     assert_string_equal(usher.facts.bootstrap.unresponsive, "http://b:2379");
-    words[1] = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
+    responses[1] = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_CLUSTER_REMEMBERED);
-    fake.record.forgotten[fake.record.forgotten_count++].value = 0xc9; /* a person gave it up */
+    fake.record.forgotten[fake.record.forgotten_count++].value = 0xc9; /* an operator abandoned it */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    asked = 0;
+    queried_count = 0;
     fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_RECORD_HAS_CLUSTER);
-    assert_int_equal(asked, 0); /* nothing is to be founded */
+    assert_int_equal(queried_count, 0); /* no bootstrap is possible */
 }
 
-static struct older_volumes elders;
-static bool api_tells_claims;
+static struct older_volumes older;
+static bool api_lists_claims;
 
-static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
-                          struct older_volumes *out)
+static bool find_older_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                               struct older_volumes *out)
 {
     (void)self;
     assert_string_equal(set->name, "etcd");
     assert_true(deadline_left_ms(deadline) >
                 9 * 500); /* nine pods, and an API server that takes half a second for each */
-    *out = elders;
-    return api_tells_claims;
+    *out = older;
+    return api_lists_claims;
 }
 
-/* The set and its record were deleted and applied again; only the first pod has a new volume. */
+/* The StatefulSet and its set record were deleted and applied again. Only the first pod has a new volume. */
 static void an_older_volume_may_hold_a_cluster(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
     fake.settings.endpoint_count = 0;
-    fake.settings.with_init = api_tells_claims = true;
+    fake.settings.with_init = api_lists_claims = true;
     fake.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 3};
     fake.world.has_kubernetes = true;
-    fake.world.kube.find_older_volumes = elder_volumes;
-    elders = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
-    words[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
+    fake.world.kube.find_older_volumes = find_older_volumes;
+    older = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
+    responses[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
     assert_int_equal(decided(), REASON_ELDER_VOLUME);
     assert_int_equal(usher.facts.bootstrap.older_ordinal, 2);
-    words[1] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
+    responses[1] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    words[1] = (struct peer_agent){.word = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
+    responses[1] =
+        (struct peer_agent){.word = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
-    elders.count = 0;
-    words[1].word = PEER_AGENT_ABSENT;
+    older.count = 0;
+    responses[1].word = PEER_AGENT_ABSENT;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    api_tells_claims = false;
+    api_lists_claims = false;
     assert_int_equal(decided(), REASON_SET_NOT_KNOWN);
-    fake.settings.with_init = false; /* pods that wait in init cannot say what they hold */
+    fake.settings.with_init = false; /* pods that wait in init cannot report their volumes */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
 }
 
-static void hear_nothing(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct peer_agent *out)
+static void read_no_agent_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                                 struct peer_agent *out)
 {
     (void)self, (void)client_urls, (void)count, (void)deadline, (void)out;
 }
 
-/* No memory for the question, say: "nobody remembers a cluster" is a word that somebody has to say. */
-static void whom_nobody_asked_may_remember_one(void **state)
+/* The query was not sent, for example because memory ran out. Only an explicit response shows that an agent remembers
+ * no cluster. */
+static void an_agent_that_was_not_queried_blocks_the_bootstrap(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
     swap_endpoints(0, 2);
     fake.view.endpoint_count = 1;
-    fake.world.agents.read_states = hear_nothing;
+    fake.world.agents.read_states = read_no_agent_states;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
 }
 
-/* The set gave its cluster up for a snapshot, and --restore-from is gone: the one that would found says so, the others
- * wait for it. */
-static void who_would_restore_is_told_in_time(void **state)
+/* The cluster was abandoned for a restore, but --restore-from is no longer set. The bootstrap member reports this, and
+ * the others wait for it. */
+static void the_bootstrap_member_reports_a_missing_restore_source(void **state)
 {
     (void)state;
     three_machines(REACH_REFUSED);
@@ -376,9 +378,9 @@ static void who_would_restore_is_told_in_time(void **state)
     assert_int_equal(decided(), REASON_RESTORE_UNSAID);
 }
 
-/* Something takes the connections in the place of each etcd: a container's port mapping. Only "my volume is empty" says
- * that none stands behind. */
-static void a_port_that_takes_everything_is_no_etcd(void **state)
+/* A container's port mapping accepts connections even if no etcd runs. Only an agent's report of an empty volume shows
+ * that no etcd is behind the port. */
+static void an_open_port_is_ignored_only_if_its_agent_reports_an_empty_volume(void **state)
 {
     (void)state;
     three_machines(REACH_ACCEPTS);
@@ -386,24 +388,24 @@ static void a_port_that_takes_everything_is_no_etcd(void **state)
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoints[1].state = ENDPOINT_REFUSES;
-    words[0].word = words[1].word = PEER_AGENT_EMPTY;
+    responses[0].word = responses[1].word = PEER_AGENT_EMPTY;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    for (enum peer_agent_state word = PEER_AGENT_UNKNOWN; word <= PEER_AGENT_NO_CLUSTER; word++) {
-        words[1].word = word;
+    for (enum peer_agent_state response = PEER_AGENT_UNKNOWN; response <= PEER_AGENT_NO_CLUSTER; response++) {
+        responses[1].word = response;
         assert_int_not_equal(decided(), REASON_BOOTSTRAP);
     }
-    words[1].word = PEER_AGENT_EMPTY;
-    fake.view.endpoints[1].cluster.value = 0xc9; /* an etcd did speak */
+    responses[1].word = PEER_AGENT_EMPTY;
+    fake.view.endpoints[1].cluster.value = 0xc9; /* an etcd did respond */
     assert_int_not_equal(decided(), REASON_BOOTSTRAP);
 }
 
 static size_t resolved_count; /* of the last call; SIZE_MAX = there was none */
 
-static void count_and_look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                              struct resolved_url *out)
+static void count_and_resolve_urls(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                                   struct resolved_url *out)
 {
     resolved_count = count;
-    look_up(self, urls, count, deadline, out);
+    resolve_urls(self, urls, count, deadline, out);
 }
 
 static size_t names_resolved(void)
@@ -419,7 +421,7 @@ static void names_are_resolved_only_to_find_our_url_among_other_urls(void **stat
     three_machines(REACH_REFUSED);
     swap_endpoints(0, 2);
     assert_int_equal(decided(), REASON_BOOTSTRAP);
-    fake.world.network.resolve_urls = count_and_look_up;
+    fake.world.network.resolve_urls = count_and_resolve_urls;
     assert_int_equal(names_resolved(), SIZE_MAX);
     snprintf(fake.settings.endpoints[0], URL_BYTES, "dns:etcd:2379");
     snprintf(fake.settings.endpoints[1], URL_BYTES, "http://10.0.0.3:2379");
@@ -440,8 +442,8 @@ static void a_waiting_agent_reports_its_position_and_reader_id(void **state)
 {
     (void)state;
     three_machines(REACH_SILENT);
-    signed_there[0] = '\0';
-    usher.record_store.readers = sign;
+    reader_ids[0] = '\0';
+    usher.record_store.readers = register_reader;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     assert_int_equal(usher.observed.is_first_endpoint, TRI_NO);
     assert_string_equal(usher.observed.reader, "0000000000000007");
@@ -478,19 +480,19 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_set_is_asked_where_it_counts),
-        TEST(the_record_hears_of_an_empty_volume),
-        TEST(a_record_that_cannot_be_written_holds_nobody_up),
-        TEST(who_stands_first_founds),
-        TEST(two_records_found_no_two_clusters),
-        TEST(our_place_is_found_by_another_spelling),
-        TEST(a_name_may_be_several_machines),
-        TEST(two_founders_of_one_name_wait),
+        TEST(the_stateful_set_is_read_unless_the_record_is_unreadable),
+        TEST(an_empty_volume_is_recorded_once),
+        TEST(a_failed_record_write_does_not_fail_the_iteration),
+        TEST(the_first_endpoint_bootstraps),
+        TEST(separate_records_do_not_bootstrap_two_clusters),
+        TEST(our_position_is_found_by_resolved_address),
+        TEST(several_machines_may_have_the_bootstrap_name),
+        TEST(two_bootstrap_members_with_the_same_name_wait),
         TEST(the_others_may_remember_a_cluster),
         TEST(an_older_volume_may_hold_a_cluster),
-        TEST(whom_nobody_asked_may_remember_one),
-        TEST(who_would_restore_is_told_in_time),
-        TEST(a_port_that_takes_everything_is_no_etcd),
+        TEST(an_agent_that_was_not_queried_blocks_the_bootstrap),
+        TEST(the_bootstrap_member_reports_a_missing_restore_source),
+        TEST(an_open_port_is_ignored_only_if_its_agent_reports_an_empty_volume),
         TEST(names_are_resolved_only_to_find_our_url_among_other_urls),
         TEST(a_waiting_agent_reports_its_position_and_reader_id),
         TEST(a_member_with_data_is_a_candidate_only_for_a_restore),

@@ -1,4 +1,4 @@
-/* Whom init's look asks, and whose answers count: what a remembered address leads to by now may be another cluster. */
+/* Tests which endpoints init polls and which responses count. A remembered address may now lead to another cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -29,8 +29,8 @@ static int set_up(void **state)
     return 0;
 }
 
-/* "given,given?remembered": in the order in which they are asked. */
-static const char *asked(void)
+/* Returns the addresses in polling order, as ",given,given?remembered". */
+static const char *polled_addresses(void)
 {
     static char text[512];
     struct poll_request request = {0};
@@ -55,11 +55,11 @@ static void given_addresses_come_first_and_each_once(void **state)
     usher.state_file.cluster.value = FORGOTTEN;
     usher.record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {FAKE_CLUSTER}, .endpoint_count = 1};
     snprintf(usher.record.endpoints[0], sizeof usher.record.endpoints[0], "http://recorded");
-    assert_string_equal(asked(), ",given,remote?noted?recorded");
+    assert_string_equal(polled_addresses(), ",given,remote?noted?recorded");
     usher.record.forgotten[usher.record.forgotten_count++].value = FORGOTTEN;
-    assert_string_equal(asked(), ",given,remote?recorded");
+    assert_string_equal(polled_addresses(), ",given,remote?recorded");
     usher.record.state = RECORD_EMPTY;
-    assert_string_equal(asked(), ",given,remote");
+    assert_string_equal(polled_addresses(), ",given,remote");
 }
 
 /* The endpoints of a view, as "o" for our cluster and "x" for another one; all addresses are only remembered. */
@@ -72,12 +72,12 @@ static void answers_of_another_cluster_do_not_count(void **state)
     } cases[] = {
         {"ooo", "012", false, LIVE_REACHABLE}, {"xoo", "12", false, LIVE_REACHABLE},
         {"oxo", "02", false, LIVE_REACHABLE},  {"oox", "01", false, LIVE_REACHABLE},
-        {"xoo", "12", true, LIVE_NO_QUORUM}, /* a quorum read, but of whom? */
+        {"xoo", "12", true, LIVE_NO_QUORUM}, /* the linearizable read came from the other cluster */
         {"xxo", "2", true, LIVE_NO_QUORUM},    {"xxx", "", true, LIVE_UNREACHABLE},
     };
 
     (void)state;
-    memset(fake.answers_status, 0, sizeof fake.answers_status); /* nobody is added who was asked for a version */
+    memset(fake.answers_status, 0, sizeof fake.answers_status); /* version queries add no endpoints */
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char stay[8] = "";
         for (size_t k = 0; k < 3; k++) {
@@ -95,8 +95,8 @@ static void answers_of_another_cluster_do_not_count(void **state)
     }
 }
 
-/* Without the one that answered as another cluster nobody lives here at all. */
-static void silence_beside_another_cluster_is_silence(void **state)
+/* If the only response is from another cluster, our cluster is unreachable. */
+static void the_cluster_is_unreachable_if_only_another_cluster_responds(void **state)
 {
     (void)state;
     fake.view.endpoints[0].is_remembered = true;
@@ -109,8 +109,8 @@ static void silence_beside_another_cluster_is_silence(void **state)
     assert_int_equal(usher.view.cluster.value, 0);
 }
 
-/* Each that could not be told by the look is asked once, and nobody else. */
-static void who_is_healthy(void **state)
+/* Only members whose health the poll did not show are queried, once each. */
+static void members_missing_from_the_poll_are_queried_for_health(void **state)
 {
     struct quorum_health health;
 
@@ -127,7 +127,7 @@ static void who_is_healthy(void **state)
     assert_true(health.is_healthy[0] && !health.is_healthy[1] && !health.is_healthy[2]);
 }
 
-static void who_was_left_out_is_named(void **state)
+static void an_ignored_endpoint_is_logged(void **state)
 {
     (void)state;
     fake.view.endpoints[1].cluster.value = OTHER_CLUSTER;
@@ -138,8 +138,8 @@ static void who_was_left_out_is_named(void **state)
     log_bench_end();
 }
 
-static bool cannot_look(void *self, const struct poll_request *request, struct deadline deadline,
-                        struct cluster_view *out, struct usher_error *err)
+static bool poll_fails(void *self, const struct poll_request *request, struct deadline deadline,
+                       struct cluster_view *out, struct usher_error *err)
 {
     (void)self;
     (void)request;
@@ -148,14 +148,14 @@ static bool cannot_look(void *self, const struct poll_request *request, struct d
     return usher_error_set(err, "no socket is left");
 }
 
-static void what_was_seen_before_is_no_answer(void **state)
+static void a_failed_poll_clears_the_previous_state(void **state)
 {
     (void)state;
     log_bench_begin();
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_REACHABLE && usher.view.endpoint_count > 0 && usher.view.list.count > 0);
     assert_int_equal(log_bench_count("cannot poll"), 0);
-    fake.world.etcd.poll = cannot_look;
+    fake.world.etcd.poll = poll_fails;
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
     assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
@@ -175,8 +175,9 @@ static bool catches_up(void *self, const struct poll_request *request, struct de
     return true;
 }
 
-/* Right after our stop they may not have heard of our last entry yet: a restart does not wait for that. */
-static void who_is_behind_for_a_moment_is_asked_again(void **state)
+/* Right after our etcd stops, the other members may not have our last entry yet. They are polled again at once, so that
+ * the restart is not delayed. */
+static void a_briefly_lagging_cluster_is_polled_again(void **state)
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
@@ -193,10 +194,10 @@ int main(void)
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {TEST(given_addresses_come_first_and_each_once),
                                               TEST(answers_of_another_cluster_do_not_count),
-                                              TEST(silence_beside_another_cluster_is_silence),
-                                              TEST(who_is_healthy),
-                                              TEST(who_was_left_out_is_named),
-                                              TEST(what_was_seen_before_is_no_answer),
-                                              TEST(who_is_behind_for_a_moment_is_asked_again)};
+                                              TEST(the_cluster_is_unreachable_if_only_another_cluster_responds),
+                                              TEST(members_missing_from_the_poll_are_queried_for_health),
+                                              TEST(an_ignored_endpoint_is_logged),
+                                              TEST(a_failed_poll_clears_the_previous_state),
+                                              TEST(a_briefly_lagging_cluster_is_polled_again)};
     return cmocka_run_group_tests_name("observe_cluster", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* Who cannot be asked from here counts as healthy only where the leader hears it, again and again. */
+/* Tests that a member that is unreachable from here counts as healthy only if the leader keeps receiving traffic from
+ * it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +22,7 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.view.endpoints[2].state = ENDPOINT_UNREACHABLE; /* its client URL leads nowhere */
+    fake.view.endpoints[2].state = ENDPOINT_UNREACHABLE; /* its client URL is unreachable */
     fake.view.endpoints[2].member.value = 0;
     fake.answers_status[2] = false;
     fake.counts_bytes = fake.shows_connected = true;
@@ -42,13 +43,13 @@ static bool is_healthy(void)
     return health.is_healthy[2];
 }
 
-static void whom_the_leader_hears_is_healthy(void **state)
+static void a_member_with_traffic_to_the_leader_is_healthy(void **state)
 {
     (void)state;
     assert_true(is_healthy());
 }
 
-static void wherever_it_stands_in_the_list(void **state)
+static void the_position_in_the_member_list_does_not_matter(void **state)
 {
     struct quorum_health health;
 
@@ -64,10 +65,10 @@ static void wherever_it_stands_in_the_list(void **state)
     assert_true(health.is_healthy[0]);
 }
 
-static void silence_is_not(void **state)
+static void a_member_needs_both_traffic_and_a_connection(void **state)
 {
     (void)state;
-    fake.bytes_a_read = 0; /* a gauge that leaks */
+    fake.bytes_a_read = 0; /* a leaked connection metric */
     assert_false(is_healthy());
     fake.bytes_a_read = 10;
     fake.shows_connected = false;
@@ -77,37 +78,37 @@ static void silence_is_not(void **state)
     assert_false(is_healthy());
 }
 
-static unsigned reads, words; /* of the third member: what was read about it, and how often the leader hears from it */
+/* For the third member: the number of metric reads so far, and the number of reads in which its byte counter grows. */
+static unsigned reads, reads_with_traffic;
 
-static void hear(void *self, const char *const *addresses, size_t count, struct member_id about,
-                 struct deadline deadline, struct peer_metrics *out)
+static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id about,
+                              struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)deadline;
     assert_true(count == 1 && about.value == 3);
     assert_string_equal(addresses[0], "http://0");
     reads++;
     out[0] = (struct peer_metrics){.was_read = true, .shows_connected = true, .has_received_bytes = true};
-    out[0].received_bytes = 100 + (reads <= words ? reads : words);
+    out[0].received_bytes = 100 + (reads <= reads_with_traffic ? reads : reads_with_traffic);
 }
 
-/* An etcd that has just ended was heard a moment ago. */
-static void last_words_are_no_life(void **state)
+/* The leader has recent traffic even from an etcd that has just exited. */
+static void a_single_burst_of_traffic_is_not_enough(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = hear;
-    for (words = 1; words <= 3; words++) { /* the first read is the measure for the next ones */
+    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    for (reads_with_traffic = 1; reads_with_traffic <= 3; reads_with_traffic++) { /* the first read is the baseline */
         reads = 0;
-        assert_int_equal(is_healthy(), words == 3);
+        assert_int_equal(is_healthy(), reads_with_traffic == 3);
     }
 }
 
-/* Who was cut off goes on thinking that it leads, in an older term; and one of another cluster says nothing about ours.
- */
-static void the_newest_leader_is_asked(void **state)
+/* A partitioned leader still reports itself as the leader, in an older term. A member of another cluster is ignored. */
+static void the_leader_of_the_highest_term_is_queried(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = hear;
-    words = 3;
+    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    reads_with_traffic = 3;
     fake.view.endpoints[0].raft_term = 8;
     fake.view.endpoints[1].raft_term = 7;
     fake.view.endpoints[1].leader.value = 2;
@@ -118,8 +119,8 @@ static void the_newest_leader_is_asked(void **state)
     assert_true(is_healthy());
 }
 
-/* A learner has no vote, and who never started is no voter that could be heard. */
-static void only_voters_are_listened_for(void **state)
+/* A learner does not vote, and a voter that never started sends no traffic. */
+static void traffic_is_checked_only_for_started_voters(void **state)
 {
     struct member *last = &fake.view.list.members[2];
 
@@ -132,8 +133,8 @@ static void only_voters_are_listened_for(void **state)
     assert_int_equal(fake.gauge_reads, 0);
 }
 
-/* Followers hear little of each other. */
-static void only_the_leaders_word_counts(void **state)
+/* Followers exchange little traffic. */
+static void only_the_leaders_metrics_count(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 3; i++)
@@ -185,13 +186,13 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(whom_the_leader_hears_is_healthy),
-        TEST(wherever_it_stands_in_the_list),
-        TEST(silence_is_not),
-        TEST(last_words_are_no_life),
-        TEST(the_newest_leader_is_asked),
-        TEST(only_voters_are_listened_for),
-        TEST(only_the_leaders_word_counts),
+        TEST(a_member_with_traffic_to_the_leader_is_healthy),
+        TEST(the_position_in_the_member_list_does_not_matter),
+        TEST(a_member_needs_both_traffic_and_a_connection),
+        TEST(a_single_burst_of_traffic_is_not_enough),
+        TEST(the_leader_of_the_highest_term_is_queried),
+        TEST(traffic_is_checked_only_for_started_voters),
+        TEST(only_the_leaders_metrics_count),
         TEST(traffic_is_sampled_every_50_ms_for_up_to_a_second),
         TEST(a_member_that_knows_no_leader_does_not_hide_it),
         TEST(only_started_members_that_the_poll_missed_are_queried),

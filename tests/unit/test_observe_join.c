@@ -1,4 +1,5 @@
-/* A whole look before a decision: what it asks of whom, in which case, and what it hands on. */
+/* Tests the complete observation before a join decision: which queries it makes in each case, and which facts it
+ * produces. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,13 +16,13 @@
 
 static struct fake_world fake;
 static struct usher usher;
-static struct poll_request asked;
+static struct poll_request last_request;
 
-static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
-                 struct usher_error *err)
+static bool fake_poll(void *self, const struct poll_request *request, struct deadline deadline,
+                      struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
-    asked = *request;
+    last_request = *request;
     *out = fake.view;
     return true;
 }
@@ -48,7 +49,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.poll = look;
+    fake.world.etcd.poll = fake_poll;
     fake.world.host.read_etcd_flags = own_flags;
     fake.world.maintenance.has_v2_keys = has_v2_keys;
     fake.settings.with_init = true;
@@ -65,7 +66,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void all_that_speaks_against_an_add(void **state)
+static void all_preconditions_of_an_add_are_observed(void **state)
 {
     const struct join_facts *facts = &usher.facts;
 
@@ -74,22 +75,22 @@ static void all_that_speaks_against_an_add(void **state)
     observe_join(&usher);
     observe_join(&usher);
     assert_int_equal(flags_reads, 1); /* a pod's command line never changes */
-    assert_true(asked.first_linearizable_read_is_enough);
-    assert_int_equal(asked.address_count, 1);
-    assert_int_equal(asked.wanted.value, FAKE_CLUSTER); /* by the record */
+    assert_true(last_request.first_linearizable_read_is_enough);
+    assert_int_equal(last_request.address_count, 1);
+    assert_int_equal(last_request.wanted.value, FAKE_CLUSTER); /* from the set record */
     assert_int_equal(facts->quota_bytes, 4000000000);
     assert_true(facts->reachability.is_asked);
     assert_int_equal(facts->has_v2_keys, TRI_NO);
     assert_true(facts->etcd_is_tried);
     assert_int_equal(join_decide(facts).reason, REASON_ETCD_IS_TRIED);
-    fake.view.live = LIVE_NO_QUORUM; /* nobody is added now */
+    fake.view.live = LIVE_NO_QUORUM; /* no member can be added now */
     observe_join(&usher);
     assert_int_equal(facts->has_v2_keys, TRI_UNKNOWN);
     assert_false(facts->reachability.is_asked || facts->etcd_is_tried);
 }
 
-/* Keys of the v2 API speak against no etcd that still has that API. */
-static void who_reads_v2_keys_asks_for_none(void **state)
+/* v2 keys are no obstacle for an etcd that still has the v2 API. */
+static void v2_keys_are_not_queried_if_our_etcd_supports_them(void **state)
 {
     (void)state;
     snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.5.26");
@@ -98,9 +99,9 @@ static void who_reads_v2_keys_asks_for_none(void **state)
     assert_int_equal(usher.facts.has_v2_keys, TRI_UNKNOWN);
 }
 
-/* While the launcher tried its etcd, be it for an hour, the name of this pod went away: what the look before heard is
- * no answer. */
-static void each_look_asks_everything_anew(void **state)
+/* The pod's name stopped resolving during the launcher's test start, which may take an hour. Results of the previous
+ * poll must not be reused. */
+static void each_poll_repeats_every_check(void **state)
 {
     const char *verdict = scratch_path("%s/" ETCD_TRIAL_FILE, fake.settings.plan_dir);
 
@@ -117,14 +118,14 @@ static void each_look_asks_everything_anew(void **state)
     scratch_write(verdict, "fails\n", 6);
     observe_join(&usher);
     assert_int_equal(join_decide(&usher.facts).reason, REASON_ETCD_CANNOT_START);
-    scratch_write(verdict, "works\n", 6); /* its flags were mended */
+    scratch_write(verdict, "works\n", 6); /* its flags were fixed */
     fake.reach = REACH_NO_NAME;
     observe_join(&usher);
     assert_int_equal(join_decide(&usher.facts).reason, REASON_OWN_URL_UNKNOWN);
 }
 
-/* The third member was added for a pod of our set that never came up. */
-static void the_learner_before_us(void **state)
+/* The third member was added for a pod of our StatefulSet that never started. */
+static void an_abandoned_learner_is_detected(void **state)
 {
     const struct join_facts *facts = &usher.facts;
     int64_t now_ms = fake.world.clock.now_ms(&fake);
@@ -147,14 +148,14 @@ static void the_learner_before_us(void **state)
     assert_int_equal(facts->learner_gone_ms, JOIN_LEARNER_GONE_MS);
     assert_int_equal(facts->learner_connectivity, CONNECTIVITY_DISCONNECTED);
     assert_int_equal(join_decide(facts).reason, REASON_LEARNER_LEFT_BEHIND);
-    usher.other_learner.gone_since_ms = 0; /* somebody listens there again: what the gauges said is over */
+    usher.other_learner.gone_since_ms = 0; /* its port is open again, so the metrics are stale */
     usher.other_learner.asked_at_ms = fake.world.clock.now_ms(&fake);
     observe_join(&usher);
     assert_int_equal(facts->learner_connectivity, CONNECTIVITY_UNKNOWN);
 }
 
-/* Data of etcd 3.7 in the list: can the etcd that will run here read its log? */
-static void the_log_of_who_starts(void **state)
+/* A listed member with data: the agent checks whether the etcd that will run here can read its WAL. */
+static void wal_compatibility_is_checked_before_a_start(void **state)
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
@@ -168,8 +169,7 @@ static void the_log_of_who_starts(void **state)
     observe_join(&usher);
     assert_int_equal(join_decide(&usher.facts).action, JOIN_START);
     assert_int_not_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
-    snprintf(fake.settings.etcd_version, VERSION_BYTES,
-             "3.5.26"); /* reads every log: it starts without our reading it */
+    snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.5.26"); /* 3.5 reads every WAL, so the check is skipped */
     usher.facts.log = WAL_COMPAT_UNKNOWN;
     observe_join(&usher);
     assert_int_equal(usher.facts.log, WAL_COMPAT_UNKNOWN);
@@ -210,11 +210,11 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(all_that_speaks_against_an_add),
-        TEST(who_reads_v2_keys_asks_for_none),
-        TEST(each_look_asks_everything_anew),
-        TEST(the_learner_before_us),
-        TEST(the_log_of_who_starts),
+        TEST(all_preconditions_of_an_add_are_observed),
+        TEST(v2_keys_are_not_queried_if_our_etcd_supports_them),
+        TEST(each_poll_repeats_every_check),
+        TEST(an_abandoned_learner_is_detected),
+        TEST(wal_compatibility_is_checked_before_a_start),
         TEST(a_new_voter_needs_the_sync_state_of_the_others),
         TEST(etcds_flags_are_read_before_an_add_until_they_are_known),
     };

@@ -1,4 +1,4 @@
-/* Where peer URLs lead, by whatever name; and whose answer is whose, where all are asked at once. */
+/* Tests how peer URLs are matched by resolved address, and how concurrent probe results are assigned to their URLs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,13 +14,13 @@
 
 static struct fake_world fake;
 static struct usher usher;
-static const char *accepts; /* the one URL where somebody listens */
-static enum reach others;   /* of all others */
-static bool knows;          /* who listens there is one of the members */
+static const char *accepts;     /* the only URL that accepts connections */
+static enum reach others;       /* the result for all other URLs */
+static bool listener_is_member; /* the listener at that URL is a member */
 
-/* "short" and "long.name" are two names of 10.0.0.1; any other URL leads to itself. */
-static void look_up(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                    struct resolved_url *out)
+/* "short" and "long.name" both resolve to 10.0.0.1. Any other URL resolves to itself. */
+static void resolve_urls(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                         struct resolved_url *out)
 {
     (void)self;
     assert_in_range(deadline_left_ms(deadline), 0, REACHABILITY_MS);
@@ -44,21 +44,21 @@ static bool knows_members(void *self, const char *peer_url, const struct member_
 {
     (void)self;
     assert_in_range(deadline_left_ms(deadline), 0, REACHABILITY_MS);
-    return knows && strcmp(peer_url, accepts) == 0 && list->count == 3;
+    return listener_is_member && strcmp(peer_url, accepts) == 0 && list->count == 3;
 }
 
-/* A machine whose own URL is http://short:2380, and which the second member's URL leads to by another name. */
+/* A machine with the URL http://short:2380. The second member's URL resolves to it under another name. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.network.resolve_urls = look_up;
+    fake.world.network.resolve_urls = resolve_urls;
     fake.world.network.probe = reach;
     fake.world.network.knows_members = knows_members;
     accepts = NULL;
     others = REACH_REFUSED;
-    knows = false;
+    listener_is_member = false;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://short:2380");
     snprintf(fake.view.list.members[1].peer_urls.url[0], URL_BYTES, "http://long.name:2380");
     memset(&usher, 0, sizeof usher);
@@ -69,7 +69,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static bool leads_here(const char *url)
+static bool resolves_to_us(const char *url)
 {
     struct url_list urls = {.count = url != NULL ? 1 : 0};
 
@@ -77,32 +77,32 @@ static bool leads_here(const char *url)
     return observe_resolves_to_us(&usher, &urls, deadline_in_ms(REACHABILITY_MS));
 }
 
-static void another_name_leads_here_too(void **state)
+static void an_alias_resolves_to_us(void **state)
 {
     (void)state;
-    assert_true(leads_here("http://short:2380") && leads_here("http://long.name:2380"));
-    assert_false(leads_here("http://etcd-2.peers:2380") || leads_here(NULL));
+    assert_true(resolves_to_us("http://short:2380") && resolves_to_us("http://long.name:2380"));
+    assert_false(resolves_to_us("http://etcd-2.peers:2380") || resolves_to_us(NULL));
     fake.world.network.resolve_urls = stub_world(NULL).network.resolve_urls;
-    assert_true(leads_here("http://short:2380"));
-    assert_false(leads_here("http://long.name:2380"));
+    assert_true(resolves_to_us("http://short:2380"));
+    assert_false(resolves_to_us("http://long.name:2380"));
 }
 
-static void whose_entry_is_here(void **state)
+static void the_member_at_our_address_is_found(void **state)
 {
     (void)state;
     observe_here(&usher);
     assert_int_equal(usher.facts.here.count, 1);
     assert_int_equal(usher.facts.here.ids[0].value, 2);
-    accepts = "http://short:2380"; /* our etcd does not run: he who listens is another one */
+    accepts = "http://short:2380"; /* our etcd is not running, so another process listens */
     observe_here(&usher);
     assert_int_equal(usher.facts.here.count, 0);
-    usher.facts.wal = (struct wal_facts){.state = WAL_IDS, .member = {2}}; /* by our own data it is ours */
+    usher.facts.wal = (struct wal_facts){.state = WAL_IDS, .member = {2}}; /* our data shows that the entry is ours */
     observe_here(&usher);
     assert_int_equal(usher.facts.here.count, 1);
 }
 
-/* There an address goes from one pod to the next; and without a list nobody has an entry. */
-static void but_not_in_kubernetes_nor_without_a_list(void **state)
+/* Kubernetes reuses an address for other pods. Without a member list there are no entries to match. */
+static void addresses_are_not_matched_in_kubernetes_or_without_a_list(void **state)
 {
     (void)state;
     fake.settings.in_kubernetes = true;
@@ -117,7 +117,7 @@ static void but_not_in_kubernetes_nor_without_a_list(void **state)
     assert_int_equal(usher.facts.here.count, 1);
 }
 
-static void each_answer_stands_with_its_url(void **state)
+static void each_probe_result_is_assigned_to_its_url(void **state)
 {
     (void)state;
     usher.view.list.members[1].peer_urls.count = 2;
@@ -132,7 +132,7 @@ static void each_answer_stands_with_its_url(void **state)
     assert_int_equal(usher.facts.reachability.members[2][0], REACH_REFUSED);
 }
 
-static void who_lives_at_our_url(void **state)
+static void the_holder_of_our_url_is_identified(void **state)
 {
     struct url_holder holder = observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
 
@@ -154,8 +154,9 @@ static enum reason joins_at(const char *url)
     return join_decide(&usher.facts).reason;
 }
 
-/* Under another member's address it would be taken for that one, by its name or by a way that no name shows. */
-static void nobody_is_added_where_a_member_lives(void **state)
+/* At another member's address the new member would be mistaken for that member. The conflict shows either in name
+ * resolution or in the listener's response. */
+static void no_member_is_added_at_the_address_of_another(void **state)
 {
     (void)state;
     others = REACH_ACCEPTS;
@@ -163,14 +164,14 @@ static void nobody_is_added_where_a_member_lives(void **state)
     assert_int_equal(joins_at("http://short:2380"), REASON_OWN_URL_HELD);
     assert_int_equal(usher.facts.reachability.holder.member.value, 2);
     accepts = "http://new:2380";
-    assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER); /* a port mapping, say */
-    knows = true;
+    assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER); /* for example, a port mapping */
+    listener_is_member = true;
     assert_int_equal(joins_at("http://new:2380"), REASON_OWN_URL_HELD);
     assert_string_equal(usher.facts.reachability.holder.url, "http://new:2380");
 }
 
-/* A name server that keeps silent gets ten seconds, counted from the first question of this join. */
-static void names_get_their_time(void **state)
+/* An unresponsive DNS server gets ten seconds, counted from the first lookup of this join. */
+static void name_resolution_gets_ten_seconds(void **state)
 {
     (void)state;
     others = REACH_UNKNOWN;
@@ -180,13 +181,13 @@ static void names_get_their_time(void **state)
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
     fake.jumped_ms += 1000;
     assert_int_equal(joins_at("http://new:2380"), REASON_ADD_LEARNER);
-    fake.view.live = LIVE_NO_QUORUM; /* nobody can be added: what was asked is over */
+    fake.view.live = LIVE_NO_QUORUM; /* no member can be added, so the timer resets */
     assert_int_equal(joins_at("http://new:2380"), REASON_NO_QUORUM_WAIT);
     fake.view.live = LIVE_REACHABLE;
     assert_int_equal(joins_at("http://new:2380"), REASON_NAMES_UNCLEAR);
 }
 
-/* A machine may have two, and be known by either. */
+/* A machine may have two peer URLs, and either may match. */
 static void each_of_our_urls_counts(void **state)
 {
     struct url_list *ours = &fake.settings.join.peer_urls;
@@ -196,8 +197,8 @@ static void each_of_our_urls_counts(void **state)
     for (size_t at = 0; at < 2; at++) {
         snprintf(ours->url[at], URL_BYTES, "http://short:2380");
         snprintf(ours->url[1 - at], URL_BYTES, "http://spare:2380");
-        assert_true(leads_here("http://long.name:2380"));
-        assert_false(leads_here("http://etcd-2.peers:2380"));
+        assert_true(resolves_to_us("http://long.name:2380"));
+        assert_false(resolves_to_us("http://etcd-2.peers:2380"));
         assert_string_equal(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS)).url,
                             "http://short:2380");
         observe_here(&usher);
@@ -208,7 +209,7 @@ static void each_of_our_urls_counts(void **state)
         accepts = NULL;
     }
     others = REACH_ACCEPTS;
-    knows = true;
+    listener_is_member = true;
     for (size_t at = 0; at < 2; at++) {
         snprintf(ours->url[1], URL_BYTES, "http://second:2380");
         accepts = at == 0 ? "http://new:2380" : "http://second:2380";
@@ -217,7 +218,7 @@ static void each_of_our_urls_counts(void **state)
     }
 }
 
-static void a_long_list_is_asked_in_part(void **state)
+static void a_long_member_list_is_probed_only_in_part(void **state)
 {
     struct member_list *list = &usher.view.list;
 
@@ -256,7 +257,7 @@ static void an_exact_match_needs_no_other_spelling(void **state)
     assert_int_equal(usher.facts.here.count, 0);
 }
 
-static enum tri nobody_dials(void *self, const char *peer_url, struct deadline deadline)
+static enum tri port_is_not_dialed(void *self, const char *peer_url, struct deadline deadline)
 {
     (void)self, (void)deadline;
     assert_string_equal(peer_url, "http://short:2380");
@@ -266,7 +267,7 @@ static enum tri nobody_dials(void *self, const char *peer_url, struct deadline d
 /* Member 2 was added as the second voter at our URL, and has never started. */
 static void add_us_as_second_voter(void)
 {
-    fake.world.network.peer_port_is_dialed = nobody_dials;
+    fake.world.network.peer_port_is_dialed = port_is_not_dialed;
     fake.view.list.count = 2;
     fake.view.list.members[1] = (struct member){.id = {2}, .peer_urls = fake.settings.join.peer_urls};
     fake.view.list_from.value = 1;
@@ -301,15 +302,15 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(another_name_leads_here_too),
-        TEST(whose_entry_is_here),
-        TEST(but_not_in_kubernetes_nor_without_a_list),
-        TEST(each_answer_stands_with_its_url),
-        TEST(who_lives_at_our_url),
+        TEST(an_alias_resolves_to_us),
+        TEST(the_member_at_our_address_is_found),
+        TEST(addresses_are_not_matched_in_kubernetes_or_without_a_list),
+        TEST(each_probe_result_is_assigned_to_its_url),
+        TEST(the_holder_of_our_url_is_identified),
         TEST(each_of_our_urls_counts),
-        TEST(nobody_is_added_where_a_member_lives),
-        TEST(names_get_their_time),
-        TEST(a_long_list_is_asked_in_part),
+        TEST(no_member_is_added_at_the_address_of_another),
+        TEST(name_resolution_gets_ten_seconds),
+        TEST(a_long_member_list_is_probed_only_in_part),
         TEST(the_first_member_can_hold_our_url_too),
         TEST(an_exact_match_needs_no_other_spelling),
         TEST(a_second_voter_waits_to_be_dialed_unless_it_added_itself),

@@ -1,4 +1,4 @@
-/* What a look asks only in some cases, and since when something is as it is. */
+/* Tests the queries that a poll makes only in some cases, and the durations that it tracks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ static int set_up(void **state)
     return 0;
 }
 
-/* The first member answers, and has no quorum: only its own list can say that our start is what it waits for. */
+/* The first member responds but has no quorum. Only its local member list can show that it is waiting for our start. */
 static void without_a_quorum(void)
 {
     fake.has_own_list = true;
@@ -34,15 +34,15 @@ static void without_a_quorum(void)
     fake.view.endpoints[1].state = fake.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
 }
 
-static void one_members_own_list_serves_an_empty_volume(void **state)
+static void an_empty_volume_uses_a_local_member_list_without_a_quorum(void **state)
 {
     (void)state;
     observe_join(&usher);
-    assert_false(usher.facts.has_own_list); /* a quorum told it */
+    assert_false(usher.facts.has_own_list); /* the list came from a quorum */
     without_a_quorum();
     observe_join(&usher);
     assert_true(usher.facts.has_own_list);
-    fake.view.endpoints[0].member.value = 0; /* something listens there, and says nothing */
+    fake.view.endpoints[0].member.value = 0; /* the port is open, but there is no response */
     observe_join(&usher);
     assert_false(usher.facts.has_own_list);
     fake.view.endpoints[0].member.value = 1;
@@ -51,7 +51,7 @@ static void one_members_own_list_serves_an_empty_volume(void **state)
     assert_false(usher.facts.has_own_list);
 }
 
-static void data_does_not_ask_for_it(void **state)
+static void a_member_with_data_does_not_read_a_local_list(void **state)
 {
     (void)state;
     without_a_quorum();
@@ -60,7 +60,7 @@ static void data_does_not_ask_for_it(void **state)
     assert_false(usher.facts.has_own_list);
 }
 
-static void nor_does_the_list_of_another_cluster_serve(void **state)
+static void a_local_list_of_another_cluster_is_ignored(void **state)
 {
     (void)state;
     without_a_quorum();
@@ -70,13 +70,13 @@ static void nor_does_the_list_of_another_cluster_serve(void **state)
     assert_false(usher.facts.has_own_list);
 }
 
-static void each_time_counts_from_its_own_beginning(void **state)
+static void each_duration_has_its_own_start(void **state)
 {
     const struct join_facts *facts = &usher.facts;
 
     (void)state;
     fake.jumped_ms = 1000 * 1000;
-    usher.observed.restore_status[0] = 'x'; /* of the last look, when there was a snapshot to come */
+    usher.observed.restore_status[0] = 'x'; /* left from the last poll, when a snapshot was pending */
     observe_join(&usher);
     assert_true(facts->record_unread_ms == 0 && facts->polled_for_ms == 0 && facts->since_our_removal_ms == -1);
     assert_int_equal(facts->learners_refused, 0);
@@ -104,8 +104,8 @@ static void each_time_counts_from_its_own_beginning(void **state)
     assert_in_range(facts->record_unread_ms, 0, 9 * 1000);
 }
 
-/* Who waits asks the API once in five seconds; who decides reads what stands there now. */
-static void a_record_is_kept_while_we_wait(void **state)
+/* A waiting agent reads the record once in five seconds. An agent that is about to decide always rereads it. */
+static void the_record_is_cached_while_waiting(void **state)
 {
     (void)state;
     for (int i = 0; i < 3; i++)
@@ -124,7 +124,7 @@ static void a_record_is_kept_while_we_wait(void **state)
     fake.record_is_unreadable = true;
     fake.jumped_ms += 5000;
     observe_join(&usher);
-    observe_join(&usher); /* what was not read is not kept */
+    observe_join(&usher); /* a failed read is not cached */
     assert_int_equal(fake.record_reads, 6);
     fake.record_is_unreadable = false;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
@@ -142,48 +142,50 @@ static void without_a_store_there_is_no_record(void **state)
     assert_int_equal(usher.record.state, RECORD_NOT_CONFIGURED);
 }
 
-/* How often the set was asked after one more look. */
-static unsigned sets_asked(void)
+/* Polls once more, and returns the total number of StatefulSet reads. */
+static unsigned set_reads_after_poll(void)
 {
     observe_join(&usher);
     return fake.set_reads;
 }
 
-/* A pod that is ready there speaks against founding, for as long as this process looks. */
-static void the_set_is_asked_where_nobody_answers_an_empty_volume(void **state)
+/* A ready pod in the StatefulSet rules out a bootstrap for the lifetime of this process. */
+static void the_stateful_set_is_read_without_data_if_no_member_responds(void **state)
 {
     const struct stateful_set_facts *set = &usher.facts.set;
-    struct state_file notes = {0};
+    struct state_file file = {0};
     struct usher_error err = {0};
 
     (void)state;
     fake.set.ready = 1;
-    assert_int_equal(sets_asked(), 0);
+    assert_int_equal(set_reads_after_poll(), 0);
     assert_true(usher.facts.has_api && set->replicas == -1 && set->created == -1 && set->ready == -1);
     assert_false(usher.facts.set_was_ready);
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoint_count = 0;
-    assert_int_equal(sets_asked(), 1);
+    assert_int_equal(set_reads_after_poll(), 1);
     assert_true(usher.facts.set_was_ready && set->ready == 1);
     fake.set.ready = 0;
-    assert_int_equal(sets_asked(), 2);
+    assert_int_equal(set_reads_after_poll(), 2);
     assert_true(usher.facts.set_was_ready);
     fake.own_pod.set_name[0] = '\0';
-    assert_int_equal(sets_asked(), 2);
+    assert_int_equal(set_reads_after_poll(), 2);
     assert_int_equal(set->answer, API_NOT_FOUND);
     snprintf(fake.own_pod.set_name, sizeof fake.own_pod.set_name, "etcd");
-    scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "db", 2); /* remains are no data */
-    assert_int_equal(sets_asked(), 3);
-    scratch_lay_member(fake.settings.data_dir); /* data starts by itself */
-    assert_int_equal(sets_asked(), 3);
-    notes.left.cluster = usher.facts.wal.cluster;
-    notes.left.member = usher.facts.wal.member;
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
-    assert_int_equal(sets_asked(), 4); /* save what is dead */
+    scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "db",
+                  2); /* leftover files are not member data */
+    assert_int_equal(set_reads_after_poll(), 3);
+    scratch_lay_member(fake.settings.data_dir); /* a member with data starts without it */
+    assert_int_equal(set_reads_after_poll(), 3);
+    file.left.cluster = usher.facts.wal.cluster;
+    file.left.member = usher.facts.wal.member;
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
+    assert_int_equal(set_reads_after_poll(), 4); /* unless the member has left */
 }
 
-/* An empty volume where a member was: only the voters' gauges show that this one is down, read twice. */
-static void the_gauges_are_read_of_who_does_not_answer(void **state)
+/* A member's volume is now empty. Only two reads of the voters' peer connection metrics show that the member is down.
+ */
+static void peer_metrics_are_read_for_an_unresponsive_member(void **state)
 {
     (void)state;
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
@@ -199,8 +201,8 @@ static void the_gauges_are_read_of_who_does_not_answer(void **state)
     assert_int_equal(fake.gauge_reads, 2);
 }
 
-/* The leader goes on to hear from it, whatever this pod's network shows. */
-static void and_tell_that_it_is_heard(void **state)
+/* The leader keeps receiving traffic from the member, even though it is unreachable from this pod. */
+static void peer_metrics_show_traffic_from_an_unresponsive_member(void **state)
 {
     (void)state;
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
@@ -220,7 +222,7 @@ static void and_tell_that_it_is_heard(void **state)
     fake.view.endpoints[0].member.value = 1;
     fake.view.endpoints[0].cluster.value = FAKE_CLUSTER;
     observe_join(&usher);
-    assert_false(usher.facts.our_id_has_traffic); /* it answers itself */
+    assert_false(usher.facts.our_id_has_traffic); /* it responds directly */
 }
 
 /* The monotonic clock may start at 0, which is a valid time. */
@@ -254,15 +256,15 @@ static void the_stateful_set_is_cached_only_with_a_recorded_cluster(void **state
     (void)state;
     no_member_responds();
     usher.progress.is_held = true;
-    assert_int_equal(sets_asked(), 1);
-    assert_int_equal(sets_asked(), 1);
+    assert_int_equal(set_reads_after_poll(), 1);
+    assert_int_equal(set_reads_after_poll(), 1);
     assert_false(usher.facts.set_was_ready);
     usher.record = (struct set_record){.state = RECORD_EMPTY};
-    assert_int_equal(sets_asked(), 2);
+    assert_int_equal(set_reads_after_poll(), 2);
     fake.view.live = LIVE_UNKNOWN;
-    assert_int_equal(sets_asked(), 2);
+    assert_int_equal(set_reads_after_poll(), 2);
     fake.view.live = LIVE_NO_QUORUM;
-    assert_int_equal(sets_asked(), 3);
+    assert_int_equal(set_reads_after_poll(), 3);
 }
 
 static void the_record_is_not_cached_during_a_restore_or_if_the_store_forbids_it(void **state)
@@ -320,15 +322,15 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(one_members_own_list_serves_an_empty_volume),
-        TEST(data_does_not_ask_for_it),
-        TEST(nor_does_the_list_of_another_cluster_serve),
-        TEST(each_time_counts_from_its_own_beginning),
-        TEST(a_record_is_kept_while_we_wait),
+        TEST(an_empty_volume_uses_a_local_member_list_without_a_quorum),
+        TEST(a_member_with_data_does_not_read_a_local_list),
+        TEST(a_local_list_of_another_cluster_is_ignored),
+        TEST(each_duration_has_its_own_start),
+        TEST(the_record_is_cached_while_waiting),
         TEST(without_a_store_there_is_no_record),
-        TEST(the_set_is_asked_where_nobody_answers_an_empty_volume),
-        TEST(the_gauges_are_read_of_who_does_not_answer),
-        TEST(and_tell_that_it_is_heard),
+        TEST(the_stateful_set_is_read_without_data_if_no_member_responds),
+        TEST(peer_metrics_are_read_for_an_unresponsive_member),
+        TEST(peer_metrics_show_traffic_from_an_unresponsive_member),
         TEST(durations_can_start_at_time_zero),
         TEST(the_stateful_set_is_cached_only_with_a_recorded_cluster),
         TEST(the_record_is_not_cached_during_a_restore_or_if_the_store_forbids_it),

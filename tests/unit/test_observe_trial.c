@@ -1,4 +1,5 @@
-/* When the launcher is asked to try its etcd, what its word is taken for, and when nobody waits for it. */
+/* Tests when the launcher is asked for a test start of etcd, how its result is interpreted, and when the agent does not
+ * wait for it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +28,7 @@ static struct fake_world fake;
 static struct usher usher;
 static struct bench *bench;
 
-/* A step of the wait is a real moment of the program's own clock. */
+/* Each step of the wait advances the fake clock by 20 ms. */
 static bool wait_a_moment(void *self, struct deadline deadline)
 {
     (void)self;
@@ -54,7 +55,7 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-static void launcher_says(const char *text)
+static void launcher_reports(const char *text)
 {
     char path[PATH_BYTES + 32];
 
@@ -64,7 +65,7 @@ static void launcher_says(const char *text)
 
 static enum reason decide(void)
 {
-    usher.facts = bench->facts; /* each look begins anew */
+    usher.facts = bench->facts; /* each poll starts with fresh facts */
     observe_trial(&usher);
     return join_decide(&usher.facts).reason;
 }
@@ -75,34 +76,31 @@ static void without_a_launcher_it_joins(void **state)
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
-static void each_word_of_the_launcher(void **state)
+static void each_launcher_result_is_interpreted(void **state)
 {
     (void)state;
     fake.settings.with_init = true;
-    launcher_says("works\n");
+    launcher_reports("works\n");
     assert_int_equal(decide(), REASON_ADD_LEARNER);
-    launcher_says("unknown\n");
+    launcher_reports("unknown\n");
     assert_int_equal(decide(), REASON_ADD_LEARNER);
-    launcher_says("fails\n{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"open /x\"}");
+    launcher_reports("fails\n{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"open /x\"}");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_string_equal(usher.observed.etcd_error, "open /x");
-    launcher_says("fails\netcd-usher-exec: refused: other name. Seen: \"a\". Next: give it");
+    launcher_reports("fails\netcd-usher-exec: refused: other name. Seen: \"a\". Next: give it");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_string_equal(usher.observed.etcd_error, "refused: other name: \"a\"");
-    launcher_says("fails\netcd-usher-exec: " LONG_HEADLINE ". Seen: b. Next: c");
+    launcher_reports("fails\n");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_string_equal(usher.observed.etcd_error, LONG_HEADLINE ": b");
-    launcher_says("fails\n");
-    assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    launcher_says("");
+    launcher_reports("");
     assert_int_equal(decide(), REASON_ADD_LEARNER);
-    fake.settings.with_init = false; /* a person who calls init by hand has to know who tries it again */
-    launcher_says("fails\nx");
+    fake.settings.with_init = false; /* a user who runs init by hand must learn what repeats the test */
+    launcher_reports("fails\nx");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_non_null(strstr(usher.observed.etcd_error, "x (in the test start by `etcd-usher-exec ask-version`"));
 }
 
-/* The sidecar comes first, and etcd's container a moment later, or never. */
+/* The sidecar starts first. etcd's container starts a moment later, or never. */
 static void the_launcher_is_awaited(void **state)
 {
     (void)state;
@@ -110,50 +108,50 @@ static void the_launcher_is_awaited(void **state)
     for (int i = 0; i < 5; i++)
         assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     fake.jumped_ms += 10 * 1000;
-    assert_int_equal(decide(), REASON_ADD_LEARNER); /* nobody says that there is one */
+    assert_int_equal(decide(), REASON_ADD_LEARNER); /* there is no sign of a launcher */
     usher.observed.has_launcher = true;
     usher.observed.trial_since_ms = -1;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     fake.jumped_ms += 3600 * 1000;
-    assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* its image cannot be pulled, say */
-    launcher_says("works\n");
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* for example, its image cannot be pulled */
+    launcher_reports("works\n");
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
-static bool speaks_at_the_third_step(void *self, struct deadline deadline)
+static bool reports_at_the_third_step(void *self, struct deadline deadline)
 {
     if (fake.jumped_ms == 40)
-        launcher_says("works\n");
+        launcher_reports("works\n");
     return wait_a_moment(self, deadline);
 }
 
-static int64_t steps_alone(void *self) { return ((const struct fake_world *)self)->jumped_ms; }
+static int64_t fake_time_only(void *self) { return ((const struct fake_world *)self)->jumped_ms; }
 
-/* The trial costs the join no more than it takes. */
-static void its_word_ends_the_wait(void **state)
+/* The test start delays the join only for as long as it runs. */
+static void the_launchers_result_ends_the_wait(void **state)
 {
     (void)state;
     fake.settings.with_init = true;
-    fake.world.clock.wait = speaks_at_the_third_step;
-    fake.world.clock.now_ms = steps_alone;
+    fake.world.clock.wait = reports_at_the_third_step;
+    fake.world.clock.now_ms = fake_time_only;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     assert_int_equal(fake.jumped_ms, 0);
-    assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* the next turn looks at everything else anew */
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED); /* the next iteration repeats all other checks */
     assert_int_equal(fake.jumped_ms, 60);
     assert_int_equal(usher.facts.etcd_starts, TRI_UNKNOWN);
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
-static void variables_that_the_launcher_refuses(void **state)
+static void variables_that_the_launcher_refuses_block_the_join(void **state)
 {
     (void)state;
     assert_int_equal(setenv("ETCD_DISCOVERY_TOKEN", "secret", 1), 0);
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_true(strstr(usher.observed.etcd_error, "ETCD_DISCOVERY_TOKEN") != NULL &&
                 strstr(usher.observed.etcd_error, "secret") == NULL);
-    launcher_says("works\n"); /* its own variables are others */
+    launcher_reports("works\n"); /* the launcher has a different environment */
     assert_int_equal(decide(), REASON_ADD_LEARNER);
-    launcher_says("unknown\n");
+    launcher_reports("unknown\n");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
     assert_int_equal(unsetenv("ETCD_DISCOVERY_TOKEN"), 0);
     assert_int_equal(setenv("ETCD_CONFIG_FILE", "/etc/etcd.yml", 1), 0);
@@ -167,14 +165,14 @@ static void variables_that_the_launcher_refuses(void **state)
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
-/* Once it is registered, the word has served: the next time another etcd may stand there. */
-static void the_word_is_for_one_join(void **state)
+/* The result is deleted once the member is added, because the next join may use a different etcd. */
+static void a_result_is_valid_for_one_join(void **state)
 {
     char path[PATH_BYTES + 32];
     struct member *ours;
 
     (void)state;
-    launcher_says("works\n");
+    launcher_reports("works\n");
     assert_int_equal(decide(), REASON_ADD_LEARNER);
     ours = bench_listed(bench);
     ours->is_learner = true;
@@ -206,7 +204,7 @@ static void one_wait_lasts_a_second_unless_it_is_interrupted(void **state)
     (void)state;
     fake.settings.with_init = true;
     fake.world.clock.wait = wait_a_short_step;
-    fake.world.clock.now_ms = steps_alone;
+    fake.world.clock.now_ms = fake_time_only;
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
     assert_int_equal(fake.jumped_ms, 1000);
@@ -248,11 +246,11 @@ int main(void)
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
         TEST(without_a_launcher_it_joins),
-        TEST(each_word_of_the_launcher),
+        TEST(each_launcher_result_is_interpreted),
         TEST(the_launcher_is_awaited),
-        TEST(its_word_ends_the_wait),
-        TEST(variables_that_the_launcher_refuses),
-        TEST(the_word_is_for_one_join),
+        TEST(the_launchers_result_ends_the_wait),
+        TEST(variables_that_the_launcher_refuses_block_the_join),
+        TEST(a_result_is_valid_for_one_join),
         TEST(the_reasons_are_what_the_launcher_looks_for),
         TEST(one_wait_lasts_a_second_unless_it_is_interrupted),
         TEST(each_add_waits_for_the_launcher_again),

@@ -1,4 +1,5 @@
-/* What members said of their etcd is known from look to look; who did not say it is asked. */
+/* Tests that the members' etcd versions are cached between polls, and that a member with an unknown version is queried.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +17,7 @@
 static struct fake_world fake;
 static struct usher usher;
 
-/* By index; NULL = it keeps silent. */
+/* The version of each member, by index. NULL = it does not respond. */
 static const char *runs[3];
 
 static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
@@ -47,8 +48,8 @@ static int set_up(void **state)
     return 0;
 }
 
-/* One look: the endpoints of the first `answers` members are heard, and tell `version`. */
-static void look(size_t answers, const char *version)
+/* Simulates one poll in which the first `answers` members respond and report `version`. */
+static void simulate_poll(size_t answers, const char *version)
 {
     usher.view = fake.view;
     usher.view.endpoint_count = answers;
@@ -59,101 +60,101 @@ static void look(size_t answers, const char *version)
 
 static const char *known(size_t member) { return usher.view.list.members[member].version; }
 
-static void what_a_look_told_is_known_in_the_next(void **state)
+static void versions_are_cached_between_polls(void **state)
 {
     (void)state;
-    look(3, "3.4.23");
-    look(1, "3.5.36");
+    simulate_poll(3, "3.4.23");
+    simulate_poll(1, "3.5.36");
     assert_string_equal(known(0), "3.5.36");
     assert_string_equal(known(2), "3.4.23");
     assert_int_equal(fake.status_calls, 0);
 }
 
-/* The list came before the status: such an endpoint has a name, and no version. */
-static void who_answered_without_its_version_is_asked(void **state)
+/* The member list arrived before the status, so the endpoint has an ID but no version. */
+static void a_member_that_responded_without_a_version_is_queried(void **state)
 {
     (void)state;
     runs[1] = "3.4.23";
-    look(2, "");
+    simulate_poll(2, "");
     assert_int_equal(fake.status_calls, 1);
     assert_string_equal(known(1), "3.4.23");
     assert_string_equal(known(0), "");
     assert_true(usher.view.list.members[0].was_asked_version);
 }
 
-static size_t asked_for_the_cluster;
+static size_t cluster_version_addresses;
 
 static void cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                             char out[VERSION_BYTES])
 {
     (void)self, (void)addresses, (void)deadline;
-    asked_for_the_cluster = count;
+    cluster_version_addresses = count;
     snprintf(out, VERSION_BYTES, "3.4");
 }
 
-static void the_cluster_is_asked_where_one_never_told(void **state)
+static void the_cluster_version_is_read_if_a_members_version_is_unknown(void **state)
 {
     (void)state;
     fake.world.etcd.read_cluster_version = cluster_version;
-    look(3, "3.5.36");
-    assert_int_equal(asked_for_the_cluster, 0);
+    simulate_poll(3, "3.5.36");
+    assert_int_equal(cluster_version_addresses, 0);
     assert_string_equal(usher.view.version, "");
     memset(&usher.observed.versions, 0, sizeof usher.observed.versions);
-    look(2, "3.5.36");
-    assert_int_equal(asked_for_the_cluster, 2);
+    simulate_poll(2, "3.5.36");
+    assert_int_equal(cluster_version_addresses, 2);
     assert_string_equal(usher.view.version, "3.4");
 }
 
-static void who_falls_silent_runs_what_it_ran(void **state)
+static void an_unresponsive_member_keeps_its_last_version(void **state)
 {
     (void)state;
-    look(3, "3.4.23");
+    simulate_poll(3, "3.4.23");
     fake.jumped_ms += 3 * VERSIONS_CACHED_MS;
-    look(1, "3.5.36");
+    simulate_poll(1, "3.5.36");
     assert_int_equal(fake.status_calls, 1);
     assert_string_equal(known(1), "3.4.23");
-    look(1, "3.5.36");
-    assert_int_equal(fake.status_calls, 1); /* not in each turn */
+    simulate_poll(1, "3.5.36");
+    assert_int_equal(fake.status_calls, 1); /* not in every iteration */
     runs[1] = "3.5.36";
     fake.jumped_ms += VERSIONS_CACHED_MS;
-    look(1, "3.5.36");
+    simulate_poll(1, "3.5.36");
     assert_string_equal(known(1), "3.5.36");
 }
 
-/* Too slow for the look, and alive: nobody may take its seat. */
-static void who_answers_by_itself_is_in_the_view(void **state)
+/* The member is too slow for the poll but is running, so it must not be replaced. */
+static void a_member_that_responds_to_the_version_query_is_added_to_the_endpoints(void **state)
 {
     (void)state;
     runs[2] = "3.6.17";
-    look(1, "3.6.17");
+    simulate_poll(1, "3.6.17");
     assert_non_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
     assert_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[1].id));
-    look(1, "3.6.17");
+    simulate_poll(1, "3.6.17");
     assert_non_null(cluster_view_find_endpoint(&usher.view, usher.view.cluster, fake.view.list.members[2].id));
     assert_int_equal(fake.status_calls, 1);
 }
 
-static void the_first_of_the_list_may_be_the_slow_one(void **state)
+static void the_first_member_may_be_the_slow_one(void **state)
 {
     (void)state;
     runs[0] = "3.5.9";
-    look(0, "");
+    simulate_poll(0, "");
     assert_string_equal(known(0), "3.5.9");
     assert_int_equal(usher.view.endpoint_count, 1);
     assert_int_equal(usher.view.endpoints[0].member.value, 1);
 }
 
-/* Whether --endpoints named it decides how much its word weighs where clusters disagree. */
-static void as_given_or_as_remembered(void **state)
+/* If clusters disagree, the weight of a response depends on whether --endpoints lists its address. */
+static void an_added_endpoint_is_marked_as_given_or_remembered(void **state)
 {
     (void)state;
     for (int i = 0; i < 2; i++) {
         runs[2] = "3.5.9";
         fake.view.endpoints[0].is_remembered = i == 1;
         snprintf(fake.view.endpoints[0].address, URL_BYTES,
-                 "http://2"); /* a name behind which the first answers, too */
+                 "http://2"); /* an address at which the first member responds too */
         fake.jumped_ms += 60 * 1000;
-        look(1, "3.5.9");
+        simulate_poll(1, "3.5.9");
         assert_int_equal(usher.view.endpoint_count, 2);
         assert_int_equal(usher.view.endpoints[1].member.value, 3);
         assert_int_equal(usher.view.endpoints[1].is_remembered, i == 1);
@@ -164,61 +165,61 @@ static void as_given_or_as_remembered(void **state)
     snprintf(fake.view.endpoints[0].address, URL_BYTES, "http://0");
     fake.view.endpoints[0].is_remembered = false;
     fake.jumped_ms += 60 * 1000;
-    look(1, "3.5.9");
-    assert_true(usher.view.endpoints[1].is_remembered); /* it is somebody else that was given */
+    simulate_poll(1, "3.5.9");
+    assert_true(usher.view.endpoints[1].is_remembered); /* the given address is another member's */
     runs[2] = NULL;
     fake.jumped_ms += 60 * 1000;
-    look(1, "3.5.9");
+    simulate_poll(1, "3.5.9");
     assert_int_equal(usher.view.endpoint_count, 1); /* it does not answer any more */
 }
 
-/* 3.6 and newer tell it, and older ones cannot take it back. */
-static void a_downgrade_is_known_while_it_is_on(void **state)
+/* Only 3.6 and newer report a downgrade, so the status of an older member does not clear it. */
+static void a_downgrade_is_remembered_while_it_is_enabled(void **state)
 {
     (void)state;
     snprintf(fake.view.endpoints[0].downgrade_to, VERSION_BYTES, "3.5");
-    look(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
     assert_string_equal(usher.facts.downgrade_to, "3.5");
     fake.view.endpoints[0].downgrade_to[0] = '\0';
-    look(1, "3.5.9");
+    simulate_poll(1, "3.5.9");
     assert_string_equal(usher.facts.downgrade_to, "3.5");
-    look(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
     assert_string_equal(usher.facts.downgrade_to, "");
     snprintf(fake.view.endpoints[0].downgrade_to, VERSION_BYTES, "3.5");
-    look(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
     fake.view.cluster.value = fake.view.endpoints[0].cluster.value = 9;
-    look(1, "3.5.9");
+    simulate_poll(1, "3.5.9");
     assert_string_equal(usher.facts.downgrade_to, ""); /* of another cluster */
 }
 
-static void an_unknown_version_is_told_once(void **state)
+static void an_unknown_version_is_logged_once(void **state)
 {
     (void)state;
     log_bench_begin();
-    look(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
     assert_int_equal(log_bench_count("USHER_ETCD_VERSION"), 0);
     usher.facts.etcd_version[0] = '\0';
-    look(1, "3.6.1");
-    look(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
+    simulate_poll(1, "3.6.1");
     assert_int_equal(log_bench_count("USHER_ETCD_VERSION"), 1);
     assert_true(log_bench_count("local etcd is unknown") == 1 && log_bench_count(" warn ") == 1);
     log_bench_end();
 }
 
-static void another_clusters_members_are_others(void **state)
+static void cached_versions_do_not_apply_to_another_cluster(void **state)
 {
     (void)state;
-    look(3, "3.4.23");
+    simulate_poll(3, "3.4.23");
     fake.view.cluster.value++;
-    look(0, "");
+    simulate_poll(0, "");
     assert_string_equal(known(0), "");
 }
 
-static void data_asks_nobody(void **state)
+static void a_member_with_data_queries_no_versions(void **state)
 {
     (void)state;
     usher.facts.wal.state = WAL_IDS;
-    look(1, "3.5.36");
+    simulate_poll(1, "3.5.36");
     assert_int_equal(fake.status_calls, 0);
     assert_string_equal(known(0), "3.5.36");
     assert_false(usher.view.list.members[1].was_asked_version);
@@ -251,7 +252,7 @@ static void a_member_that_never_started_is_not_queried(void **state)
 {
     (void)state;
     fake.view.list.members[2].client_urls.count = 0;
-    look(2, "3.5.9");
+    simulate_poll(2, "3.5.9");
     assert_false(usher.view.list.members[2].was_asked_version);
 }
 
@@ -260,10 +261,10 @@ static void the_cluster_version_comes_only_from_our_cluster(void **state)
     (void)state;
     fake.world.etcd.read_cluster_version = cluster_version;
     fake.view.endpoints[1].cluster.value = 0xbad;
-    look(2, "3.5.9");
-    assert_int_equal(asked_for_the_cluster, 1);
+    simulate_poll(2, "3.5.9");
+    assert_int_equal(cluster_version_addresses, 1);
     snprintf(fake.view.version, VERSION_BYTES, "3.3"); /* stale */
-    look(0, "");
+    simulate_poll(0, "");
     assert_string_equal(usher.view.version, "");
 }
 
@@ -271,10 +272,10 @@ static void without_a_quorum_only_a_local_list_gets_versions(void **state)
 {
     (void)state;
     fake.view.live = LIVE_NO_QUORUM;
-    look(3, "3.5.9");
+    simulate_poll(3, "3.5.9");
     assert_string_equal(known(0), "");
     usher.facts.has_own_list = true;
-    look(3, "3.5.9");
+    simulate_poll(3, "3.5.9");
     assert_string_equal(known(0), "3.5.9");
 }
 
@@ -314,17 +315,17 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(what_a_look_told_is_known_in_the_next),
-        TEST(who_answered_without_its_version_is_asked),
-        TEST(the_cluster_is_asked_where_one_never_told),
-        TEST(who_falls_silent_runs_what_it_ran),
-        TEST(who_answers_by_itself_is_in_the_view),
-        TEST(the_first_of_the_list_may_be_the_slow_one),
-        TEST(as_given_or_as_remembered),
-        TEST(an_unknown_version_is_told_once),
-        TEST(a_downgrade_is_known_while_it_is_on),
-        TEST(another_clusters_members_are_others),
-        TEST(data_asks_nobody),
+        TEST(versions_are_cached_between_polls),
+        TEST(a_member_that_responded_without_a_version_is_queried),
+        TEST(the_cluster_version_is_read_if_a_members_version_is_unknown),
+        TEST(an_unresponsive_member_keeps_its_last_version),
+        TEST(a_member_that_responds_to_the_version_query_is_added_to_the_endpoints),
+        TEST(the_first_member_may_be_the_slow_one),
+        TEST(an_added_endpoint_is_marked_as_given_or_remembered),
+        TEST(an_unknown_version_is_logged_once),
+        TEST(a_downgrade_is_remembered_while_it_is_enabled),
+        TEST(cached_versions_do_not_apply_to_another_cluster),
+        TEST(a_member_with_data_queries_no_versions),
         TEST(the_launchers_version_overrides_the_flag),
         TEST(a_member_that_never_started_is_not_queried),
         TEST(the_cluster_version_comes_only_from_our_cluster),

@@ -1,4 +1,4 @@
-/* Which agents observe_volumes() asks, and whose answers it keeps. */
+/* Tests which agents observe_volumes() queries, and which responses it keeps. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* What a sidecar's look asks, and what it leaves for the duties of its turn. */
+/* Tests what the sidecar's poll queries, and which results it leaves for the tasks of the iteration. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,13 +14,13 @@
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static struct poll_request asked;
+static struct poll_request last_request;
 
-static bool look(void *self, const struct poll_request *request, struct deadline deadline, struct cluster_view *out,
-                 struct usher_error *err)
+static bool fake_poll(void *self, const struct poll_request *request, struct deadline deadline,
+                      struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
-    asked = *request;
+    last_request = *request;
     *out = fake.view;
     return true;
 }
@@ -31,13 +31,13 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.etcd.poll = look;
+    fake.world.etcd.poll = fake_poll;
     fake.settings.endpoint_count = 1;
     snprintf(fake.settings.endpoints[0], URL_BYTES, "http://given");
     return 0;
 }
 
-static void each_state_of_our_etcd(void **state)
+static void each_state_of_the_local_etcd_is_mapped(void **state)
 {
     static const struct {
         enum endpoint_state state;
@@ -62,12 +62,12 @@ static void each_state_of_our_etcd(void **state)
         assert_true(sidecar.iteration.own.answered && sidecar.iteration.own.is_learner);
         assert_true(sidecar.iteration.own.leader.value == 3 && sidecar.iteration.own.raft_term == 7);
     }
-    own->state = ENDPOINT_UNKNOWN; /* cut off from its peers: it took the connection, and was not waited for */
+    own->state = ENDPOINT_UNKNOWN; /* partitioned: it accepted the connection, and the poll did not wait */
     own->reach = REACH_ACCEPTS;
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.own.port_accepts, TRI_YES);
     own->state = ENDPOINT_LEARNER;
-    own->has_quorum = true; /* a learner's quorum read goes by its leader */
+    own->has_quorum = true; /* a learner's linearizable read goes through its leader */
     sidecar_poll(&sidecar);
     assert_true(sidecar.iteration.own.has_quorum);
     fake.view.endpoint_count = 0;
@@ -75,8 +75,8 @@ static void each_state_of_our_etcd(void **state)
     assert_false(sidecar.iteration.own.answered || sidecar.iteration.own.has_quorum);
 }
 
-/* Both of its IDs have to be there, and ours. */
-static void who_answers_in_our_place(void **state)
+/* The local endpoint must report both a member ID and a cluster ID, and both must be ours. */
+static void the_local_endpoint_must_report_our_ids(void **state)
 {
     static const struct {
         uint64_t member, cluster;
@@ -86,56 +86,57 @@ static void who_answers_in_our_place(void **state)
     struct endpoint_view *own = &fake.view.endpoints[0];
 
     (void)state;
-    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* our identity, since there is no WAL */
     sidecar.usher.state_file.join_record.member.value = 1;
     sidecar.usher.state_file_status = STATE_FILE_READ;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         own->member.value = rows[i].member;
         own->cluster.value = rows[i].cluster;
-        sidecar.usher.facts.etcd_runs_here = TRI_NO; /* as it was a turn ago */
+        sidecar.usher.facts.etcd_runs_here = TRI_NO; /* from the previous iteration */
         sidecar_poll(&sidecar);
         assert_int_equal(sidecar.iteration.own.answered, rows[i].counts);
         if (rows[i].counts)
-            assert_int_equal(sidecar.usher.facts.etcd_runs_here, TRI_UNKNOWN); /* nobody looked at its lock */
+            assert_int_equal(sidecar.usher.facts.etcd_runs_here, TRI_UNKNOWN); /* its lock was not checked */
     }
 }
 
-/* A voter in peace asks its own etcd alone: three members would ask each other nine times a second. */
-static void others_are_asked_only_when_they_are_needed(void **state)
+/* A healthy voter polls only its local etcd. Otherwise three members would send nine requests a second. */
+static void other_members_are_polled_only_when_needed(void **state)
 {
     (void)state;
     sidecar_poll(&sidecar);
-    assert_int_equal(asked.address_count, 1);
-    assert_true(asked.includes_own && asked.first_linearizable_read_is_enough && asked.wanted.value == FAKE_CLUSTER);
-    assert_int_equal(asked.others_grace_ms, 0);
-    assert_true(asked.addresses[0].is_remembered); /* a wrong one there is told, and founds nothing */
+    assert_int_equal(last_request.address_count, 1);
+    assert_true(last_request.includes_own && last_request.first_linearizable_read_is_enough &&
+                last_request.wanted.value == FAKE_CLUSTER);
+    assert_int_equal(last_request.others_grace_ms, 0);
+    assert_true(last_request.addresses[0].is_remembered); /* a wrong etcd there is reported, not trusted */
     for (size_t task = 0; task < SIDECAR_TASKS_MAX; task += SIDECAR_TASKS_MAX - 1) {
         sidecar.polls_all[task] = true;
         sidecar_poll(&sidecar);
-        assert_int_equal(asked.address_count, 2);
-        assert_int_equal(asked.others_grace_ms, 0);
+        assert_int_equal(last_request.address_count, 2);
+        assert_int_equal(last_request.others_grace_ms, 0);
         sidecar.polls_all[task] = false;
     }
-    sidecar.iteration.asked = LEAVE_ASKED_HOOK; /* somebody else has to take our leave, be it in another region */
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK; /* another member must remove us, possibly in another region */
     sidecar_poll(&sidecar);
-    assert_int_equal(asked.address_count, 2);
-    assert_int_equal(asked.others_grace_ms, 1000);
+    assert_int_equal(last_request.address_count, 2);
+    assert_int_equal(last_request.others_grace_ms, 1000);
     sidecar.iteration.asked = LEAVE_NOT_ASKED;
     sidecar.poll.waits_for_all = true;
     sidecar_poll(&sidecar);
-    assert_true(asked.address_count == 2 && asked.others_grace_ms == 1000);
+    assert_true(last_request.address_count == 2 && last_request.others_grace_ms == 1000);
     sidecar.poll.waits_for_all = false;
     sidecar.iteration.own.has_quorum = false;
     sidecar_poll(&sidecar);
-    assert_int_equal(asked.address_count, 2);
+    assert_int_equal(last_request.address_count, 2);
     sidecar_poll(&sidecar);
-    assert_int_equal(asked.address_count, 1);
+    assert_int_equal(last_request.address_count, 1);
     sidecar.iteration.state.start_is_settled = false;
     sidecar_poll(&sidecar);
-    assert_int_equal(asked.address_count, 2);
+    assert_int_equal(last_request.address_count, 2);
 }
 
-static void what_the_list_says_of_us(void **state)
+static void the_member_list_determines_our_membership(void **state)
 {
     struct member *ours = &fake.view.list.members[0];
 
@@ -148,18 +149,18 @@ static void what_the_list_says_of_us(void **state)
     fake.view.list.members[1].is_learner = fake.view.list.members[2].is_learner = true;
     sidecar_poll(&sidecar);
     assert_true(sidecar.iteration.is_last_voter);
-    assert_int_equal(sidecar.usher.other_learner.id.value, 2); /* and how long it has been there is watched */
+    assert_int_equal(sidecar.usher.other_learner.id.value, 2); /* the learner's age is tracked */
     fake.view.list.members[1].is_learner = false;
     ours->is_learner = true;
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER);
-    assert_false(sidecar.iteration.is_last_voter); /* somebody else is */
+    assert_false(sidecar.iteration.is_last_voter); /* another member is the last voter */
     fake.view.live = LIVE_NO_QUORUM;
     ours->id.value = 9;
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER); /* as last known */
     fake.view.live = LIVE_REACHABLE;
-    fake.view.cluster.value = 9; /* the list of others */
+    fake.view.cluster.value = 9; /* another cluster's list */
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_LEARNER);
     fake.view.cluster.value = FAKE_CLUSTER;
@@ -167,14 +168,14 @@ static void what_the_list_says_of_us(void **state)
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
-/* The WAL names us; before there is one, the notes do. */
-static void who_we_are(void **state)
+/* Our identity comes from the WAL or, before there is one, from the state file. */
+static void our_identity_comes_from_the_wal_or_the_state_file(void **state)
 {
-    struct state_file notes = {.join_record = {.member = {5}, .cluster = {6}}, .cluster = {7}};
+    struct state_file file = {.join_record = {.member = {5}, .cluster = {6}}, .cluster = {7}};
     struct usher_error err = {0};
 
     (void)state;
-    assert_true(state_file_write(fake.settings.data_dir, &notes, &err));
+    assert_true(state_file_write(fake.settings.data_dir, &file, &err));
     sidecar.iteration.state.start_is_settled = false;
     sidecar_poll(&sidecar);
     assert_true(sidecar.iteration.id.value == 5 && sidecar.iteration.cluster.value == 6);
@@ -184,16 +185,16 @@ static void who_we_are(void **state)
     scratch_write(scratch_only(scratch_path("%s/member/wal", fake.settings.data_dir), "0"), "torn", 4);
     sidecar_read_identity(&sidecar);
     assert_true(sidecar.iteration.id.value > 9 &&
-                sidecar.iteration.cluster.value > 9); /* what cannot be read changes nothing */
-    sidecar.iteration.cluster.value = 0;              /* a sidecar that starts beside data that cannot be read */
+                sidecar.iteration.cluster.value > 9); /* an unreadable WAL changes nothing */
+    sidecar.iteration.cluster.value = 0;              /* a sidecar that starts with unreadable data */
     sidecar_read_identity(&sidecar);
     assert_int_equal(sidecar.iteration.cluster.value, 7);
 }
 
-static void nobody_is_no_member(void **state)
+static void membership_is_unknown_without_an_identity(void **state)
 {
     (void)state;
-    sidecar.iteration.state.start_is_settled = false; /* no WAL, no notes */
+    sidecar.iteration.state.start_is_settled = false; /* no WAL and no state file */
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
 }
@@ -225,12 +226,12 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(each_state_of_our_etcd),
-        TEST(who_answers_in_our_place),
-        TEST(others_are_asked_only_when_they_are_needed),
-        TEST(what_the_list_says_of_us),
-        TEST(who_we_are),
-        TEST(nobody_is_no_member),
+        TEST(each_state_of_the_local_etcd_is_mapped),
+        TEST(the_local_endpoint_must_report_our_ids),
+        TEST(other_members_are_polled_only_when_needed),
+        TEST(the_member_list_determines_our_membership),
+        TEST(our_identity_comes_from_the_wal_or_the_state_file),
+        TEST(membership_is_unknown_without_an_identity),
         TEST(the_last_list_with_three_voters_is_dated),
         TEST(the_join_record_identifies_us_before_the_first_poll),
     };

@@ -1,4 +1,4 @@
-/* What a look tells people of, and how often: a turn comes every second. */
+/* Tests what the sidecar's poll reports, and how often, given that it runs every second. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +26,7 @@ static int set_up(void **state)
         return -1;
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER; /* our identity, since there is no WAL */
     sidecar.usher.state_file.join_record.member.value = 1;
     log_bench_begin();
     return 0;
@@ -38,39 +38,39 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-/* Looks some times, a second apart; how often was it said so far? */
-static unsigned said_after(unsigned looks, const char *words)
+/* Runs `polls` polls a second apart, and returns how often `text` has been logged so far. */
+static unsigned logged_after(unsigned polls, const char *text)
 {
-    for (; looks > 0; looks--, fake.jumped_ms += 1000)
+    for (; polls > 0; polls--, fake.jumped_ms += 1000)
         sidecar_poll(&sidecar);
-    return log_bench_count(words);
+    return log_bench_count(text);
 }
 
-/* The others came back from a backup of the days before we joined: no removal. Right after a real one they may be
- * behind for a moment, too. */
-static void who_knows_less_than_our_data_has_not_removed_us(void **state)
+/* The other members were restored from a backup taken before we joined, which is not a removal. They may also lag
+ * briefly right after a real removal. */
+static void a_cluster_behind_our_data_has_not_removed_us(void **state)
 {
     (void)state;
     fake.view.list.members[0].id.value = 9;
     fake.view.endpoints[1].raft_index = 4;
     fake.view.endpoints[0].raft_applied_index = 5;
-    for (int i = 0; i < 2; i++) { /* for one turn each time */
+    for (int i = 0; i < 2; i++) { /* they lag for one iteration each time */
         fake.view.endpoints[1].raft_index = 4;
-        assert_int_equal(said_after(1, "cluster-is-older"), 0);
+        assert_int_equal(logged_after(1, "cluster-is-older"), 0);
         assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
         fake.view.endpoints[1].raft_index = 5;
         sidecar_poll(&sidecar);
     }
     fake.view.endpoints[1].raft_index = 4;
-    assert_int_equal(said_after(2, "cluster-is-older"), 1);
-    assert_int_equal(said_after(3, "cluster-is-older"), 1);
+    assert_int_equal(logged_after(2, "cluster-is-older"), 1);
+    assert_int_equal(logged_after(3, "cluster-is-older"), 1);
     fake.view.endpoints[1].raft_index = 5;
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
-/* Our etcd is down: its database tells how far it was. */
-static void so_does_the_data_of_an_etcd_that_is_down(void **state)
+/* Our etcd is down, so its applied index comes from its database. */
+static void the_database_supplies_our_index_while_etcd_is_down(void **state)
 {
     (void)state;
     fake.view.list.members[0].id.value = 9;
@@ -78,7 +78,7 @@ static void so_does_the_data_of_an_etcd_that_is_down(void **state)
     fake.view.endpoints[1].raft_index = 4;
     scratch_lay_member(fake.settings.data_dir);
     bolt_lay_applied(fake.settings.data_dir, 5);
-    sidecar_poll(&sidecar); /* who we are stands in the WAL */
+    sidecar_poll(&sidecar); /* reads our identity from the WAL */
     fake.view.cluster = fake.view.endpoints[1].cluster = sidecar.iteration.cluster;
     sidecar_poll(&sidecar);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
@@ -87,33 +87,33 @@ static void so_does_the_data_of_an_etcd_that_is_down(void **state)
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
-/* An API that hangs costs its deadline at each read: one in five seconds, whoever wants to know. */
-static void a_record_that_cannot_be_read_is_let_be_for_a_while(void **state)
+/* Each read from a hanging API server takes the full timeout, so all tasks share one attempt in five seconds. */
+static void reads_of_an_unreadable_record_back_off(void **state)
 {
     int64_t now_ms = fake.world.clock.now_ms(&fake);
 
     (void)state;
     sidecar.poll.waits_for_all = fake.record_is_unreadable = true;
     sidecar.usher.record.state = RECORD_UNKNOWN;
-    (void)said_after(4, "record");
+    (void)logged_after(4, "record");
     assert_int_equal(fake.record_reads, 1);
     assert_in_range(sidecar.iteration.record_again_at_ms, now_ms + 5000, now_ms + 9000);
     fake.jumped_ms += 1000;
     fake.record_is_unreadable = false;
     sidecar.iteration.record_again_at_ms = 0;
-    (void)said_after(9, "record");
+    (void)logged_after(9, "record");
     assert_int_equal(fake.record_reads, 2);
-    assert_int_equal(sidecar.iteration.record_again_at_ms, 0); /* who keeps it may write at once */
+    assert_int_equal(sidecar.iteration.record_again_at_ms, 0); /* the task that updates it may write at once */
 }
 
-static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
+static void an_alarm_is_logged_once_and_persists_while_etcd_is_unresponsive(void **state)
 {
     struct endpoint_view *own = &fake.view.endpoints[0];
 
     (void)state;
     own->is_corrupt = true;
     own->corrupt_member.value = 0xbad;
-    assert_int_equal(said_after(3, "for member bad"), 1);
+    assert_int_equal(logged_after(3, "for member bad"), 1);
     assert_int_equal(sidecar.iteration.corrupt_member.value, 0xbad);
     own->member.value = 0;
     own->is_corrupt = false;
@@ -124,40 +124,40 @@ static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
     assert_false(sidecar.iteration.is_corrupt);
 }
 
-static void a_bad_version_is_told_once(void **state)
+static void a_bad_version_is_logged_once(void **state)
 {
     (void)state;
-    assert_int_equal(said_after(1, "etcd is version"), 0);
+    assert_int_equal(logged_after(1, "etcd is version"), 0);
     snprintf(fake.view.endpoints[0].version, sizeof fake.view.endpoints[0].version, "3.5.2");
-    assert_int_equal(said_after(3, "etcd issue 13766"), 1);
-    assert_int_equal(said_after(3, "etcd is version 3.5.2: "), 2); /* and what is no fault of that version alone */
+    assert_int_equal(logged_after(3, "etcd issue 13766"), 1);
+    assert_int_equal(logged_after(3, "etcd is version 3.5.2: "), 2); /* plus an issue that other versions share */
 }
 
-/* A certificate in the middle of its exchange is refused once; a wrong one each time. */
-static void who_is_refused_twice_is_told(void **state)
+/* A certificate is refused once during its rotation, but a wrong certificate is refused every time. */
+static void a_second_consecutive_refusal_is_reported(void **state)
 {
     (void)state;
     fake.view.access = REASON_ACCESS_WANTS_TLS;
-    assert_int_equal(said_after(1, "wants-tls"), 0);
+    assert_int_equal(logged_after(1, "wants-tls"), 0);
     fake.view.access = REASON_UNKNOWN;
-    assert_int_equal(said_after(1, "wants-tls"), 0);
+    assert_int_equal(logged_after(1, "wants-tls"), 0);
     fake.view.access = REASON_ACCESS_WANTS_TLS;
-    assert_int_equal(said_after(4, "reported by another member"), 1);
-    assert_int_equal(said_after(1, " warn "), 1);
+    assert_int_equal(logged_after(4, "reported by another member"), 1);
+    assert_int_equal(logged_after(1, " warn "), 1);
     assert_string_equal(fake.last_event, "AccessRefused");
     assert_true(fake.last_event_is_warning);
     assert_non_null(strstr(fake.last_event_text, "reported by another member"));
     fake.view.access = REASON_UNKNOWN;
-    assert_int_equal(said_after(4, "resolved: "), 1);
+    assert_int_equal(logged_after(4, "resolved: "), 1);
 }
 
-/* A wrong --local-endpoint makes nobody ready in another member's name. */
-static void another_member_at_our_address_is_told_once_and_does_not_count(void **state)
+/* A wrong --local-endpoint must not make the pod ready based on another member's health. */
+static void another_member_at_our_address_is_logged_once_and_ignored(void **state)
 {
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
     sidecar.iteration.state.start_is_settled = false;
-    assert_int_equal(said_after(3, "is a different member"), 1);
+    assert_int_equal(logged_after(3, "is a different member"), 1);
     assert_false(sidecar.iteration.own.answered || sidecar.iteration.own.has_quorum);
     assert_true(sidecar.iteration.id.value != 1);
     fake.view.endpoints[0].member = sidecar.iteration.id;
@@ -165,7 +165,7 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
     sidecar_poll(&sidecar);
     assert_true(sidecar.iteration.own.answered);
     fake.view.endpoints[0].member.value = 1;
-    assert_int_equal(said_after(3, "is a different member"), 2);
+    assert_int_equal(logged_after(3, "is a different member"), 2);
 }
 
 static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
@@ -175,13 +175,13 @@ static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
     assert_int_equal(unlink(scratch_path("%s/member/snap/db", fake.settings.data_dir)), 0);
     sidecar.iteration.state.start_is_settled = false;
     sidecar.iteration.id.value = 0;
-    assert_int_equal(said_after(3, "the data directory cannot be read"), 1);
+    assert_int_equal(logged_after(3, "the data directory cannot be read"), 1);
     assert_int_equal(log_bench_count("member/snap/db is missing"), 1);
     assert_int_equal(log_bench_count("is a different member"), 0);
     assert_false(sidecar.iteration.own.answered);
 }
 
-static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **state)
+static void a_closed_local_endpoint_is_logged_once(void **state)
 {
     int lock;
 
@@ -191,10 +191,10 @@ static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **stat
     assert_int_equal(flock(lock, LOCK_EX), 0);
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     sidecar.iteration.etcd_expected_since_ms = -1;
-    assert_int_equal(said_after(40, "nothing listens at --local-endpoint"), 0);
+    assert_int_equal(logged_after(40, "nothing listens at --local-endpoint"), 0);
     sidecar.iteration.etcd_expected_since_ms = fake.world.clock.now_ms(&fake);
-    assert_int_equal(said_after(29, "nothing listens at --local-endpoint"), 0); /* it may replay a long log */
-    assert_int_equal(said_after(3, "nothing listens at --local-endpoint"), 1);
+    assert_int_equal(logged_after(29, "nothing listens at --local-endpoint"), 0); /* it may replay a long log */
+    assert_int_equal(logged_after(3, "nothing listens at --local-endpoint"), 1);
     assert_int_equal(close(lock), 0);
 }
 
@@ -204,15 +204,15 @@ static void each_finding_is_logged_with_its_level_and_text(void **state)
 
     (void)state;
     snprintf(own->version, sizeof own->version, "3.5.2");
-    assert_int_equal(said_after(1, known_bad_etcd("3.5.2")->remedy), 1);
+    assert_int_equal(logged_after(1, known_bad_etcd("3.5.2")->remedy), 1);
     assert_true(log_bench_count(" warn ") == 1 && log_bench_count(" info ") == 1);
     own->is_corrupt = true;
-    assert_int_equal(said_after(1, reason_sentence(REASON_UNREADY_CORRUPT)), 1);
+    assert_int_equal(logged_after(1, reason_sentence(REASON_UNREADY_CORRUPT)), 1);
     assert_int_equal(log_bench_count(" error "), 1);
     fake.view.list.members[0].id.value = 9;
     fake.view.endpoints[1].raft_index = 4;
     own->raft_applied_index = 5;
-    assert_int_equal(said_after(2, reason_sentence(REASON_CLUSTER_IS_OLDER)), 1);
+    assert_int_equal(logged_after(2, reason_sentence(REASON_CLUSTER_IS_OLDER)), 1);
     assert_int_equal(log_bench_count(" error "), 2);
 }
 
@@ -221,7 +221,7 @@ static void a_refusal_quotes_the_error_of_the_local_etcd(void **state)
     (void)state;
     fake.view.access = REASON_ACCESS_WANTS_TLS;
     snprintf(fake.view.endpoints[0].problem, PROBLEM_BYTES, "x");
-    assert_int_equal(said_after(2, "Seen: x"), 1);
+    assert_int_equal(logged_after(2, "Seen: x"), 1);
     assert_int_equal(log_bench_count(reason_sentence(REASON_ACCESS_WANTS_TLS)), 1);
 }
 
@@ -229,10 +229,10 @@ static void an_etcd_that_reports_only_one_id_is_not_another_member(void **state)
 {
     (void)state;
     fake.view.endpoints[0].member.value = 0;
-    assert_int_equal(said_after(1, "is a different member"), 0);
+    assert_int_equal(logged_after(1, "is a different member"), 0);
     fake.view.endpoints[0].member.value = 1;
     fake.view.endpoints[0].cluster.value = 0;
-    assert_int_equal(said_after(1, "is a different member"), 0);
+    assert_int_equal(logged_after(1, "is a different member"), 0);
 }
 
 static void a_torn_wal_is_reported_as_unreadable_data(void **state)
@@ -241,7 +241,7 @@ static void a_torn_wal_is_reported_as_unreadable_data(void **state)
     scratch_lay_member(fake.settings.data_dir);
     scratch_write(scratch_only(scratch_path("%s/member/wal", fake.settings.data_dir), "0"), "torn", 4);
     sidecar.iteration.id.value = 0;
-    assert_int_equal(said_after(1, "the data directory cannot be read"), 1);
+    assert_int_equal(logged_after(1, "the data directory cannot be read"), 1);
     assert_int_equal(sidecar.usher.facts.wal.state, WAL_TORN);
     assert_int_equal(log_bench_count(" warn "), 1);
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN); /* although the list is of our cluster */
@@ -263,7 +263,7 @@ static void a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_second
     sidecar_poll(&sidecar);
     assert_int_equal(log_bench_count(" warn "), 0);
     fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
-    assert_int_equal(said_after(1, "Next: set --local-endpoint"), 1);
+    assert_int_equal(logged_after(1, "Next: set --local-endpoint"), 1);
     assert_int_equal(log_bench_count(" warn "), 1);
     assert_int_equal(close(lock), 0);
 }
@@ -273,7 +273,7 @@ static void an_unreadable_record_is_read_again_after_five_seconds(void **state)
     (void)state;
     sidecar.poll.waits_for_all = fake.record_is_unreadable = true;
     sidecar.usher.record.state = RECORD_UNKNOWN;
-    (void)said_after(6, "record");
+    (void)logged_after(6, "record");
     assert_int_equal(fake.record_reads, 2);
 }
 
@@ -281,15 +281,15 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
-        TEST(who_knows_less_than_our_data_has_not_removed_us),
-        TEST(so_does_the_data_of_an_etcd_that_is_down),
-        TEST(a_record_that_cannot_be_read_is_let_be_for_a_while),
-        TEST(an_alarm_is_told_once_and_stands_while_etcd_is_silent),
-        TEST(a_bad_version_is_told_once),
-        TEST(who_is_refused_twice_is_told),
-        TEST(another_member_at_our_address_is_told_once_and_does_not_count),
+        TEST(a_cluster_behind_our_data_has_not_removed_us),
+        TEST(the_database_supplies_our_index_while_etcd_is_down),
+        TEST(reads_of_an_unreadable_record_back_off),
+        TEST(an_alarm_is_logged_once_and_persists_while_etcd_is_unresponsive),
+        TEST(a_bad_version_is_logged_once),
+        TEST(a_second_consecutive_refusal_is_reported),
+        TEST(another_member_at_our_address_is_logged_once_and_ignored),
         TEST(unreadable_data_is_not_reported_as_a_wrong_endpoint),
-        TEST(an_etcd_that_does_not_listen_where_we_knock_is_told_once),
+        TEST(a_closed_local_endpoint_is_logged_once),
         TEST(each_finding_is_logged_with_its_level_and_text),
         TEST(a_refusal_quotes_the_error_of_the_local_etcd),
         TEST(an_etcd_that_reports_only_one_id_is_not_another_member),

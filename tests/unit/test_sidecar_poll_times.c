@@ -1,5 +1,5 @@
-/* How old is what a look brought? It may take seconds when others keep silent, and a list tells of the moment in which
- * it was asked for. */
+/* Tests the timestamps of poll results. A poll may take seconds if members are unresponsive, and a member list is only
+ * as recent as its request. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,11 +10,11 @@
 #include "fake_world.h"
 #include "scratch.h"
 
-static void a_slow_look_brings_old_news(void **state)
+static void a_slow_poll_dates_its_results_from_the_request(void **state)
 {
     static struct fake_world fake;
     static struct sidecar sidecar;
-    const struct iteration *turn = &sidecar.iteration;
+    const struct iteration *iteration = &sidecar.iteration;
     int64_t ended_ms;
 
     fake_world_init(&fake, *state, 3);
@@ -22,14 +22,14 @@ static void a_slow_look_brings_old_news(void **state)
     fake.etcd_hangs = true; /* it answers after 2 s */
     sidecar_poll(&sidecar);
     ended_ms = fake.world.clock.now_ms(&fake);
-    assert_true(ended_ms - turn->list_read_at_ms >= 1900);
-    assert_true(ended_ms - turn->quorum_read_at_ms >= 1900);
-    assert_true(ended_ms - turn->port_accepted_at_ms < 1900); /* the connection was held until now */
+    assert_true(ended_ms - iteration->list_read_at_ms >= 1900);
+    assert_true(ended_ms - iteration->quorum_read_at_ms >= 1900);
+    assert_true(ended_ms - iteration->port_accepted_at_ms < 1900); /* the connection was held until now */
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_slow_look_brings_old_news, scratch_make, scratch_remove)};
+        cmocka_unit_test_setup_teardown(a_slow_poll_dates_its_results_from_the_request, scratch_make, scratch_remove)};
     return cmocka_run_group_tests_name("sidecar_poll_times", tests, NULL, NULL);
 }

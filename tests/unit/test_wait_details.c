@@ -1,5 +1,5 @@
-/* A learner that keeps the one place for learners, and whether it is gone: only a machine that says "nobody listens
- * here", all the time, shows that. */
+/* Tests the details of wait messages, and the detection of a dead learner that uses up the learner limit. A learner is
+ * gone only if every probe is refused or finds no such name. */
 #include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 #include "scratch.h"
 #include "usher/join/wait_details.h"
 
-enum { LEARNER = 9, LOOK_EVERY_S = 10 };
+enum { LEARNER = 9, PROBE_EVERY_S = 10 };
 
 static struct fake_world fake;
 static struct usher usher;
@@ -37,28 +37,28 @@ static int set_up(void **state)
     return 0;
 }
 
-static enum reach ways[2];
+static enum reach probe_results[2];
 
 static void reach_each(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out)
 {
     (void)self, (void)urls, (void)deadline;
-    memcpy(out, ways, count * sizeof *out);
+    memcpy(out, probe_results, count * sizeof *out);
 }
 
-/* Looks for so long; what the last look says. */
+/* Probes for `seconds`, and returns the last result. */
 static bool is_gone_after(int seconds, enum reach reach)
 {
     bool is_gone = false;
 
     fake.reach = reach;
-    for (int passed = 0; passed <= seconds; passed += LOOK_EVERY_S) {
+    for (int passed = 0; passed <= seconds; passed += PROBE_EVERY_S) {
         is_gone = usher_probe_learner(&usher).value == LEARNER;
-        fake.jumped_ms += 1000 * LOOK_EVERY_S;
+        fake.jumped_ms += 1000 * PROBE_EVERY_S;
     }
     return is_gone;
 }
 
-static void each_answer_by_itself(void **state)
+static void only_lasting_refusals_or_missing_names_show_a_learner_as_gone(void **state)
 {
     static const struct {
         const char *name;
@@ -69,8 +69,8 @@ static void each_answer_by_itself(void **state)
         {"refused for two minutes", REACH_REFUSED, 120, true},
         {"no name for two minutes", REACH_NO_NAME, 120, true},
         {"refused for a minute", REACH_REFUSED, 60, false},
-        {"silent behind a cut link", REACH_SILENT, 600, false},
-        {"nobody could try to reach it", REACH_UNKNOWN, 600, false},
+        {"unresponsive behind a network partition", REACH_SILENT, 600, false},
+        {"the probe could not be sent", REACH_UNKNOWN, 600, false},
         {"alive", REACH_ACCEPTS, 600, false},
     };
 
@@ -91,7 +91,7 @@ static void a_pod_that_restarts_is_not_gone(void **state)
     assert_true(is_gone_after(10, REACH_REFUSED));
 }
 
-static void who_did_not_look_does_not_know(void **state)
+static void a_gap_between_probes_restarts_the_timer(void **state)
 {
     (void)state;
     assert_false(is_gone_after(60, REACH_REFUSED));
@@ -99,7 +99,7 @@ static void who_did_not_look_does_not_know(void **state)
     assert_false(is_gone_after(60, REACH_REFUSED));
 }
 
-static void without_a_url_nobody_was_asked(void **state)
+static void a_learner_that_was_not_probed_is_not_gone(void **state)
 {
     struct member *learner = &usher.view.list.members[3];
 
@@ -114,11 +114,11 @@ static void without_a_url_nobody_was_asked(void **state)
     assert_int_equal(usher_probe_learner(&usher).value, 0);
 }
 
-/* Two ways lead to it, and somebody may listen at the end of one. */
-static void each_of_its_urls_has_to_say_so(void **state)
+/* The learner has two peer URLs, and may be listening at either. */
+static void every_peer_url_must_show_the_learner_as_gone(void **state)
 {
     static const struct {
-        enum reach ways[2];
+        enum reach probe_results[2];
         bool is_gone;
     } rows[] = {{{REACH_REFUSED, REACH_NO_NAME}, true},
                 {{REACH_ACCEPTS, REACH_REFUSED}, false},
@@ -129,7 +129,7 @@ static void each_of_its_urls_has_to_say_so(void **state)
     fake.world.network.probe = reach_each;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         usher.other_learner.asked_at_ms = usher.other_learner.gone_since_ms = 0;
-        memcpy(ways, rows[i].ways, sizeof ways);
+        memcpy(probe_results, rows[i].probe_results, sizeof probe_results);
         assert_int_equal(is_gone_after(120, REACH_UNKNOWN), rows[i].is_gone);
     }
 }
@@ -141,12 +141,12 @@ static void assert_matches(const char *text, const char *pattern)
         fail_msg("\"%s\" does not match: %s", pattern, text);
 }
 
-/* A sentence of a reason is for everybody; behind it stands whom or what it is about here. */
-static void each_reason_names_whom_it_is_about(void **state)
+/* A reason's sentence is generic. The details after it name the member or object concerned. */
+static void each_reason_names_its_subject(void **state)
 {
     static const struct {
         enum reason reason;
-        const char *words;
+        const char *pattern;
     } rows[] = {
         {REASON_LEARNER_BEFORE_US, "learner 9 (unnamed, http://learner:2380)*never started* 0 s"},
         {REASON_LEARNER_LEFT_BEHIND, "learner 9 (unnamed, http://learner:2380)*never started* 0 s"},
@@ -190,7 +190,7 @@ static void each_reason_names_whom_it_is_about(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct join_decision decision = {.reason = rows[i].reason, .target = {2}};
         wait_details_describe(&usher, &decision, text, sizeof text);
-        assert_matches(text, rows[i].words);
+        assert_matches(text, rows[i].pattern);
     }
 }
 
@@ -203,8 +203,8 @@ static const char *described(enum reason reason, uint64_t target)
     return text;
 }
 
-/* By what another member is known to stand in our place. */
-static void why_it_stands_in_our_way(void **state)
+/* The details give the evidence that another member has our address or identity. */
+static void a_conflict_is_described_with_its_evidence(void **state)
 {
     struct url_holder *holder = &usher.facts.reachability.holder;
 
@@ -228,11 +228,11 @@ static void only_the_second_answers(void)
     fake.answers_status[0] = fake.answers_status[2] = false;
 }
 
-/* A learner has no vote, and whoever answers is not missed. */
+/* Learners and responding voters are not listed. */
 static void all_missing_voters_are_named(void **state)
 {
     (void)state;
-    assert_matches(described(REASON_NO_QUORUM_WAIT, 0), ""); /* nobody told a list */
+    assert_matches(described(REASON_NO_QUORUM_WAIT, 0), ""); /* no member list is known */
     usher.facts.has_own_list = true;
     only_the_second_answers();
     usher.view.list.members[2].peer_urls.count = 0;
@@ -240,8 +240,8 @@ static void all_missing_voters_are_named(void **state)
                    "no response from member 1 (etcd-0, http://etcd-0.peers:2380), member 3 (etcd-2, no URL)");
 }
 
-/* etcd takes nobody in while a voter is away: that one is named, with both ways out. */
-static void who_is_away_comes_back_or_goes(void **state)
+/* etcd refuses to add a member while a voter is unavailable. The message names that voter and both remedies. */
+static void unavailable_voters_are_named_with_remedies(void **state)
 {
     char text[1024];
 
@@ -253,14 +253,14 @@ static void who_is_away_comes_back_or_goes(void **state)
         text,
         "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
         "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
-    fake.shows_connected = true; /* their client URLs lead nowhere from here */
+    fake.shows_connected = true; /* only their client URLs are unreachable from here */
     usher.view.endpoints[0].leader.value = 1;
     unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_null(strstr(text, "remove-member"));
 }
 
-/* All answer clients: whose connections to the others are missing is told by the one that was asked. */
-static void or_one_is_not_connected_to_the_others(void **state)
+/* All voters respond to clients. The metrics of the queried member show which peer connections are missing. */
+static void missing_peer_connections_are_named(void **state)
 {
     char text[1024];
 
@@ -273,7 +273,7 @@ static void or_one_is_not_connected_to_the_others(void **state)
                          "both *. Next: *certificates*");
     unavailable_voters_line(&usher, "http://0", text, sizeof text);
     assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
-    fake.gauges_unread = true; /* unknown is no broken connection */
+    fake.gauges_unread = true; /* unreadable metrics do not show a broken connection */
     unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
     fake.gauges_unread = false;
@@ -330,16 +330,16 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(each_answer_by_itself),
+        TEST(only_lasting_refusals_or_missing_names_show_a_learner_as_gone),
         TEST(a_pod_that_restarts_is_not_gone),
-        TEST(who_did_not_look_does_not_know),
-        TEST(without_a_url_nobody_was_asked),
-        TEST(each_of_its_urls_has_to_say_so),
-        TEST(each_reason_names_whom_it_is_about),
-        TEST(why_it_stands_in_our_way),
+        TEST(a_gap_between_probes_restarts_the_timer),
+        TEST(a_learner_that_was_not_probed_is_not_gone),
+        TEST(every_peer_url_must_show_the_learner_as_gone),
+        TEST(each_reason_names_its_subject),
+        TEST(a_conflict_is_described_with_its_evidence),
         TEST(all_missing_voters_are_named),
-        TEST(who_is_away_comes_back_or_goes),
-        TEST(or_one_is_not_connected_to_the_others),
+        TEST(unavailable_voters_are_named_with_remedies),
+        TEST(missing_peer_connections_are_named),
         TEST(the_cluster_version_stands_for_an_unreachable_member),
         TEST(etcdctl_is_advised_if_a_running_voter_is_unreachable_from_here),
         TEST(the_last_voter_in_the_list_is_described_too),

@@ -1,4 +1,5 @@
-/* Whom a sidecar asks whether our member is reached at its peer URL, and how it tells that it is not. */
+/* Tests which voters the sidecar queries to check that our member is reachable at its peer URL, and how it reports a
+ * failure. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,34 +18,36 @@ static struct sidecar sidecar;
 static struct reached reached;
 static struct member_id target;
 
-static char asked[128];       /* whose gauges were read last, by the last letter of each address */
-static const char *who_is_up; /* whose gauges are, by the same letters; NULL = as fake.shows_connected says */
+/* The voters whose metrics were read last, as the last character of each address. */
+static char queried[128];
+/* The voters that report a connection, in the same form. NULL = use fake.shows_connected. */
+static const char *connected_voters;
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id about,
-                   struct deadline deadline, struct peer_metrics *out)
+static void fake_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id about,
+                              struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)about, (void)deadline;
-    asked[count] = '\0';
+    queried[count] = '\0';
     for (size_t i = 0; i < count; i++) {
-        asked[i] = addresses[i][strlen(addresses[i]) - 1];
+        queried[i] = addresses[i][strlen(addresses[i]) - 1];
         out[i] = (struct peer_metrics){.was_read = true, .shows_connected = fake.shows_connected};
-        if (who_is_up != NULL)
-            out[i].shows_connected = strchr(who_is_up, asked[i]) != NULL;
-        out[i].address[15] = (uint8_t)asked[i];
+        if (connected_voters != NULL)
+            out[i].shows_connected = strchr(connected_voters, queried[i]) != NULL;
+        out[i].address[15] = (uint8_t)queried[i];
     }
 }
 
-static int64_t given_ms; /* for the last question to voters */
+static int64_t timeout_ms; /* the timeout of the last status query */
 
 static void no_status(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                       struct etcd_status *out, bool *known)
 {
     (void)self, (void)addresses, (void)out;
-    given_ms = deadline_left_ms(deadline);
+    timeout_ms = deadline_left_ms(deadline);
     memset(known, 0, count * sizeof *known);
 }
 
-/* "http://silent..." is, and "http://refuses..." does. */
+/* "http://silent..." does not respond, and "http://refuses..." refuses the connection. */
 static void reach(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out)
 {
     (void)self, (void)deadline;
@@ -62,11 +65,11 @@ static int set_up(void **state)
     fake_world_sidecar(&fake, &sidecar);
     memset(&reached, 0, sizeof reached);
     target = sidecar.iteration.id;
-    who_is_up = NULL;
+    connected_voters = NULL;
     return 0;
 }
 
-/* For so long, four times a second. */
+/* Checks four times a second for `ms`, and returns the last result. */
 static enum tri after(int64_t ms)
 {
     enum tri verdict = TRI_UNKNOWN;
@@ -76,7 +79,7 @@ static enum tri after(int64_t ms)
     return verdict;
 }
 
-static void who_is_not_reached_says_by_how_many_it_is(void **state)
+static void an_unreachable_member_reports_how_many_voters_reach_it(void **state)
 {
     struct message message;
 
@@ -93,7 +96,7 @@ static void who_is_not_reached_says_by_how_many_it_is(void **state)
     assert_non_null(strstr(message.text, "http://moved:2380; from this pod, the connection is refused"));
 }
 
-static void who_was_reached_once_is_not_asked_about_again(void **state)
+static void proven_reachability_is_not_checked_again(void **state)
 {
     unsigned reads;
 
@@ -106,8 +109,8 @@ static void who_was_reached_once_is_not_asked_about_again(void **state)
     assert_int_equal(fake.gauge_reads, reads);
 }
 
-/* A client URL that leads elsewhere tells of somebody else's connections. */
-static void only_who_answers_as_that_voter_is_heard(void **state)
+/* If a client URL leads to another member, its metrics describe that member's connections. */
+static void a_voter_counts_only_if_it_responds_with_its_id(void **state)
 {
     (void)state;
     fake.shows_connected = true;
@@ -115,7 +118,7 @@ static void only_who_answers_as_that_voter_is_heard(void **state)
     assert_int_not_equal(after(1000), TRI_YES);
 }
 
-static void without_a_list_nothing_is_known_and_alone_nobody_is_needed(void **state)
+static void the_check_needs_a_list_and_passes_for_a_single_member(void **state)
 {
     (void)state;
     fake.shows_connected = true;
@@ -128,7 +131,7 @@ static void without_a_list_nothing_is_known_and_alone_nobody_is_needed(void **st
     assert_true(reached.is_shown);
 }
 
-static void a_new_url_is_a_new_question(void **state)
+static void a_new_peer_url_restarts_the_check(void **state)
 {
     (void)state;
     fake.shows_connected = true;
@@ -138,23 +141,25 @@ static void a_new_url_is_a_new_question(void **state)
     assert_int_not_equal(after(1000), TRI_YES);
 }
 
-/* Those of who answers as itself, and for this cluster: two of the four others are needed. */
-static void whose_gauges_count(void **state)
+/* A voter's metrics count only if it responds with its own ID and our cluster ID. Two of the four other voters are
+ * needed. */
+static void only_metrics_of_identified_voters_of_our_cluster_count(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
     fake.answers_status[2] = false;
-    who_is_up = "12";
+    connected_voters = "12";
     assert_int_not_equal(after(1000), TRI_YES);
-    assert_string_equal(asked, "1234");
-    who_is_up = "13";
+    assert_string_equal(queried, "1234");
+    connected_voters = "13";
     assert_int_equal(after(1000), TRI_YES);
     memset(&reached, 0, sizeof reached);
     fake.view.cluster.value = 9;
     assert_int_not_equal(after(1000), TRI_YES);
 }
 
-static const char *callers; /* at our peer port: each holds one connection, at the address by its letter */
+/* The connections to our peer port: one per character, which is the last byte of the source address. */
+static const char *callers;
 
 static void peer_callers(void *self, struct tcp_callers *out)
 {
@@ -165,41 +170,42 @@ static void peer_callers(void *self, struct tcp_callers *out)
     }
 }
 
-/* Of other sets, so that a dial may hang: who is seen to have dialled us is not waited for. */
-static void who_is_on_the_line_is_not_waited_for(void **state)
+/* The voters belong to other StatefulSets, so a dial may hang. The check does not wait that out for a voter with an
+ * established connection to us. */
+static void established_connections_shorten_the_wait(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
     fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
     sidecar.usher.record = fake.record;
     for (size_t i = 1; i < 5; i++)
         sidecar.usher.record.slots[i].id.value = 70 + i;
     callers = "13";
-    assert_int_not_equal(after(0), TRI_YES); /* they may have come a moment ago */
+    assert_int_not_equal(after(0), TRI_YES); /* they may have only just connected */
     assert_int_equal(after(0), TRI_YES);
     memset(&reached, 0, sizeof reached);
     callers = "1"; /* one is too few */
     assert_int_not_equal(after(1000), TRI_YES);
     memset(&reached, 0, sizeof reached);
     callers = "13";
-    sidecar.usher.other_learner.id.value = 9; /* behind the same address, perhaps */
+    sidecar.usher.other_learner.id.value = 9; /* it may share their address */
     assert_int_not_equal(after(1000), TRI_YES);
     sidecar.usher.other_learner.id.value = 0;
     memset(&reached, 0, sizeof reached);
-    target.value = 2; /* who dials another member is not seen here */
+    target.value = 2; /* connections to another member are not visible here */
     assert_int_not_equal(after(1000), TRI_YES);
 }
 
 static void all_at_one_address(void *self, const char *const *addresses, size_t count, struct member_id about,
                                struct deadline deadline, struct peer_metrics *out)
 {
-    gauges(self, addresses, count, about, deadline, out);
+    fake_peer_metrics(self, addresses, count, about, deadline, out);
     for (size_t i = 0; i < count; i++)
         out[i].address[15] = '1';
 }
 
-/* Behind a router: one of them is on the line, nobody knows who, and how many. */
+/* Behind NAT, the connections show only that at least one voter is connected, not which or how many. */
 static void one_address_is_one_voter(void **state)
 {
     (void)state;
@@ -209,54 +215,55 @@ static void one_address_is_one_voter(void **state)
     fake.reach = REACH_SILENT;
     callers = "1111";
     assert_int_not_equal(after(1000), TRI_YES);
-    sidecar.usher.view.list.count = 3; /* of two others one is enough */
+    sidecar.usher.view.list.count = 3; /* one of two other voters is enough */
     assert_int_equal(after(0), TRI_YES);
 }
 
-/* A promotion, and all that the sidecar does beside it, waits for who keeps silent. */
+/* An unresponsive voter delays a promotion and all other tasks of the sidecar. */
 static void voters_have_a_second_to_answer(void **state)
 {
     (void)state;
     fake.world.etcd.read_statuses = no_status;
     (void)after(0);
-    assert_in_range(given_ms, 1, 1000);
+    assert_in_range(timeout_ms, 1, 1000);
 }
 
-/* The only voter is ours, and no client URL of it is known yet: a learner needs it all the same. */
-static void a_learner_beside_one_voter(void **state)
+/* Our member is the only voter, and its client URL is not known yet. It must still reach the learner. */
+static void a_learner_must_be_reachable_from_the_only_voter(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.etcd.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
     sidecar.usher.view.list.count = 2;
     sidecar.usher.view.list.members[1].is_learner = true;
     sidecar.usher.view.list.members[0].client_urls.count = sidecar.usher.view.endpoint_count = 0;
     assert_int_not_equal(after(1000), TRI_YES);
-    assert_string_equal(asked, "0");
+    assert_string_equal(queried, "0");
     fake.shows_connected = true;
     assert_int_equal(after(1000), TRI_YES);
     assert_int_equal(reached.reached_count, 1);
 }
 
-/* etcd 3.6 can list voters as learners that 3.5 promoted: a list of learners alone does not say that nobody has to
- * reach this one. */
+/* etcd 3.6 can list voters that 3.5 promoted as learners. A list with only learners therefore does not mean that no
+ * voter has to reach this member. */
 static void a_list_without_voters_is_wrong(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.etcd.read_peer_metrics = gauges;
+    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
     for (size_t i = 0; i < sidecar.usher.view.list.count; i++)
         sidecar.usher.view.list.members[i].is_learner = true;
     for (size_t i = 0; i < sidecar.usher.view.endpoint_count; i++)
-        sidecar.usher.view.endpoints[i].is_learner = i == 1 || i == 4; /* in their own words */
+        sidecar.usher.view.endpoints[i].is_learner = i == 1 || i == 4; /* as their own status reports */
     assert_int_not_equal(after(1000), TRI_YES);
-    assert_string_equal(asked, "023");
+    assert_string_equal(queried, "023");
     fake.shows_connected = true;
     assert_int_equal(after(1000), TRI_YES);
 }
 
-/* A dial from there may hang for two seconds, with the gauge up: whichever of them is of another set. */
-static void another_set_needs_longer(void **state)
+/* A dial from another StatefulSet may hang for two seconds while the metric shows a connection. This applies to any of
+ * the voters. */
+static void a_voter_of_another_stateful_set_extends_the_wait(void **state)
 {
     (void)state;
     fake.shows_connected = true;
@@ -270,8 +277,8 @@ static void another_set_needs_longer(void **state)
     }
 }
 
-/* etcd tries all of its URLs in turn: the worst of them is told. */
-static void of_several_urls_one_may_hang(void **state)
+/* etcd tries each peer URL in turn, so the worst result is reported. */
+static void the_worst_result_of_several_urls_is_reported(void **state)
 {
     static const struct {
         const char *urls[3];
@@ -298,19 +305,19 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(who_is_not_reached_says_by_how_many_it_is),
-        TEST(who_was_reached_once_is_not_asked_about_again),
-        TEST(only_who_answers_as_that_voter_is_heard),
-        TEST(without_a_list_nothing_is_known_and_alone_nobody_is_needed),
-        TEST(a_new_url_is_a_new_question),
-        TEST(whose_gauges_count),
-        TEST(who_is_on_the_line_is_not_waited_for),
+        TEST(an_unreachable_member_reports_how_many_voters_reach_it),
+        TEST(proven_reachability_is_not_checked_again),
+        TEST(a_voter_counts_only_if_it_responds_with_its_id),
+        TEST(the_check_needs_a_list_and_passes_for_a_single_member),
+        TEST(a_new_peer_url_restarts_the_check),
+        TEST(only_metrics_of_identified_voters_of_our_cluster_count),
+        TEST(established_connections_shorten_the_wait),
         TEST(one_address_is_one_voter),
         TEST(voters_have_a_second_to_answer),
-        TEST(a_learner_beside_one_voter),
+        TEST(a_learner_must_be_reachable_from_the_only_voter),
         TEST(a_list_without_voters_is_wrong),
-        TEST(another_set_needs_longer),
-        TEST(of_several_urls_one_may_hang),
+        TEST(a_voter_of_another_stateful_set_extends_the_wait),
+        TEST(the_worst_result_of_several_urls_is_reported),
     };
-    return cmocka_run_group_tests_name("sidecar_reached", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_reachability", tests, NULL, NULL);
 }

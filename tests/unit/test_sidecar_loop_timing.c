@@ -1,4 +1,5 @@
-/* A turn of the loop takes no longer because somebody keeps silent: what it publishes holds until the next one does. */
+/* Tests that an unresponsive member does not prolong an iteration of the sidecar's loop, so that the published status
+ * stays valid until the next one. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,22 +13,22 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/status/publish.h"
 
-enum { TURNS = 12 };
+enum { ITERATIONS = 12 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
 static struct published_status last;
-static unsigned published, unready, looks_to_vote;
+static unsigned published, unready, polls_until_promotion;
 
-/* Right before the next value comes, the last one is at its oldest. */
-static void publish(void *self, const struct sidecar *turned)
+/* The previous status is at its oldest right before the next one is published. */
+static void publish(void *self, const struct sidecar *source)
 {
     (void)self;
     if (published >= 3 && probe_judge(&last, PROBE_READY, monotonic_ms()) != 0)
         unready++;
-    if (fake.promotions > 0 && looks_to_vote == 0)
-        looks_to_vote = fake.looks;
-    publish_fill(turned, &last);
+    if (fake.promotions > 0 && polls_until_promotion == 0)
+        polls_until_promotion = fake.looks;
+    publish_fill(source, &last);
     published++;
 }
 
@@ -37,13 +38,13 @@ static bool take_poke(void *self)
     return true;
 }
 
-static bool stops_after_some_turns(void *self)
+static bool stops_after_some_iterations(void *self)
 {
     (void)self;
-    return published > TURNS;
+    return published > ITERATIONS;
 }
 
-/* Nobody pokes: the whole pause goes by. */
+/* Nothing interrupts the wait, so the whole pause elapses. */
 static bool wait_whole(void *self, struct deadline deadline)
 {
     (void)self;
@@ -58,34 +59,34 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
     fake.world.clock.wait = wait_whole;
-    fake.world.clock.is_stopping = stops_after_some_turns;
+    fake.world.clock.is_stopping = stops_after_some_iterations;
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
     sidecar.iteration.leave_limit_ms = 0;
-    published = unready = looks_to_vote = 0;
+    published = unready = polls_until_promotion = 0;
     return 0;
 }
 
-static void turn_some_times(void)
+static void run_iterations(void)
 {
     struct usher_error err = {0};
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
-    assert_true(published > TURNS);
+    assert_true(published > ITERATIONS);
 }
 
-/* A voter is ready once the others were seen to reach it: from then on that is not asked any more. */
+/* A voter is ready once the other voters are known to reach it. That is not checked again. */
 static void get_ready(void)
 {
     fake.shows_connected = true;
-    turn_some_times();
+    run_iterations();
     assert_true(sidecar.report.is_reached);
     fake.shows_connected = false;
     sidecar.iteration.is_stopping = false;
     published = unready = fake.status_calls = 0;
 }
 
-/* OrderedReady after a full outage: one pod of three is made, and the addresses of the others are black holes. */
-static void peers_that_are_not_created_hold_from_turn_to_turn(void **state)
+/* OrderedReady after a full outage: one pod of three exists, and packets to the others are dropped. */
+static void readiness_with_uncreated_peers_holds_between_iterations(void **state)
 {
     (void)state;
     fake.etcd_hangs = fake.others_are_silent = true;
@@ -97,18 +98,18 @@ static void peers_that_are_not_created_hold_from_turn_to_turn(void **state)
     sidecar.iteration.membership = MEMBERSHIP_UNKNOWN;
     sidecar.usher.state_file_status = STATE_FILE_READ;
     sidecar.usher.state_file.was_voter = true;
-    sidecar.usher.state_file.join_record.member.value = 1; /* who we are: there is no WAL here */
+    sidecar.usher.state_file.join_record.member.value = 1; /* our identity, since there is no WAL */
     sidecar.usher.state_file.join_record.cluster.value = FAKE_CLUSTER;
     sidecar.usher.state_file.voter_count = 3;
-    turn_some_times();
+    run_iterations();
     assert_int_equal(health_judge(&last.health).ready_reason,
-                     REASON_LOOP_STUCK); /* without the time of the request: nothing */
+                     REASON_LOOP_STUCK); /* the status is not valid without a request time */
     assert_int_equal(unready, 0);
 }
 
-/* Of two voters one lost its pod; the third pod is there and waits to join. The controller makes the second one only
- * when we are ready. */
-static void pods_that_are_no_voters_carry_nothing(void **state)
+/* One of two voters lost its pod, and the third pod exists and waits to join. The StatefulSet controller recreates the
+ * second pod only when ours is ready. */
+static void pods_that_are_not_voters_do_not_count_as_created_peers(void **state)
 {
     (void)state;
     fake.set.created = 2;
@@ -130,8 +131,8 @@ static void pods_that_are_no_voters_carry_nothing(void **state)
     assert_string_equal(fake.other_pod_name, "etcd-1");
 }
 
-/* The notes beside the data are of another day than the data. */
-static void our_etcd_knows_who_is_missing(void **state)
+/* The state file is out of date relative to the data. */
+static void the_local_member_list_shows_missing_voters(void **state)
 {
     (void)state;
     fake.set.replicas = fake.set.created = 1;
@@ -152,8 +153,8 @@ static void our_etcd_knows_who_is_missing(void **state)
     assert_int_equal(sidecar.last.reason, REASON_SEATS_MISSING);
 }
 
-/* A voter with its quorum looks after an orphan and a dead member, and nobody whom it asks says a word. */
-static void silence_makes_no_voter_unready(void **state)
+/* A voter with a quorum handles an unpromoted learner and a dead member, and none of its queries gets a response. */
+static void unresponsive_members_do_not_make_a_voter_unready(void **state)
 {
     (void)state;
     get_ready();
@@ -162,14 +163,14 @@ static void silence_makes_no_voter_unready(void **state)
     fake.settings.orphan_after_ms = 0;
     fake.view.list.members[2].is_learner = true;
     fake.view.endpoints[1].state = fake.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
-    turn_some_times();
+    run_iterations();
     assert_int_equal(unready, 0);
-    assert_true(fake.status_calls >= TURNS / 2);
+    assert_true(fake.status_calls >= ITERATIONS / 2);
 }
 
-/* A look takes several ways to the others and back, a poll one: our learner is polled until it votes, by what the first
- * look showed. */
-static void a_learner_is_polled_by_one_look(void **state)
+/* A full poll takes several round trips, and a progress check only one. Our learner's progress is checked until its
+ * promotion, using the result of the first poll. */
+static void a_learner_is_promoted_after_one_full_poll(void **state)
 {
     const struct endpoint_view own = {.address = "http://2",
                                       .member = {3},
@@ -189,8 +190,8 @@ static void a_learner_is_polled_by_one_look(void **state)
     sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     fake.shows_connected = fake.counts_bytes = true;
     fake.bytes_a_read = 10;
-    turn_some_times();
-    assert_int_equal(looks_to_vote, 1);
+    run_iterations();
+    assert_int_equal(polls_until_promotion, 1);
 }
 
 static bool stops(void *self)
@@ -199,9 +200,9 @@ static bool stops(void *self)
     return true;
 }
 
-/* `systemctl restart etcd-usher`: nobody waits for etcd's end where nothing hangs on it. In a pod etcd's hook may still
- * come, and --leave=always takes a member out with its etcd. */
-static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
+/* `systemctl restart etcd-usher`: the sidecar does not wait for etcd to exit if nothing depends on that. In a pod,
+ * etcd's preStop hook may still run, and --leave=always removes the member when its etcd stops. */
+static void a_restart_is_quick_if_nothing_depends_on_etcds_exit(void **state)
 {
     static const struct {
         enum leave_policy leave;
@@ -231,11 +232,11 @@ static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
-    static const struct CMUnitTest tests[] = {TEST(peers_that_are_not_created_hold_from_turn_to_turn),
-                                              TEST(pods_that_are_no_voters_carry_nothing),
-                                              TEST(our_etcd_knows_who_is_missing),
-                                              TEST(silence_makes_no_voter_unready),
-                                              TEST(a_learner_is_polled_by_one_look),
-                                              TEST(a_restart_is_quick_where_nothing_hangs_on_etcd)};
-    return cmocka_run_group_tests_name("sidecar_turn", tests, NULL, NULL);
+    static const struct CMUnitTest tests[] = {TEST(readiness_with_uncreated_peers_holds_between_iterations),
+                                              TEST(pods_that_are_not_voters_do_not_count_as_created_peers),
+                                              TEST(the_local_member_list_shows_missing_voters),
+                                              TEST(unresponsive_members_do_not_make_a_voter_unready),
+                                              TEST(a_learner_is_promoted_after_one_full_poll),
+                                              TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
+    return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);
 }

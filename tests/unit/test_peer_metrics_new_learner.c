@@ -1,4 +1,4 @@
-/* The first words of a learner that was seen before its etcd ever ran. */
+/* Tests the detection of the first traffic from a learner that has been watched since before its etcd first ran. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,27 +28,27 @@ static int set_up(void **state)
     return 0;
 }
 
-static void what_is_heard_now_it_says_now(void **state)
+static void the_first_received_bytes_are_recent_traffic(void **state)
 {
     (void)state;
     assert_int_equal(read_at(LEADER, 0, 1100), TRI_NO);
     assert_int_equal(read_at(LEADER, 7, 1200), TRI_YES);
 }
 
-static void after_a_gap_it_may_have_been_long_ago(void **state)
+static void bytes_read_after_a_gap_may_be_old(void **state)
 {
     (void)state;
     assert_int_equal(read_at(LEADER, 7, 1001 + TRAFFIC_GAP_MS), TRI_NO);
 }
 
-static void another_leader_may_have_heard_it_before(void **state)
+static void bytes_at_a_new_leader_may_be_old(void **state)
 {
     (void)state;
     assert_int_equal(read_at(LEADER, 0, 1100), TRI_NO);
     assert_int_equal(read_at(LEADER + 1, 7, 1200), TRI_NO);
 }
 
-static void another_learner_is_another_question(void **state)
+static void a_watch_applies_to_only_one_learner(void **state)
 {
     (void)state;
     peer_metrics_begin_watch(&watch, (struct member_id){LEARNER + 1}, 1000);
@@ -59,10 +59,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
     const struct CMUnitTest tests[] = {
-        TEST(what_is_heard_now_it_says_now),
-        TEST(after_a_gap_it_may_have_been_long_ago),
-        TEST(another_leader_may_have_heard_it_before),
-        TEST(another_learner_is_another_question),
+        TEST(the_first_received_bytes_are_recent_traffic),
+        TEST(bytes_read_after_a_gap_may_be_old),
+        TEST(bytes_at_a_new_leader_may_be_old),
+        TEST(a_watch_applies_to_only_one_learner),
     };
-    return cmocka_run_group_tests_name("newcomer_heard", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("peer_metrics_new_learner", tests, NULL, NULL);
 }
