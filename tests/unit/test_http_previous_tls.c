@@ -27,7 +27,7 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
     struct result *result = tag;
 
     take_answer(self, batch, &result->answer, reply);
-    result->distrust = reply->distrust;
+    result->rejection = reply->rejection;
 }
 
 static struct result send_request_with(struct http_client *client, const struct fake_tls *server,
@@ -74,7 +74,7 @@ static void the_previous_ca_is_tried_too(void **state)
         assert_int_equal(send_request(client, &old, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);
         result = send_request(client, &new, ca_file, keeps_previous);
         assert_int_equal(result.answer.outcome, HTTP_NOT_SENT);
-        assert_int_equal(result.distrust, HTTP_WE_DISTRUST);
+        assert_int_equal(result.rejection, HTTP_SERVER_UNTRUSTED);
         copy_file(second, ca_file);
         for (int pass = 0; pass < 2; pass++) {
             assert_int_equal(send_request(client, &new, ca_file, keeps_previous).answer.outcome, HTTP_ANSWERED);
