@@ -107,22 +107,6 @@ void iteration_set_wide_poll(const struct iteration *iteration, bool polls_all)
 
 void iteration_poll_local_next(const struct iteration *iteration) { iteration->sidecar->poll.local_is_enough = true; }
 
-void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }
-
-struct cluster_facts iteration_poll_all(const struct iteration *iteration)
-{
-    const struct usher *usher = iteration->usher;
-    struct cluster_facts cluster = {
-        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
-
-    iteration->sidecar->poll.waits_for_all = true;
-    sidecar_poll(iteration->sidecar);
-    iteration->sidecar->poll.waits_for_all = false;
-    cluster.leader = iteration->own.leader;
-    quorum_health_from_view(&usher->view, &cluster.health);
-    return cluster;
-}
-
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change)
 {
     member_state_change(&iteration->sidecar->iteration.state, change);

@@ -316,3 +316,19 @@ void sidecar_poll(struct sidecar *sidecar)
     note_times(sidecar, began_ms);
     judge_membership(sidecar, began_ms);
 }
+
+void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }
+
+struct cluster_facts iteration_poll_all(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    struct cluster_facts cluster = {
+        .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
+
+    iteration->sidecar->poll.waits_for_all = true;
+    sidecar_poll(iteration->sidecar);
+    iteration->sidecar->poll.waits_for_all = false;
+    cluster.leader = iteration->own.leader;
+    quorum_health_from_view(&usher->view, &cluster.health);
+    return cluster;
+}

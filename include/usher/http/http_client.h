@@ -90,10 +90,9 @@ struct http_reply {
     long status; /* if ANSWERED */
     /* The server's Retry-After (seconds or a date) as a delay, capped at one hour; 0 = none. */
     int64_t retry_after_ms;
-    char date[32]; /* if ANSWERED: the Date header, for http_reply_date_s(); "" = none */
-    const char *remote_ip,
-        *local_ip;    /* if ANSWERED: remote and local IP address, without ports; valid only in the callback */
-    const char *body; /* if ANSWERED; valid only in the callback */
+    char date[32];                    /* if ANSWERED: the Date header, for http_reply_date_s(); "" = none */
+    const char *remote_ip, *local_ip; /* if ANSWERED: without ports; valid only in the callback */
+    const char *body;                 /* if ANSWERED; valid only in the callback */
     size_t body_bytes;
     char problem[256]; /* the error text, if not ANSWERED */
     int64_t took_ms;
