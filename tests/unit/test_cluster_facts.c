@@ -1,4 +1,4 @@
-/* The choice of the next leader, and the correction of learner flags. */
+/* Tests the choice of the next leader and the correction of learner flags. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@ static struct cluster_view view;
 static struct set_record record;
 static struct cluster_facts facts;
 
-/* Three healthy voters with the IDs 1 to 3. We are the first, and the leader. */
+/* Three healthy voters with the IDs 1 to 3. Member 1 is local and the leader. */
 static int set_up(void **state)
 {
     (void)state;
@@ -72,7 +72,7 @@ static void a_wrong_learner_flag_on_the_last_member_also_corrects_earlier_ones(v
     assert_int_equal(member_list_voter_count(&view.list), 3);
 }
 
-static void list(size_t at, bool is_listed_learner, enum endpoint_state state, bool says_learner)
+static void add_member(size_t at, bool is_listed_learner, enum endpoint_state state, bool reports_learner)
 {
     view.live = LIVE_REACHABLE;
     view.cluster.value = 0xc1;
@@ -82,18 +82,18 @@ static void list(size_t at, bool is_listed_learner, enum endpoint_state state, b
     if (state == ENDPOINT_UNKNOWN)
         return;
     view.endpoints[view.endpoint_count++] =
-        (struct endpoint_view){.state = state, .cluster = {0xc1}, .member = {at + 1}, .is_learner = says_learner};
+        (struct endpoint_view){.state = state, .cluster = {0xc1}, .member = {at + 1}, .is_learner = reports_learner};
 }
 
-/* etcd 3.6 beside 3.5 lists those as learners that 3.5 has promoted. */
+/* In a mixed cluster, etcd 3.6 lists members that 3.5 has promoted as learners. */
 static void a_learner_flag_needs_the_status_of_its_member(void **state)
 {
     (void)state;
     memset(&view, 0, sizeof view);
-    list(0, true, ENDPOINT_SERVING, false);
-    list(1, true, ENDPOINT_UNKNOWN, false); /* down: as the list is wrong, it counts */
-    list(2, true, ENDPOINT_LEARNER, true);
-    list(3, true, ENDPOINT_UNKNOWN, false);
+    add_member(0, true, ENDPOINT_SERVING, false);
+    add_member(1, true, ENDPOINT_UNKNOWN, false); /* down: counts as a voter because the list is known to be wrong */
+    add_member(2, true, ENDPOINT_LEARNER, true);
+    add_member(3, true, ENDPOINT_UNKNOWN, false);
     view.list.members[3].client_urls.count = 0; /* never started */
     cluster_correct_learner_flags(&view, (struct member_id){1});
     assert_false(view.list.members[0].is_learner || view.list.members[1].is_learner);
@@ -104,9 +104,10 @@ static void a_correct_list_changes_only_for_our_member(void **state)
 {
     (void)state;
     memset(&view, 0, sizeof view);
-    list(0, true, ENDPOINT_UNKNOWN, false); /* ours, whose etcd has ended: it may have been promoted */
-    list(1, true, ENDPOINT_UNKNOWN, false);
-    list(2, false, ENDPOINT_SERVING, false);
+    add_member(0, true, ENDPOINT_UNKNOWN,
+               false); /* the local member, whose etcd has exited: it may have been promoted */
+    add_member(1, true, ENDPOINT_UNKNOWN, false);
+    add_member(2, false, ENDPOINT_SERVING, false);
     cluster_correct_learner_flags(&view, (struct member_id){1});
     assert_false(view.list.members[0].is_learner);
     assert_true(view.list.members[1].is_learner);

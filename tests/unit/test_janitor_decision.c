@@ -1,5 +1,5 @@
-/* Whom the janitor takes out, and when (docs/design.md, Dead members): a row is what differs from a dead member that is
- * due. */
+/* Tests which dead member the janitor removes, and when (docs/design.md, Dead members). Each row states how it differs
+ * from a member that is due for removal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ enum { CLUSTER = 0xc1, DEAD = 3, OTHER = 4, AFTER_MS = 600000, MEMBERS = 4 };
 static struct cluster_view view;
 static struct janitor_facts facts;
 
-/* Members 1 to 4, we are the first and lead; three voters must stay; the third is dead. */
+/* Members 1 to 4. Member 1 is local and the leader. Member 3 is dead. At least three voters must remain. */
 static void begin(void)
 {
     memset(&view, 0, sizeof view);
@@ -37,26 +37,32 @@ static void begin(void)
 }
 
 static void plain(void) {}
-static void answers(void) { facts.is_down[DEAD - 1] = false; }
-static void too_few_would_stay(void) { facts.min_voters = 4; }
-static void a_learner_is_no_voter(void) { facts.min_voters = 4, view.list.members[DEAD - 1].is_learner = true; }
-static void learners_are_not_kept_voters(void) { view.list.members[1].is_learner = true; }
+static void member_responds(void) { facts.is_down[DEAD - 1] = false; }
+static void too_few_voters_would_remain(void) { facts.min_voters = 4; }
+static void dead_learner_ignores_min_voters(void)
+{
+    facts.min_voters = 4, view.list.members[DEAD - 1].is_learner = true;
+}
+static void learners_do_not_count_as_voters(void) { view.list.members[1].is_learner = true; }
 static void never_started(void) { view.list.members[DEAD - 1].client_urls.count = 0; }
-static void we_do_not_lead(void) { facts.leader.value = 2; }
-static void nobody_leads(void) { facts.leader.value = 0; }
-static void nobody_knows_us(void) { facts.leader.value = facts.ours.value = 0; }
-static void we_are_no_voter(void) { view.list.members[0].is_learner = true; }
-static void we_are_not_listed(void) { facts.ours.value = facts.leader.value = 9; }
-static void it_is_ourselves(void) { facts.ours.value = facts.leader.value = DEAD; }
-static void no_barrier_read(void) { view.live = LIVE_NO_QUORUM; }
+static void local_is_follower(void) { facts.leader.value = 2; }
+static void no_leader(void) { facts.leader.value = 0; }
+static void local_id_unknown(void) { facts.leader.value = facts.ours.value = 0; }
+static void local_is_learner(void) { view.list.members[0].is_learner = true; }
+static void local_not_listed(void) { facts.ours.value = facts.leader.value = 9; }
+static void target_is_local(void) { facts.ours.value = facts.leader.value = DEAD; }
+static void no_linearizable_read(void) { view.live = LIVE_NO_QUORUM; }
 static void two_are_down(void) { facts.is_down[OTHER - 1] = true, facts.dead.health.is_healthy[OTHER - 1] = false; }
-static void an_earlier_one_is_down_too(void) { facts.is_down[1] = true, facts.dead.health.is_healthy[1] = false; }
+static void an_earlier_member_is_down_too(void) { facts.is_down[1] = true, facts.dead.health.is_healthy[1] = false; }
 static void connected(void) { facts.dead.connectivity = CONNECTIVITY_CONNECTED; }
-static void gauges_unread(void) { facts.dead.connectivity = CONNECTIVITY_UNKNOWN; }
-static void not_yet(void) { facts.dead.now_ms = AFTER_MS - 1; }
+static void peer_metrics_unread(void) { facts.dead.connectivity = CONNECTIVITY_UNKNOWN; }
+static void delay_not_over(void) { facts.dead.now_ms = AFTER_MS - 1; }
 static void too_few_are_healthy(void) { facts.dead.health.is_healthy[1] = facts.dead.health.is_healthy[3] = false; }
-static void nobody_is_healthy(void) { facts.dead.health = (struct quorum_health){0}; }
-static void the_last_two(void) { view.list.count = 3, view.list.members[1].is_learner = true, facts.min_voters = 0; }
+static void no_healthy_member(void) { facts.dead.health = (struct quorum_health){0}; }
+static void the_last_two_voters(void)
+{
+    view.list.count = 3, view.list.members[1].is_learner = true, facts.min_voters = 0;
+}
 static void the_last_voter(void)
 {
     view.list.count = 3, facts.min_voters = 0, view.list.members[0].is_learner = view.list.members[1].is_learner = true;
@@ -64,35 +70,35 @@ static void the_last_voter(void)
 
 static const struct row {
     const char *name;
-    void (*bend)(void);
+    void (*modify)(void);
     uint64_t chosen;
     enum dead_action action;
 } rows[] = {
-#define ROW(bend, chosen, action)                                                                                      \
+#define ROW(modify, chosen, action)                                                                                    \
     {                                                                                                                  \
-#bend, bend, chosen, action                                                                                    \
+#modify, modify, chosen, action                                                                                \
     }
     ROW(plain, DEAD, DEAD_REMOVE),
-    ROW(answers, 0, DEAD_UNKNOWN),
-    ROW(too_few_would_stay, 0, DEAD_UNKNOWN),
-    ROW(a_learner_is_no_voter, DEAD, DEAD_REMOVE),
-    ROW(learners_are_not_kept_voters, 0, DEAD_UNKNOWN),
+    ROW(member_responds, 0, DEAD_UNKNOWN),
+    ROW(too_few_voters_would_remain, 0, DEAD_UNKNOWN),
+    ROW(dead_learner_ignores_min_voters, DEAD, DEAD_REMOVE),
+    ROW(learners_do_not_count_as_voters, 0, DEAD_UNKNOWN),
     ROW(never_started, DEAD, DEAD_REMOVE),
-    ROW(we_do_not_lead, 0, DEAD_UNKNOWN),
-    ROW(nobody_leads, 0, DEAD_UNKNOWN),
-    ROW(nobody_knows_us, 0, DEAD_UNKNOWN),
-    ROW(we_are_no_voter, 0, DEAD_UNKNOWN),
-    ROW(we_are_not_listed, 0, DEAD_UNKNOWN),
-    ROW(it_is_ourselves, 0, DEAD_UNKNOWN),
-    ROW(no_barrier_read, 0, DEAD_UNKNOWN),
-    ROW(two_are_down, DEAD, DEAD_REMOVE),               /* two of three are healthy after it */
-    ROW(an_earlier_one_is_down_too, DEAD, DEAD_REMOVE), /* the watch holds on to whom it has seen down for so long */
+    ROW(local_is_follower, 0, DEAD_UNKNOWN),
+    ROW(no_leader, 0, DEAD_UNKNOWN),
+    ROW(local_id_unknown, 0, DEAD_UNKNOWN),
+    ROW(local_is_learner, 0, DEAD_UNKNOWN),
+    ROW(local_not_listed, 0, DEAD_UNKNOWN),
+    ROW(target_is_local, 0, DEAD_UNKNOWN),
+    ROW(no_linearizable_read, 0, DEAD_UNKNOWN),
+    ROW(two_are_down, DEAD, DEAD_REMOVE),                  /* two of the three remaining voters are healthy */
+    ROW(an_earlier_member_is_down_too, DEAD, DEAD_REMOVE), /* the watch keeps its current target */
     ROW(connected, DEAD, DEAD_UNKNOWN),
-    ROW(gauges_unread, DEAD, DEAD_READ_PEER_METRICS),
-    ROW(not_yet, DEAD, DEAD_WAIT),
+    ROW(peer_metrics_unread, DEAD, DEAD_READ_PEER_METRICS),
+    ROW(delay_not_over, DEAD, DEAD_WAIT),
     ROW(too_few_are_healthy, DEAD, DEAD_WAIT),
-    ROW(nobody_is_healthy, DEAD, DEAD_WAIT),
-    ROW(the_last_two, DEAD, DEAD_REMOVE),
+    ROW(no_healthy_member, DEAD, DEAD_WAIT),
+    ROW(the_last_two_voters, DEAD, DEAD_REMOVE),
     ROW(the_last_voter, 0, DEAD_UNKNOWN),
 };
 
@@ -103,16 +109,16 @@ static void each_row(void **state)
         struct dead_watch watch = {.target = {DEAD}, .was_seen = true, .seen_ms = AFTER_MS - 1000};
         struct member_id target;
         begin();
-        rows[i].bend();
+        rows[i].modify();
         target = janitor_choose(&watch, &facts);
         if (target.value != rows[i].chosen)
             fail_msg("%s chooses %d", rows[i].name, (int)target.value);
         if (janitor_decide(&watch, target, &facts, AFTER_MS).action != rows[i].action)
-            fail_msg("%s decides otherwise", rows[i].name);
+            fail_msg("%s: unexpected action", rows[i].name);
     }
 }
 
-static void the_first_one_without_a_watch(void **state)
+static void without_a_watch_the_first_dead_member_is_chosen(void **state)
 {
     (void)state;
     begin();
@@ -120,8 +126,8 @@ static void the_first_one_without_a_watch(void **state)
     assert_int_equal(janitor_choose(&(struct dead_watch){0}, &facts).value, DEAD);
 }
 
-/* Another target, a moment of life, or a long silence of our own: the time starts anew. */
-static void it_takes_an_unbroken_row(void **state)
+/* The timer restarts if the target changes, if the member responds, or after a long gap between polls. */
+static void the_member_must_be_down_for_the_whole_delay(void **state)
 {
     struct dead_watch watch = {0};
     const struct member_id dead = {DEAD}, other = {OTHER};
@@ -138,7 +144,7 @@ static void it_takes_an_unbroken_row(void **state)
     }
     facts.dead.now_ms = AFTER_MS + 60000 - 30000 + DEAD_GAP_MS + 1;
     assert_int_equal(janitor_decide(&watch, dead, &facts, AFTER_MS).action,
-                     DEAD_WAIT); /* nobody knows what was in between */
+                     DEAD_WAIT); /* the member's state during the gap is unknown */
     assert_int_equal(watch.since_ms, facts.dead.now_ms);
     assert_int_equal(janitor_decide(&watch, (struct member_id){0}, &facts, AFTER_MS).action, DEAD_UNKNOWN);
     assert_false(watch.was_seen);
@@ -157,8 +163,8 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row),
-        cmocka_unit_test(the_first_one_without_a_watch),
-        cmocka_unit_test(it_takes_an_unbroken_row),
+        cmocka_unit_test(without_a_watch_the_first_dead_member_is_chosen),
+        cmocka_unit_test(the_member_must_be_down_for_the_whole_delay),
         cmocka_unit_test(the_first_member_of_the_list_can_be_chosen),
     };
     return cmocka_run_group_tests_name("janitor_decision", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* What a member without a quorum reports about its volume, and where the members in that report come from. */
+/* Tests what a member without a quorum reports about its volume, and where the members in that report come from. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* A set that does not count from 0 (spec.ordinals.start): which pods are its own, when it is scaled to 0. */
+/* Tests which pods belong to a StatefulSet with a nonzero spec.ordinals.start when it is scaled to 0. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include "usher/core/sidecar/leave_decision.h"
 
-enum { CLUSTER = 0xc1, THIRD = 0xa3, FOURTH = 0xa4, OUTSIDER = 0xb0 };
+enum { CLUSTER = 0xc1, THIRD = 0xa3, FOURTH = 0xa4, EXTERNAL = 0xb0 };
 
 static struct cluster_view view;
 static struct set_record record;
@@ -32,7 +32,7 @@ static void add(uint64_t id, const char *name)
     endpoint->state = ENDPOINT_SERVING;
 }
 
-/* etcd-3 and etcd-4 (start 3) of a move are scaled to 0 beside an outsider that can carry the cluster. */
+/* During a migration, etcd-3 and etcd-4 (start 3) are scaled to 0. An external voter can keep the cluster running. */
 static int set_up(void **state)
 {
     (void)state;
@@ -56,18 +56,18 @@ static int set_up(void **state)
                                  .cluster.record = &record,
                                  .cluster.cluster = {CLUSTER},
                                  .cluster.ours = {THIRD},
-                                 .cluster.leader = {OUTSIDER}};
+                                 .cluster.leader = {EXTERNAL}};
     add(THIRD, "etcd-3.old");
-    add(OUTSIDER, "east-0.new");
+    add(EXTERNAL, "east-0.new");
     record.slot_count = 1;
     record.slots[0] = (struct record_slot){.name = "etcd-3", .id = {THIRD}};
     return 0;
 }
 
-static void a_pod_that_the_record_lacks_may_be_the_outsider(void **state)
+static void an_unrecorded_pod_prevents_leaving(void **state)
 {
     (void)state;
-    add(FOURTH, "renamed.old"); /* etcd-4's, which has not told the record yet */
+    add(FOURTH, "renamed.old"); /* the member of etcd-4, not yet in the set record */
     set_record_update_state(&record);
     assert_int_not_equal(leave_decide(&facts).action, LEAVE_REMOVE);
 }
@@ -83,7 +83,7 @@ static void a_set_whose_pods_are_all_recorded_leaves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_pod_that_the_record_lacks_may_be_the_outsider, set_up),
+        cmocka_unit_test_setup(an_unrecorded_pod_prevents_leaving, set_up),
         cmocka_unit_test_setup(a_set_whose_pods_are_all_recorded_leaves, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* What the Kubernetes API's word proves, a row a case: how the facts differ from a pod that a scale-down took away. */
+/* Tests what the Kubernetes API proves about whether a pod will return. Each row states how its facts differ from those
+ * of a pod deleted by a scale-down. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,15 +11,15 @@
 
 #include "usher/core/sidecar/leave_decision.h"
 
-struct bench {
+struct fixture {
     struct pod_facts pod;
     struct stateful_set_facts set;
     const char *our_uid;
 };
 
-static struct bench scaled_down(void)
+static struct fixture scaled_down(void)
 {
-    return (struct bench){
+    return (struct fixture){
         .pod = {.answer = API_FOUND,
                 .uid = "pod-uid",
                 .is_deleted = true,
@@ -32,41 +33,50 @@ static struct bench scaled_down(void)
     };
 }
 
-static void plain(struct bench *b) { (void)b; }
-static void pod_unknown(struct bench *b) { b->pod.answer = API_UNKNOWN; }
-static void pod_not_found(struct bench *b) { b->pod.answer = API_NOT_FOUND; }
-static void another_pod(struct bench *b) { b->our_uid = "earlier-uid"; }
-static void uid_not_known(struct bench *b) { b->our_uid = "", b->pod.uid[0] = '\0'; }
-static void not_deleted(struct bench *b) { b->pod.is_deleted = false; }
-static void set_unknown(struct bench *b) { b->set.answer = API_UNKNOWN; }
-static void set_not_found(struct bench *b) { b->set.answer = API_NOT_FOUND; }
-static void another_set(struct bench *b) { snprintf(b->set.uid, UID_BYTES, "new-uid"); }
-static void another_set_wants_us(struct bench *b) { another_set(b), b->set.replicas = 3; }
-static void orphaned(struct bench *b) { b->pod.set_uid[0] = b->set.uid[0] = '\0'; }
-static void set_is_deleted(struct bench *b) { b->set.is_deleted = true; }
-static void wanted(struct bench *b) { b->pod.ordinal = 1; }
-static void first_wanted(struct bench *b) { b->pod.ordinal = 0; }
-static void below_start(struct bench *b) { b->set.start = 3, b->set.replicas = 3; }
-static void at_start(struct bench *b) { b->set.start = 2; }
-static void last_of_start(struct bench *b) { b->set.start = 1, b->pod.ordinal = 2; }
-static void behind_start(struct bench *b) { b->set.start = 1, b->pod.ordinal = 3; }
-static void no_ordinal(struct bench *b) { b->pod.ordinal = -1; }
-static void paused(struct bench *b) { b->set.replicas = 0; }
-static void replicas_unknown(struct bench *b) { b->set.replicas = -1; }
-static void data_goes(struct bench *b) { wanted(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_EPHEMERAL; }
-static void data_goes_set_unknown(struct bench *b) { data_goes(b), b->set.answer = API_UNKNOWN; }
-static void data_goes_not_deleted(struct bench *b) { data_goes(b), b->pod.is_deleted = false; }
-static void data_goes_wal_lasts(struct bench *b) { data_goes(b), b->pod.wal_volume = VOLUME_PERSISTENT; }
-static void volume_unknown(struct bench *b) { wanted(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_UNKNOWN; }
+static void plain(struct fixture *b) { (void)b; }
+static void pod_unknown(struct fixture *b) { b->pod.answer = API_UNKNOWN; }
+static void pod_not_found(struct fixture *b) { b->pod.answer = API_NOT_FOUND; }
+static void another_pod(struct fixture *b) { b->our_uid = "earlier-uid"; }
+static void uid_not_known(struct fixture *b) { b->our_uid = "", b->pod.uid[0] = '\0'; }
+static void not_deleted(struct fixture *b) { b->pod.is_deleted = false; }
+static void set_unknown(struct fixture *b) { b->set.answer = API_UNKNOWN; }
+static void set_not_found(struct fixture *b) { b->set.answer = API_NOT_FOUND; }
+static void another_set(struct fixture *b) { snprintf(b->set.uid, UID_BYTES, "new-uid"); }
+static void another_set_includes_the_pod(struct fixture *b) { another_set(b), b->set.replicas = 3; }
+static void orphaned(struct fixture *b) { b->pod.set_uid[0] = b->set.uid[0] = '\0'; }
+static void set_is_deleted(struct fixture *b) { b->set.is_deleted = true; }
+static void within_replicas(struct fixture *b) { b->pod.ordinal = 1; }
+static void first_ordinal(struct fixture *b) { b->pod.ordinal = 0; }
+static void below_start(struct fixture *b) { b->set.start = 3, b->set.replicas = 3; }
+static void at_start(struct fixture *b) { b->set.start = 2; }
+static void last_ordinal_in_range(struct fixture *b) { b->set.start = 1, b->pod.ordinal = 2; }
+static void above_the_range(struct fixture *b) { b->set.start = 1, b->pod.ordinal = 3; }
+static void no_ordinal(struct fixture *b) { b->pod.ordinal = -1; }
+static void scaled_to_zero(struct fixture *b) { b->set.replicas = 0; }
+static void replicas_unknown(struct fixture *b) { b->set.replicas = -1; }
+static void ephemeral_data(struct fixture *b)
+{
+    within_replicas(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_EPHEMERAL;
+}
+static void ephemeral_data_set_unknown(struct fixture *b) { ephemeral_data(b), b->set.answer = API_UNKNOWN; }
+static void ephemeral_data_not_deleted(struct fixture *b) { ephemeral_data(b), b->pod.is_deleted = false; }
+static void ephemeral_data_persistent_wal(struct fixture *b)
+{
+    ephemeral_data(b), b->pod.wal_volume = VOLUME_PERSISTENT;
+}
+static void volume_unknown(struct fixture *b)
+{
+    within_replicas(b), b->pod.data_volume = b->pod.wal_volume = VOLUME_UNKNOWN;
+}
 
 static const struct row {
     const char *name;
-    void (*bend)(struct bench *bench);
+    void (*modify)(struct fixture *fixture);
     enum leave_proof proof;
 } rows[] = {
-#define ROW(bend, proof)                                                                                               \
+#define ROW(modify, proof)                                                                                             \
     {                                                                                                                  \
-#bend, bend, proof                                                                                             \
+#modify, modify, proof                                                                                         \
     }
     ROW(plain, PROOF_WILL_NOT_RETURN),
     ROW(pod_unknown, PROOF_UNKNOWN),
@@ -77,39 +87,39 @@ static const struct row {
     ROW(set_unknown, PROOF_UNKNOWN),
     ROW(set_not_found, PROOF_PAUSED),
     ROW(another_set, PROOF_PAUSED),
-    ROW(another_set_wants_us, PROOF_NONE),
+    ROW(another_set_includes_the_pod, PROOF_NONE),
     ROW(orphaned, PROOF_UNKNOWN),
     ROW(set_is_deleted, PROOF_PAUSED),
-    ROW(wanted, PROOF_NONE),
-    ROW(first_wanted, PROOF_NONE),
+    ROW(within_replicas, PROOF_NONE),
+    ROW(first_ordinal, PROOF_NONE),
     ROW(below_start, PROOF_WILL_NOT_RETURN),
     ROW(at_start, PROOF_NONE),
-    ROW(last_of_start, PROOF_NONE),
-    ROW(behind_start, PROOF_WILL_NOT_RETURN),
+    ROW(last_ordinal_in_range, PROOF_NONE),
+    ROW(above_the_range, PROOF_WILL_NOT_RETURN),
     ROW(no_ordinal, PROOF_UNKNOWN),
-    ROW(paused, PROOF_PAUSED),
+    ROW(scaled_to_zero, PROOF_PAUSED),
     ROW(replicas_unknown, PROOF_UNKNOWN),
-    ROW(data_goes, PROOF_WILL_NOT_RETURN),
-    ROW(data_goes_set_unknown, PROOF_WILL_NOT_RETURN),
-    ROW(data_goes_not_deleted, PROOF_NONE),
-    ROW(data_goes_wal_lasts, PROOF_NONE),
+    ROW(ephemeral_data, PROOF_WILL_NOT_RETURN),
+    ROW(ephemeral_data_set_unknown, PROOF_WILL_NOT_RETURN),
+    ROW(ephemeral_data_not_deleted, PROOF_NONE),
+    ROW(ephemeral_data_persistent_wal, PROOF_NONE),
     ROW(volume_unknown, PROOF_NONE),
 };
 
-static void each_row_proves(void **state)
+static void each_row_has_the_expected_proof(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct bench bench = scaled_down();
+        struct fixture fixture = scaled_down();
         enum leave_proof proof;
-        rows[i].bend(&bench);
-        proof = leave_prove(&bench.pod, &bench.set, bench.our_uid);
+        rows[i].modify(&fixture);
+        proof = leave_prove(&fixture.pod, &fixture.set, fixture.our_uid);
         if (proof != rows[i].proof)
             fail_msg("%s: %d", rows[i].name, (int)proof);
     }
 }
 
-static void nothing_proves_nothing(void **state)
+static void empty_facts_prove_nothing(void **state)
 {
     const struct pod_facts no_pod = {0};
     const struct stateful_set_facts no_set = {0};
@@ -120,7 +130,7 @@ static void nothing_proves_nothing(void **state)
     assert_int_equal(stateful_set_excludes(&no_set, 0), TRI_UNKNOWN);
 }
 
-static void ordinals(void **state)
+static void ordinals_are_parsed_from_pod_names(void **state)
 {
     (void)state;
     assert_int_equal(stateful_set_ordinal("etcd", "etcd-0"), 0);
@@ -138,9 +148,9 @@ static void ordinals(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_proves),
-        cmocka_unit_test(nothing_proves_nothing),
-        cmocka_unit_test(ordinals),
+        cmocka_unit_test(each_row_has_the_expected_proof),
+        cmocka_unit_test(empty_facts_prove_nothing),
+        cmocka_unit_test(ordinals_are_parsed_from_pod_names),
     };
     return cmocka_run_group_tests_name("leave_proof", tests, NULL, NULL);
 }

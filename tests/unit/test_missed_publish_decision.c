@@ -19,11 +19,11 @@ static const struct row {
     bool is_voter, lacks_quorum, is_other_cluster, is_held, has_answered, port_is_closed, lacks_data, watch_is_over;
 } rows[] = {
     {"etcd is probed before it is restarted", 0, TRI_UNKNOWN, .expected = MISSED_PUBLISH_PROBE},
-    {"it has its data and stays silent", 0, TRI_YES, .expected = MISSED_PUBLISH_RESTART},
-    {"it answers the probe", 0, TRI_NO, .expected = MISSED_PUBLISH_NOTHING},
+    {"etcd has its data and is unresponsive", 0, TRI_YES, .expected = MISSED_PUBLISH_RESTART},
+    {"etcd answers the probe", 0, TRI_NO, .expected = MISSED_PUBLISH_NOTHING},
     {"the data arrived after the watch", 0, TRI_YES, MISSED_PUBLISH_RESTART, .watch_is_over = true},
     {"no data yet: the probe paces the watch", 0, TRI_UNKNOWN, MISSED_PUBLISH_PROBE, .lacks_data = true},
-    {"no data yet, and silent", 0, TRI_YES, MISSED_PUBLISH_READ_AGAIN, .lacks_data = true},
+    {"no data yet, and unresponsive", 0, TRI_YES, MISSED_PUBLISH_READ_AGAIN, .lacks_data = true},
     {"no data after the watch", 0, TRI_UNKNOWN, MISSED_PUBLISH_NOTHING, .lacks_data = true, .watch_is_over = true},
     {"a database at the size limit", LIMIT, TRI_YES, .expected = MISSED_PUBLISH_RESTART},
     {"a larger database may still be loading", LIMIT + 1, TRI_YES, MISSED_PUBLISH_NOTHING, .watch_is_over = true},
@@ -31,7 +31,7 @@ static const struct row {
     {"without a linearizable read it may be a voter", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .lacks_quorum = true},
     {"the member list is of another cluster", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .is_other_cluster = true},
     {"the start plan holds etcd", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .is_held = true},
-    {"it answered the poll", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .has_answered = true},
+    {"etcd answered the poll", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .has_answered = true},
     {"its client port is closed", 0, TRI_YES, MISSED_PUBLISH_NOTHING, .port_is_closed = true},
 };
 

@@ -1,4 +1,5 @@
-/* The database is full, or soon will be: rows of the decision, and the duties that care for it. */
+/* Tests the handling of a full or nearly full database: the NOSPACE decision, and the defragmentation and quota tasks.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,14 +23,14 @@ static int64_t quota_mb;
 static unsigned begun, disarmed;
 static bool keeps_history, is_taking;
 
-static bool begin(void *self, struct deadline deadline, struct usher_error *err)
+static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
     begun++;
     return true;
 }
 
-static enum tri ask(void *self, struct usher_error *err) { return (void)self, (void)err, TRI_YES; }
+static enum tri poll_defrag(void *self, struct usher_error *err) { return (void)self, (void)err, TRI_YES; }
 
 static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                               struct member_settings *out)
@@ -52,42 +53,43 @@ static void disarm(void *self, const char *address, struct alarm alarm, struct d
     out->outcome = CALL_OK;
 }
 
-static void told(void *self, const struct member_list *list, struct deadline deadline,
-                 struct reported_snapshot out[MEMBERS_MAX])
+static void read_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                           struct reported_snapshot out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     out[1].is_taking = is_taking;
 }
 
-static void size(size_t member, int64_t megabytes, int64_t in_use)
+static void set_size(size_t member, int64_t megabytes, int64_t in_use)
 {
     fake.view.endpoints[member].db_size_bytes = megabytes * MB;
     fake.view.endpoints[member].db_in_use_bytes = in_use * MB;
 }
 
-static void set_alarm(bool stands)
+static void set_alarm(bool is_active)
 {
     for (size_t i = 0; i < MEMBERS; i++)
-        fake.view.endpoints[i].no_space = (struct alarm_members){.count = stands ? 1 : 0, .members = {{2}}};
+        fake.view.endpoints[i].no_space = (struct alarm_members){.count = is_active ? 1 : 0, .members = {{2}}};
 }
 
-/* Three members at their quota of 1000 MB, and auto-compaction has just dropped the history; ours leads. */
+/* Three members are at their quota of 1000 MB, and auto-compaction has just dropped the history. The local member is
+ * the leader. */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, MEMBERS);
-    fake.world.host.begin_defrag = begin;
-    fake.world.host.poll_defrag = ask;
+    fake.world.host.begin_defrag = begin_defrag;
+    fake.world.host.poll_defrag = poll_defrag;
     fake.world.etcd.read_flags = read_member_flags;
     fake.world.maintenance.disarm_alarm = disarm;
-    fake.world.agents.read_snapshots = told;
+    fake.world.agents.read_snapshots = read_snapshots;
     fake.settings.defrag_at = (struct day_span){0, 1};
     fake_world_sidecar(&fake, &sidecar);
     sidecar.iteration.own.leader = (struct member_id){1};
     for (size_t i = 0; i < MEMBERS; i++)
-        size(i, 1000, 300);
+        set_size(i, 1000, 300);
     set_alarm(true);
     cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
@@ -101,39 +103,39 @@ static int set_up(void **state)
     return 0;
 }
 
-static void all_are(int64_t megabytes, int64_t in_use)
+static void set_all_sizes(int64_t megabytes, int64_t in_use)
 {
     for (size_t i = 0; i < MEMBERS; i++)
-        size(i, megabytes, in_use);
+        set_size(i, megabytes, in_use);
 }
 
 static void no_alarm(void) { set_alarm(false); }
 static void no_quorum(void) { fake.view.live = LIVE_NO_QUORUM; }
-static void small(void) { all_are(400, 390); }
-static void small_beside_an_own_cure(void) { small(), facts.since_disarm_ms = MINUTE_MS; }
-static void small_a_while_after_it(void) { small(), facts.since_disarm_ms = DISARM_AGAIN_MS; }
-static void small_after_the_shrink(void) { small(), facts.since_defrag_ms = MINUTE_MS; }
-static void one_is_large(void) { small(), size(2, 950, 400); }
+static void small(void) { set_all_sizes(400, 390); }
+static void small_just_after_disarm(void) { small(), facts.since_disarm_ms = MINUTE_MS; }
+static void small_long_after_disarm(void) { small(), facts.since_disarm_ms = DISARM_AGAIN_MS; }
+static void small_after_defrag(void) { small(), facts.since_defrag_ms = MINUTE_MS; }
+static void one_is_large(void) { small(), set_size(2, 950, 400); }
 static void larger_quotas(void)
 {
     for (size_t i = 0; i < MEMBERS; i++)
         facts.quota_bytes[i] = (int64_t)2000 * MB;
 }
-static void in_use(void) { size(1, 1000, 850); }
+static void in_use(void) { set_size(1, 1000, 850); }
 static void in_use_and_tried(void) { in_use(), facts.since_defrag_ms = MINUTE_MS; }
 static void full_again(void) { facts.since_disarm_ms = 59 * MINUTE_MS; }
 static void tried(void) { facts.since_defrag_ms = 59 * MINUTE_MS; }
 static void an_hour_later(void) { facts.since_disarm_ms = facts.since_defrag_ms = 60 * MINUTE_MS; }
-static void leads_since_now(void) { facts.leader_for_ms = 1000; }
+static void new_leader(void) { facts.leader_for_ms = 1000; }
 static void snapshot(void) { facts.snapshot_in_progress = true; }
-static void joins(void) { fake.view.list.members[2].is_learner = true; }
-static void away(void) { cluster.health.is_healthy[2] = false; }
-static void away_and_small(void) { small(), away(); }
-static void quota_not_told(void) { facts.quota_bytes[2] = 0; }
-static void size_not_told(void) { size(1, -1, 300); }
+static void has_learner(void) { fake.view.list.members[2].is_learner = true; }
+static void voter_unavailable(void) { cluster.health.is_healthy[2] = false; }
+static void voter_unavailable_and_small(void) { small(), voter_unavailable(); }
+static void quota_not_reported(void) { facts.quota_bytes[2] = 0; }
+static void size_not_reported(void) { set_size(1, -1, 300); }
 static void nothing_special(void) {}
 
-static void the_rows(void **state)
+static void each_row_has_the_expected_decision(void **state)
 {
     static const struct {
         const char *name;
@@ -142,27 +144,28 @@ static void the_rows(void **state)
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"much is empty", nothing_special, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 1},
+        {"many free pages", nothing_special, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 1},
         {"no alarm", no_alarm, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"no quorum", no_quorum, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
         {"all files are small", small, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
-        {"the shrink is done", small_after_the_shrink, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
+        {"defragmentation has finished", small_after_defrag, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
         {"all quotas were raised", larger_quotas, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
-        {"small files, and the alarm is back at once", small_beside_an_own_cure, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 0},
-        {"and is tried again", small_a_while_after_it, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
-        {"one is not done yet", one_is_large, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 3},
-        {"one is in use", in_use, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
-        {"that says more than when it was tried", in_use_and_tried, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
+        {"small files, and the alarm is back at once", small_just_after_disarm, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 0},
+        {"disarming is retried later", small_long_after_disarm, NO_SPACE_DISARM, REASON_ROOM_MADE, 0},
+        {"one member is not defragmented yet", one_is_large, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 3},
+        {"one database is mostly in use", in_use, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
+        {"space in use takes precedence over a recent attempt", in_use_and_tried, NO_SPACE_WAIT, REASON_ROOM_IN_USE, 2},
         {"full again", full_again, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 1},
-        {"it was tried", tried, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 1},
+        {"a recent defragmentation did not help", tried, NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, 1},
         {"an hour later", an_hour_later, NO_SPACE_DEFRAG, REASON_ROOM_SHRINKS, 1},
-        {"it may be somebody else's shrink that made us lead", leads_since_now, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
-        {"a snapshot is read", snapshot, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
-        {"somebody joins", joins, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
-        {"a voter is away", away, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
-        {"a voter is away, and its file may be full", away_and_small, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
-        {"a quota is not told", quota_not_told, NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, 3},
-        {"a size is not told", size_not_told, NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, 2},
+        {"another defragmentation may have caused the leader change", new_leader, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
+        {"a snapshot is in progress", snapshot, NO_SPACE_UNKNOWN, REASON_UNKNOWN, 0},
+        {"a member is a learner", has_learner, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
+        {"a voter is unavailable", voter_unavailable, NO_SPACE_WAIT, REASON_ROOM_HELD_UP, 3},
+        {"a voter is unavailable, and its database may be full", voter_unavailable_and_small, NO_SPACE_WAIT,
+         REASON_ROOM_HELD_UP, 3},
+        {"a quota is not reported", quota_not_reported, NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, 3},
+        {"a size is not reported", size_not_reported, NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, 2},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -180,10 +183,8 @@ static void the_rows(void **state)
     }
 }
 
-/* --- the duties
- * ----------------------------------------------------------------------------------------------------------------------------
- */
-static void take_turn_after(const struct sidecar_task *task, int64_t ms)
+/* The tasks. */
+static void run_task_after(const struct sidecar_task *task, int64_t ms)
 {
     fake.jumped_ms += ms;
     sidecar.usher.view = fake.view;
@@ -191,101 +192,101 @@ static void take_turn_after(const struct sidecar_task *task, int64_t ms)
     fake_world_take(&sidecar, task);
 }
 
-static void it_is_cured_at_any_hour(void **state)
+static void nospace_is_resolved_outside_the_defrag_window(void **state)
 {
     (void)state;
-    take_turn_after(&task_defrag_schedule, 0);
-    assert_int_equal(begun, 0); /* it leads since a moment ago */
-    take_turn_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
+    run_task_after(&task_defrag_schedule, 0);
+    assert_int_equal(begun, 0); /* the leader was elected too recently */
+    run_task_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 1);
     small();
-    take_turn_after(&task_defrag_schedule, MINUTE_MS);
+    run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "RoomMade");
     assert_non_null(strstr(fake.last_event_text, "400.0 MB"));
     set_alarm(false);
-    take_turn_after(&task_defrag_schedule, MINUTE_MS);
+    run_task_after(&task_defrag_schedule, MINUTE_MS);
     set_alarm(true); /* and the files have grown again */
-    all_are(1000, 300);
+    set_all_sizes(1000, 300);
     for (int i = 0; i < 50; i++)
-        take_turn_after(&task_defrag_schedule, MINUTE_MS);
+        run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "DatabaseFull");
     assert_int_equal(fake.events, 2);
     assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_VAIN)));
     for (int i = 0; i < 10; i++)
-        take_turn_after(&task_defrag_schedule, MINUTE_MS);
+        run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_int_equal(begun, 2);
 }
 
-static void who_does_not_lead_leaves_it_alone(void **state)
+static void only_a_leader_with_a_defrag_schedule_acts(void **state)
 {
     (void)state;
     sidecar.iteration.own.leader = (struct member_id){2};
     small();
-    take_turn_after(&task_defrag_schedule, 10 * MINUTE_MS);
+    run_task_after(&task_defrag_schedule, 10 * MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
     sidecar.iteration.own.leader = (struct member_id){1};
-    fake.settings.defrag_at = (struct day_span){0, 0}; /* nobody asked for it */
-    take_turn_after(&task_defrag_schedule, 10 * MINUTE_MS);
+    fake.settings.defrag_at = (struct day_span){0, 0}; /* scheduled defragmentation is off */
+    run_task_after(&task_defrag_schedule, 10 * MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
 }
 
-static void not_beside_a_snapshot(void **state)
+static void defrag_waits_for_a_running_snapshot(void **state)
 {
     (void)state;
     fake.settings.snapshot_every_ms = MINUTE_MS;
     is_taking = true;
-    take_turn_after(&task_defrag_schedule, 0);
-    take_turn_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
+    run_task_after(&task_defrag_schedule, 0);
+    run_task_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
     assert_int_equal(begun, 0);
-    is_taking = false; /* one that is due, and fails again and again, is no hindrance */
-    take_turn_after(&task_defrag_schedule, MINUTE_MS);
+    is_taking = false; /* a snapshot that is due but keeps failing does not block defragmentation */
+    run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_int_equal(begun, 1);
 }
 
-static void what_keeps_it_is_said_once(void **state)
+static void the_cause_of_a_lasting_alarm_is_reported_once(void **state)
 {
     (void)state;
     keeps_history = true;
-    all_are(1000, 990);
-    take_turn_after(&task_defrag_schedule, 0);
-    assert_int_equal(fake.events, 0); /* a compaction may be at it */
+    set_all_sizes(1000, 990);
+    run_task_after(&task_defrag_schedule, 0);
+    assert_int_equal(fake.events, 0); /* a compaction may be in progress */
     assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_USE)));
     for (int i = 0; i < 10; i++)
-        take_turn_after(&task_defrag_schedule, MINUTE_MS);
+        run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0);
     assert_int_equal(fake.events, 1);
     assert_non_null(strstr(fake.last_event_text,
                            "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));
     set_alarm(false);
-    take_turn_after(&task_defrag_schedule, MINUTE_MS);
+    run_task_after(&task_defrag_schedule, MINUTE_MS);
     assert_string_equal(sidecar.report.database_is_full->text, "");
 }
 
-static void it_is_said_before(void **state)
+static void a_database_near_its_quota_is_reported_once(void **state)
 {
     (void)state;
     set_alarm(false);
-    size(0, 890, 500);
-    take_turn_after(&task_quota, 0);
+    set_size(0, 890, 500);
+    run_task_after(&task_quota, 0);
     assert_true(fake.events == 0 && sidecar.report.quota_is_near->text[0] == '\0');
-    size(0, 900, 500);
-    take_turn_after(&task_quota, MINUTE_MS);
+    set_size(0, 900, 500);
+    run_task_after(&task_quota, MINUTE_MS);
     assert_string_equal(fake.last_event, "DatabaseNearQuota");
     assert_non_null(strstr(sidecar.report.quota_is_near->text,
                            "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
-    size(0, 850, 500);
-    take_turn_after(&task_quota, MINUTE_MS);
-    size(0, 950, 500);
-    take_turn_after(&task_quota, MINUTE_MS);
+    set_size(0, 850, 500);
+    run_task_after(&task_quota, MINUTE_MS);
+    set_size(0, 950, 500);
+    run_task_after(&task_quota, MINUTE_MS);
     assert_int_equal(fake.events, 1);
-    size(0, 500, 500);
-    take_turn_after(&task_quota, MINUTE_MS);
+    set_size(0, 500, 500);
+    run_task_after(&task_quota, MINUTE_MS);
     assert_string_equal(sidecar.report.quota_is_near->text, "");
-    quota_mb = 2000; /* etcd was started anew */
-    size(0, 950, 500);
-    take_turn_after(&task_quota, MINUTE_MS);
+    quota_mb = 2000; /* etcd was restarted */
+    set_size(0, 950, 500);
+    run_task_after(&task_quota, MINUTE_MS);
     assert_int_equal(fake.events, 1);
 }
 
@@ -293,12 +294,12 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_rows),
-        TEST(it_is_cured_at_any_hour),
-        TEST(who_does_not_lead_leaves_it_alone),
-        TEST(not_beside_a_snapshot),
-        TEST(what_keeps_it_is_said_once),
-        TEST(it_is_said_before),
+        TEST(each_row_has_the_expected_decision),
+        TEST(nospace_is_resolved_outside_the_defrag_window),
+        TEST(only_a_leader_with_a_defrag_schedule_acts),
+        TEST(defrag_waits_for_a_running_snapshot),
+        TEST(the_cause_of_a_lasting_alarm_is_reported_once),
+        TEST(a_database_near_its_quota_is_reported_once),
     };
     return cmocka_run_group_tests_name("no space", tests, NULL, NULL);
 }

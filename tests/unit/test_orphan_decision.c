@@ -1,4 +1,5 @@
-/* Which learner is an orphan of ours, and when it is promoted (docs/design.md, Promote). */
+/* Tests which unpromoted learner (orphan) of the local StatefulSet a sidecar promotes, and when (docs/design.md,
+ * Promote). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,7 @@
 
 enum { LEARNER = 0xb1, AFTER_MS = 30000 };
 
-/* The bench's cluster, and a started learner in slot pod-0 of our record. */
+/* The fixture's cluster, plus a started learner that the set record lists as pod-0. */
 static struct bench *bench_with_learner(void)
 {
     struct bench *bench = bench_new();
@@ -37,15 +38,15 @@ static void a_learner_of_our_record_is_chosen(void **state)
     free(bench);
 }
 
-static void others_are_never_chosen(void **state)
+static void other_members_are_never_chosen(void **state)
 {
     struct bench *bench = bench_with_learner();
 
     (void)state;
-    bench->record.slots[0].id.value = BENCH_OURS; /* of another set */
+    bench->record.slots[0].id.value = BENCH_OURS; /* the learner belongs to another StatefulSet */
     assert_int_equal(chosen(bench), 0);
     bench->record.slots[0].id.value = LEARNER;
-    bench->record.cluster.value = BENCH_OTHER_CLUSTER; /* the record speaks of another cluster */
+    bench->record.cluster.value = BENCH_OTHER_CLUSTER; /* the set record is for another cluster */
     assert_int_equal(chosen(bench), 0);
     bench->record.cluster.value = BENCH_CLUSTER;
     bench->record.state = RECORD_UNREADABLE;
@@ -98,7 +99,7 @@ static struct promote_decision poll_at(struct orphan_watch *watch, int64_t now_m
     return orphan_decide(watch, (struct member_id){LEARNER}, &facts, AFTER_MS);
 }
 
-static void its_own_sidecar_comes_first(void **state)
+static void the_learners_own_sidecar_gets_time_to_promote_it(void **state)
 {
     struct orphan_watch watch = {0};
     struct promote_decision decision;
@@ -111,7 +112,7 @@ static void its_own_sidecar_comes_first(void **state)
     assert_int_equal(decision.reason, REASON_PROMOTE_ORPHAN);
 }
 
-static void others_are_asked_only_when_it_is_due(void **state)
+static void reachability_is_checked_only_when_promotion_is_due(void **state)
 {
     struct orphan_watch watch = {0};
 
@@ -122,8 +123,9 @@ static void others_are_asked_only_when_it_is_due(void **state)
     assert_int_equal(poll_at(&watch, AFTER_MS + 1000, TRI_NO).action, PROMOTE_WAIT);
 }
 
-/* Due, and not heard just then: it stays due, and is promoted once it is heard. */
-static void an_unheard_orphan_waits_without_starting_anew(void **state)
+/* If the leader receives no traffic from a learner that is due, the learner stays due and is promoted once traffic
+ * resumes. */
+static void missing_traffic_delays_promotion_but_keeps_the_timer(void **state)
 {
     struct orphan_watch watch = {0};
     struct promote_facts facts = in_sync_at(AFTER_MS + 1000);
@@ -138,22 +140,22 @@ static void an_unheard_orphan_waits_without_starting_anew(void **state)
     assert_int_equal(orphan_decide(&watch, (struct member_id){LEARNER}, &facts, AFTER_MS).action, PROMOTE_NOW);
 }
 
-/* A stopped learner answers nobody: it is never promoted, and its time starts anew when it is back. */
+/* A stopped learner is unresponsive and is never promoted. Its timer restarts when it responds again. */
 static void a_stopped_learner_is_not_promoted(void **state)
 {
     struct orphan_watch watch = {0};
-    struct promote_facts silent = in_sync_at(AFTER_MS * 2);
+    struct promote_facts unresponsive = in_sync_at(AFTER_MS * 2);
 
     (void)state;
     for (int64_t at = 0; at <= AFTER_MS; at += 1000)
         (void)poll_at(&watch, at, TRI_YES);
-    silent.own_answers = false;
-    assert_int_equal(orphan_decide(&watch, (struct member_id){LEARNER}, &silent, AFTER_MS).action, PROMOTE_WAIT);
+    unresponsive.own_answers = false;
+    assert_int_equal(orphan_decide(&watch, (struct member_id){LEARNER}, &unresponsive, AFTER_MS).action, PROMOTE_WAIT);
     for (int64_t at = 1000; at <= AFTER_MS; at += 1000)
         assert_int_equal(poll_at(&watch, AFTER_MS * 2 + at, TRI_YES).action, PROMOTE_WAIT);
 }
 
-static void another_learner_starts_anew(void **state)
+static void another_learner_restarts_the_timer(void **state)
 {
     struct orphan_watch watch = {0};
     struct promote_facts facts = in_sync_at(AFTER_MS * 2);
@@ -179,13 +181,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learner_of_our_record_is_chosen),
-        cmocka_unit_test(others_are_never_chosen),
+        cmocka_unit_test(other_members_are_never_chosen),
         cmocka_unit_test(our_own_learner_is_not_an_orphan),
-        cmocka_unit_test(its_own_sidecar_comes_first),
-        cmocka_unit_test(others_are_asked_only_when_it_is_due),
+        cmocka_unit_test(the_learners_own_sidecar_gets_time_to_promote_it),
+        cmocka_unit_test(reachability_is_checked_only_when_promotion_is_due),
         cmocka_unit_test(a_stopped_learner_is_not_promoted),
-        cmocka_unit_test(another_learner_starts_anew),
-        cmocka_unit_test(an_unheard_orphan_waits_without_starting_anew),
+        cmocka_unit_test(another_learner_restarts_the_timer),
+        cmocka_unit_test(missing_traffic_delays_promotion_but_keeps_the_timer),
         cmocka_unit_test(the_first_member_of_the_list_can_be_chosen),
     };
     return cmocka_run_group_tests_name("orphan_decision", tests, NULL, NULL);

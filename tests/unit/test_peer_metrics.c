@@ -1,5 +1,5 @@
-/* What silence between two reads of etcd's metrics means: for a learner that is to be promoted, and for a member that
- * answers nobody. */
+/* Tests how two reads of etcd's peer metrics show traffic or its absence, for a learner that awaits promotion and for
+ * an unresponsive member. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@ static enum tri read_at(struct traffic_watch *watch, uint64_t leader, struct pee
     return peer_metrics_judge_traffic(watch, (struct member_id){leader}, (struct member_id){LEARNER}, &reading, now_ms);
 }
 
-static void only_bytes_that_grow_are_heard(void **state)
+static void only_a_growing_counter_shows_traffic(void **state)
 {
     struct traffic_watch watch = {0};
 
@@ -34,15 +34,15 @@ static void only_bytes_that_grow_are_heard(void **state)
     assert_int_equal(read_at(&watch, LEADER, bytes(11), 200 + TRAFFIC_FRESH_MS), TRI_YES);
     assert_int_equal(read_at(&watch, LEADER, bytes(11), 201 + TRAFFIC_FRESH_MS), TRI_NO);
     assert_int_equal(read_at(&watch, LEADER, bytes(12), 202 + TRAFFIC_FRESH_MS + TRAFFIC_GAP_MS),
-                     TRI_NO); /* more than then: when? */
+                     TRI_NO); /* the counter grew, but the previous read is too old to tell when */
     assert_int_equal(read_at(&watch, LEADER, bytes(13), 203 + TRAFFIC_FRESH_MS + TRAFFIC_GAP_MS), TRI_YES);
     assert_int_equal(read_at(&watch, LEADER + 1, bytes(14), 204 + TRAFFIC_FRESH_MS + TRAFFIC_GAP_MS),
-                     TRI_NO); /* another one counts */
+                     TRI_NO); /* the counter of another leader */
     assert_int_equal(read_at(&watch, LEADER + 1, bytes(5), 205 + TRAFFIC_FRESH_MS + TRAFFIC_GAP_MS),
-                     TRI_NO); /* it began anew */
+                     TRI_NO); /* the counter was reset */
 }
 
-static void what_metrics_do_not_tell(void **state)
+static void missing_metrics_never_show_traffic(void **state)
 {
     struct traffic_watch watch = {0};
 
@@ -53,20 +53,20 @@ static void what_metrics_do_not_tell(void **state)
     assert_int_equal(read_at(&watch, LEADER, (struct peer_metrics){.was_read = true}, 2), TRI_NO);
 }
 
-static void silence_takes_two_rounds_of_one_term(void **state)
+static void no_traffic_requires_two_reads_in_one_term(void **state)
 {
     const struct member_id id = {LEARNER}, other = {LEARNER + 1};
     const struct peer_metrics ten = bytes(10), eleven = bytes(11), unread = {0};
-    struct traffic_counters none = {.raft_term = TERM}, ear = {.raft_term = TERM};
+    struct traffic_counters none = {.raft_term = TERM}, counters = {.raft_term = TERM};
 
     (void)state;
-    peer_metrics_store(&ear, id, &ten);
-    peer_metrics_store(&ear, other, &unread);
-    assert_true(peer_metrics_had_no_traffic(&ear, TERM, id, &ten));
-    assert_false(peer_metrics_had_no_traffic(&ear, TERM, id, &eleven));
-    assert_false(peer_metrics_had_no_traffic(&ear, TERM, id, &unread));
-    assert_false(peer_metrics_had_no_traffic(&ear, TERM, other, &ten));
-    assert_false(peer_metrics_had_no_traffic(&ear, TERM + 1, id, &ten));
+    peer_metrics_store(&counters, id, &ten);
+    peer_metrics_store(&counters, other, &unread);
+    assert_true(peer_metrics_had_no_traffic(&counters, TERM, id, &ten));
+    assert_false(peer_metrics_had_no_traffic(&counters, TERM, id, &eleven));
+    assert_false(peer_metrics_had_no_traffic(&counters, TERM, id, &unread));
+    assert_false(peer_metrics_had_no_traffic(&counters, TERM, other, &ten));
+    assert_false(peer_metrics_had_no_traffic(&counters, TERM + 1, id, &ten));
     assert_false(peer_metrics_had_no_traffic(&none, TERM, id, &ten));
 }
 
@@ -107,9 +107,9 @@ static void only_successful_reads_are_stored_up_to_the_limit(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_bytes_that_grow_are_heard),
-        cmocka_unit_test(what_metrics_do_not_tell),
-        cmocka_unit_test(silence_takes_two_rounds_of_one_term),
+        cmocka_unit_test(only_a_growing_counter_shows_traffic),
+        cmocka_unit_test(missing_metrics_never_show_traffic),
+        cmocka_unit_test(no_traffic_requires_two_reads_in_one_term),
         cmocka_unit_test(a_learner_that_never_ran_starts_at_zero_bytes),
         cmocka_unit_test(a_failed_read_resets_the_watch),
         cmocka_unit_test(only_successful_reads_are_stored_up_to_the_limit),

@@ -1,4 +1,4 @@
-/* The way from learner to voter: rows of one poll, then rows of several. */
+/* Tests the promotion of a learner to a voter: first single polls, then sequences of polls. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 #include "usher/core/sidecar/promote_decision.h"
 
-/* In sync, beside a leader, allowed: one sample is enough. */
+/* A learner that is in sync, has a leader and may be promoted. One sample is enough. */
 static struct promote_facts good(void)
 {
     return (struct promote_facts){
@@ -28,7 +28,7 @@ static struct promote_facts good(void)
 
 struct row {
     const char *name;
-    void (*bend)(struct promote_facts *facts);
+    void (*modify)(struct promote_facts *facts);
     enum promote_action action;
     enum reason reason;
     int64_t again_in_ms;
@@ -39,22 +39,22 @@ static void zeroed(struct promote_facts *f) { *f = (struct promote_facts){0}; }
 static void list_unread(struct promote_facts *f) { f->list_shows_learner = TRI_UNKNOWN; }
 static void voter(struct promote_facts *f) { f->list_shows_learner = TRI_NO, f->own_is_learner = false; }
 static void voter_by_list_alone(struct promote_facts *f) { f->list_shows_learner = TRI_NO; }
-static void voter_that_is_silent(struct promote_facts *f) { voter(f), f->own_answers = false; }
-static void own_is_silent(struct promote_facts *f) { f->own_answers = false; }
-static void leader_is_silent(struct promote_facts *f) { f->leader_answers = false; }
-static void own_sees_no_leader(struct promote_facts *f) { f->own_leader.value = 0; }
+static void unresponsive_voter(struct promote_facts *f) { voter(f), f->own_answers = false; }
+static void local_unresponsive(struct promote_facts *f) { f->own_answers = false; }
+static void leader_unresponsive(struct promote_facts *f) { f->leader_answers = false; }
+static void local_has_no_leader(struct promote_facts *f) { f->own_leader.value = 0; }
 static void one_behind(struct promote_facts *f) { f->own_applied = 99; }
 static void late_by_one(struct promote_facts *f) { f->own_read_at_ms = 6001; }
 static void just_in_time(struct promote_facts *f) { f->own_read_at_ms = 6000; }
 static void leader_has_traffic(struct promote_facts *f) { f->leader_has_traffic = TRI_YES; }
-static void leader_hears_nothing(struct promote_facts *f) { f->leader_has_traffic = TRI_NO; }
-static void nobody_reaches_it(struct promote_facts *f) { f->is_reached = TRI_NO; }
-static void not_shown_yet(struct promote_facts *f) { f->is_reached = TRI_UNKNOWN; }
-static void two_wanted(struct promote_facts *f) { f->samples_wanted = 2; }
-static void none_wanted(struct promote_facts *f) { f->samples_wanted = 0; }
+static void leader_has_no_traffic(struct promote_facts *f) { f->leader_has_traffic = TRI_NO; }
+static void unreachable(struct promote_facts *f) { f->is_reached = TRI_NO; }
+static void reachability_unknown(struct promote_facts *f) { f->is_reached = TRI_UNKNOWN; }
+static void two_samples_wanted(struct promote_facts *f) { f->samples_wanted = 2; }
+static void zero_samples_wanted(struct promote_facts *f) { f->samples_wanted = 0; }
 
 /* clang-format off */
-#define ROW(bend, action, reason, again_in_ms) {#bend, bend, PROMOTE_##action, REASON_##reason, again_in_ms}
+#define ROW(modify, action, reason, again_in_ms) {#modify, modify, PROMOTE_##action, REASON_##reason, again_in_ms}
 /* clang-format on */
 static const struct row rows[] = {
     ROW(in_sync, NOW, PROMOTE, 0),
@@ -62,19 +62,19 @@ static const struct row rows[] = {
     ROW(list_unread, WAIT, LIST_UNREAD, PROMOTE_FAR_MS),
     ROW(voter, DONE, IS_VOTER, 0),
     ROW(voter_by_list_alone, WAIT, VOTER_UNCONFIRMED, PROMOTE_NEAR_MS),
-    ROW(voter_that_is_silent, WAIT, VOTER_UNCONFIRMED, PROMOTE_NEAR_MS),
-    ROW(own_is_silent, WAIT, LEARNER_NOT_STARTED, PROMOTE_FAR_MS / 2),
-    ROW(leader_is_silent, WAIT, LEADER_UNSEEN, PROMOTE_FAR_MS / 2),
-    ROW(own_sees_no_leader, WAIT, LEADER_UNSEEN, PROMOTE_FAR_MS / 2),
+    ROW(unresponsive_voter, WAIT, VOTER_UNCONFIRMED, PROMOTE_NEAR_MS),
+    ROW(local_unresponsive, WAIT, LEARNER_NOT_STARTED, PROMOTE_FAR_MS / 2),
+    ROW(leader_unresponsive, WAIT, LEADER_UNSEEN, PROMOTE_FAR_MS / 2),
+    ROW(local_has_no_leader, WAIT, LEADER_UNSEEN, PROMOTE_FAR_MS / 2),
     ROW(one_behind, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
     ROW(late_by_one, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
     ROW(just_in_time, NOW, PROMOTE, 0),
     ROW(leader_has_traffic, NOW, PROMOTE, 0),
-    ROW(leader_hears_nothing, WAIT, LEARNER_UNHEARD, PROMOTE_NEAR_MS),
-    ROW(nobody_reaches_it, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
-    ROW(not_shown_yet, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
-    ROW(two_wanted, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
-    ROW(none_wanted, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
+    ROW(leader_has_no_traffic, WAIT, LEARNER_UNHEARD, PROMOTE_NEAR_MS),
+    ROW(unreachable, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
+    ROW(reachability_unknown, WAIT, LEARNER_UNREACHED, PROMOTE_NEAR_MS),
+    ROW(two_samples_wanted, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
+    ROW(zero_samples_wanted, WAIT, CATCHING_UP, PROMOTE_NEAR_MS),
 };
 
 static void each_row_decides(void **state)
@@ -84,7 +84,7 @@ static void each_row_decides(void **state)
         struct promote_progress progress = {0};
         struct promote_facts facts = good();
         struct promote_decision decision;
-        rows[i].bend(&facts);
+        rows[i].modify(&facts);
         decision = promote_decide(&progress, &facts);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
             decision.again_in_ms != rows[i].again_in_ms)
@@ -93,19 +93,19 @@ static void each_row_decides(void **state)
     }
 }
 
-/* One poll, 100 ms after the one before, bent where `bend` says. */
-static enum promote_action poll(struct promote_progress *progress, unsigned at, void (*bend)(struct promote_facts *))
+/* Runs one poll, 100 ms after the previous one, with the facts changed by `modify`. */
+static enum promote_action poll(struct promote_progress *progress, unsigned at, void (*modify)(struct promote_facts *))
 {
     struct promote_facts facts = good();
 
-    two_wanted(&facts);
+    two_samples_wanted(&facts);
     facts.leader_read_at_ms += 100 * (int64_t)at;
     facts.own_read_at_ms = facts.now_ms = facts.leader_read_at_ms + 10;
-    bend(&facts);
+    modify(&facts);
     return promote_decide(progress, &facts).action;
 }
 
-static void two_samples_in_a_row(void **state)
+static void promotion_requires_two_consecutive_samples(void **state)
 {
     struct promote_progress progress = {0};
 
@@ -114,10 +114,10 @@ static void two_samples_in_a_row(void **state)
     assert_int_equal(poll(&progress, 1, in_sync), PROMOTE_NOW);
 }
 
-/* Whatever a poll cannot see, the row starts anew after it. */
-static void a_gap_starts_the_row_anew(void **state)
+/* Any incomplete poll resets the count of consecutive samples. */
+static void an_incomplete_poll_resets_the_samples(void **state)
 {
-    static void (*const gaps[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader,
+    static void (*const gaps[])(struct promote_facts *) = {local_unresponsive, leader_unresponsive, local_has_no_leader,
                                                            list_unread, voter_by_list_alone};
     (void)state;
     for (size_t i = 0; i < sizeof gaps / sizeof gaps[0]; i++) {
@@ -129,9 +129,9 @@ static void a_gap_starts_the_row_anew(void **state)
     }
 }
 
-/* Under steady writes the leader is always a little ahead: what counts is that its old mark is reached within a second.
- */
-static void a_moving_leader_is_caught(void **state)
+/* Under steady writes, the leader is always slightly ahead. The learner must reach an earlier commit index of the
+ * leader within a second. */
+static void a_learner_catches_up_under_steady_writes(void **state)
 {
     struct promote_progress progress = {0};
     enum promote_action action = PROMOTE_WAIT;
@@ -149,19 +149,19 @@ static void a_moving_leader_is_caught(void **state)
     assert_int_equal(action, PROMOTE_NOW);
 }
 
-static void a_mark_that_is_reached_too_late_starts_the_row_anew(void **state)
+static void reaching_the_commit_index_too_late_resets_the_samples(void **state)
 {
     struct promote_progress progress = {0};
 
     (void)state;
     assert_int_equal(poll(&progress, 0, in_sync), PROMOTE_WAIT);
     assert_int_equal(poll(&progress, 1, one_behind), PROMOTE_WAIT);
-    assert_int_equal(poll(&progress, 20, in_sync), PROMOTE_WAIT); /* 1.9 s after the mark */
+    assert_int_equal(poll(&progress, 20, in_sync), PROMOTE_WAIT); /* 1.9 s after the commit index was read */
     assert_int_equal(poll(&progress, 21, in_sync), PROMOTE_WAIT);
     assert_int_equal(poll(&progress, 22, in_sync), PROMOTE_NOW);
 }
 
-static void progress_is_told(void **state)
+static void progress_is_reported(void **state)
 {
     struct promote_progress progress = {0};
     struct promote_facts facts = good();
@@ -192,32 +192,32 @@ static void progress_is_told(void **state)
     assert_false(promote_decide(&progress, &facts).is_stalled);
 }
 
-/* As polls do: `at_ms` after the first, with the figures of a learner half way. */
+/* Runs a poll `at_ms` after the first, for a learner that has applied half of the entries. */
 static struct promote_decision poll_half_way(struct promote_progress *progress, int64_t at_ms,
-                                             void (*bend)(struct promote_facts *))
+                                             void (*modify)(struct promote_facts *))
 {
     struct promote_facts facts = good();
 
     facts.own_applied = 50;
     facts.leader_read_at_ms += at_ms;
     facts.own_read_at_ms = facts.now_ms = facts.leader_read_at_ms + 10;
-    bend(&facts);
+    modify(&facts);
     return promote_decide(progress, &facts);
 }
 
-/* Whoever is silent: an etcd that is stopped, a leader that is out of reach, a list that nobody reads out to us. */
-static void silence_is_a_stall(void **state)
+/* Any failing poll counts as a stall: a stopped etcd, an unreachable leader or an unreadable member list. */
+static void failing_polls_count_as_a_stall(void **state)
 {
-    static void (*const ways[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader,
-                                                           list_unread};
+    static void (*const failures[])(struct promote_facts *) = {local_unresponsive, leader_unresponsive,
+                                                               local_has_no_leader, list_unread};
 
     (void)state;
-    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+    for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
         struct promote_progress progress = {0};
         struct promote_decision decision;
         (void)poll_half_way(&progress, 0, in_sync);
-        assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS - 1, ways[i]).is_stalled);
-        decision = poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS, ways[i]);
+        assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS - 1, failures[i]).is_stalled);
+        decision = poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS, failures[i]);
         assert_true(decision.is_stalled);
         assert_int_equal(decision.idle_ms, PROMOTE_STALLED_AFTER_MS);
         assert_true(decision.is_measured); /* as last seen */
@@ -226,21 +226,21 @@ static void silence_is_a_stall(void **state)
     }
 }
 
-/* The figures of nobody are not "0 entries to go". */
-static void what_was_never_seen_has_no_figures(void **state)
+/* A learner that was never measured is not reported as "0 entries to go". */
+static void a_learner_that_never_responded_is_not_measured(void **state)
 {
     struct promote_progress progress = {0};
 
     (void)state;
-    assert_false(poll_half_way(&progress, 0, own_is_silent).is_measured);
-    assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS - 1, own_is_silent).is_stalled);
-    assert_true(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS, own_is_silent).is_stalled);
+    assert_false(poll_half_way(&progress, 0, local_unresponsive).is_measured);
+    assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS - 1, local_unresponsive).is_stalled);
+    assert_true(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS, local_unresponsive).is_stalled);
     assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS + 1, in_sync)
-                     .is_stalled); /* it has started: that is progress */
+                     .is_stalled); /* etcd has started, which counts as progress */
 }
 
-/* etcd serves nobody before it has its first data; what it writes tells how far it is. */
-static void what_is_written_is_progress(void **state)
+/* etcd serves no requests until it has its initial data, so the bytes on disk measure its progress. */
+static void disk_growth_counts_as_progress(void **state)
 {
     struct promote_progress progress = {0};
     struct promote_facts facts = good();
@@ -263,24 +263,25 @@ static void what_is_written_is_progress(void **state)
     assert_in_range(decision.entries_to_go, 500, 510);
     assert_int_equal(decision.bytes_to_go, 2000);
     assert_int_equal(decision.eta_ms, 2 * PROMOTE_STALLED_AFTER_MS);
-    facts.disk_bytes = 1500; /* a crash took some of it: no progress */
+    facts.disk_bytes = 1500; /* a crash lost some data, which is not progress */
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
     assert_true(promote_decide(&progress, &facts).is_stalled);
     facts.disk_bytes = 9000;
     assert_int_equal(promote_decide(&progress, &facts).percent, 99);
     assert_int_equal(promote_decide(&progress, &facts).bytes_to_go, 0);
-    facts.leader_db_bytes = 0; /* the leader does not tell its size: nobody knows how much is to come */
+    facts.leader_db_bytes = 0; /* without the leader's database size, the remainder is unknown */
     assert_false(promote_decide(&progress, &facts).is_measured);
 }
 
-/* Cut off from the leader in an idle cluster: nothing to go, and nobody hears it. */
-static void an_unheard_learner_stalls(void **state)
+/* A learner is partitioned from the leader in an idle cluster: it has no entries to apply, but the leader receives no
+ * traffic from it. */
+static void a_learner_without_traffic_stalls(void **state)
 {
     struct promote_progress progress = {0};
 
     (void)state;
     for (unsigned at = 0; at < PROMOTE_STALLED_AFTER_MS / 100; at++)
-        assert_int_equal(poll(&progress, at, leader_hears_nothing), PROMOTE_WAIT);
+        assert_int_equal(poll(&progress, at, leader_has_no_traffic), PROMOTE_WAIT);
     struct promote_facts facts = good();
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
     facts.leader_has_traffic = TRI_NO;
@@ -374,15 +375,15 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row_decides),
-        cmocka_unit_test(two_samples_in_a_row),
-        cmocka_unit_test(a_gap_starts_the_row_anew),
-        cmocka_unit_test(a_moving_leader_is_caught),
-        cmocka_unit_test(a_mark_that_is_reached_too_late_starts_the_row_anew),
-        cmocka_unit_test(progress_is_told),
-        cmocka_unit_test(silence_is_a_stall),
-        cmocka_unit_test(what_was_never_seen_has_no_figures),
-        cmocka_unit_test(what_is_written_is_progress),
-        cmocka_unit_test(an_unheard_learner_stalls),
+        cmocka_unit_test(promotion_requires_two_consecutive_samples),
+        cmocka_unit_test(an_incomplete_poll_resets_the_samples),
+        cmocka_unit_test(a_learner_catches_up_under_steady_writes),
+        cmocka_unit_test(reaching_the_commit_index_too_late_resets_the_samples),
+        cmocka_unit_test(progress_is_reported),
+        cmocka_unit_test(failing_polls_count_as_a_stall),
+        cmocka_unit_test(a_learner_that_never_responded_is_not_measured),
+        cmocka_unit_test(disk_growth_counts_as_progress),
+        cmocka_unit_test(a_learner_without_traffic_stalls),
         cmocka_unit_test(a_voter_does_not_stall),
         cmocka_unit_test(estimates_from_the_raft_index),
         cmocka_unit_test(an_eta_from_the_disk_needs_growth_and_time),
