@@ -1,4 +1,4 @@
-/* Which set and pod own a member, and which number of replicas restores a lost quorum. */
+/* Tests which StatefulSet and pod own a member, and which replica count restores a lost quorum. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,10 +49,11 @@ static void which_members_belong_to_our_set(void **state)
         uint64_t id;
         bool is_ours;
     } rows[] = {
-        {"example.com", "http://other:2380", 2, true},                    /* by its ID */
-        {"example.com", "http://etcd-2.example.com:2380", 9, true},       /* a slot of the record, with a new ID */
-        {"example.com", "http://etcd-3.example.com:2380", 9, false},      /* the other side of a move, in one zone */
-        {"etcd.space.svc", "http://etcd-3.etcd.space.svc:2380", 9, true}, /* only our cluster knows that name */
+        {"example.com", "http://other:2380", 2, true},              /* by its ID */
+        {"example.com", "http://etcd-2.example.com:2380", 9, true}, /* a slot of the record, with a new ID */
+        {"example.com", "http://etcd-3.example.com:2380", 9,
+         false}, /* the other site of a migration, in the same DNS zone */
+        {"etcd.space.svc", "http://etcd-3.etcd.space.svc:2380", 9, true}, /* a cluster-local DNS name */
         {"etcd.a.svc.cluster.local", "http://etcd-3.etcd.a.svc.cluster.local:2380", 9, true},
         {"etcd", "http://etcd-3.etcd:2380", 9, true},
         {"etcd.svcs.com", "http://etcd-3.etcd.svcs.com:2380", 9, false},
@@ -87,8 +88,8 @@ static void which_members_were_scaled_down(void **state)
     set.replicas = 2;
     assert_true(member_owner_is_scaled_down(&owners, &third, &ordinal));
     assert_int_equal(ordinal, 2);
-    assert_false(member_owner_is_scaled_down(&owners, &renewed, &ordinal)); /* may be the other side's by now */
-    record.slots[0].id.value = 3; /* one ID in two slots, and one of them is wanted */
+    assert_false(member_owner_is_scaled_down(&owners, &renewed, &ordinal)); /* may now belong to the other site */
+    record.slots[0].id.value = 3; /* one ID in two slots, one of which is still desired */
     assert_false(member_owner_is_scaled_down(&owners, &third, NULL));
     begin("etcd");
     assert_true(member_owner_is_scaled_down(&owners, &unrecorded, &ordinal));
@@ -100,7 +101,7 @@ static void which_members_were_scaled_down(void **state)
     assert_false(member_owner_is_scaled_down(&(struct member_owners){0}, &unrecorded, NULL));
 }
 
-/* A name like ours proves nothing, and a person can look; whom the record knows is no such guess. */
+/* A matching name proves nothing, but an administrator can check it. A member in the record needs no such guess. */
 static void which_members_may_have_been_scaled_down(void **state)
 {
     struct member third = member_at(3, "http://etcd-2.example.com:2380"),
@@ -119,7 +120,7 @@ static void which_members_may_have_been_scaled_down(void **state)
     assert_int_equal(ordinal, 5);
 }
 
-static void who_is_wanted_beside_us(void **state)
+static void the_set_wants_others_if_its_range_has_another_ordinal(void **state)
 {
     (void)state;
     begin("etcd");
@@ -141,20 +142,20 @@ static void which_range_restores_the_quorum(void **state)
         const char *name;
         int64_t start, replicas;
         size_t voters;
-        uint64_t first; /* their IDs go on from here */
-        int64_t heals_start, heals_replicas;
+        uint64_t first; /* the first of their consecutive IDs */
+        int64_t expected_start, expected_replicas;
         size_t missing;
     } rows[] = {
         {"3 -> 0 -> 1", 0, 1, 3, 1, 0, 2, 2},
         {"3 -> 0", 0, 0, 3, 1, 0, 2, 3},
-        {"enough are wanted", 0, 2, 3, 1, 0, 0, 0},
+        {"enough replicas are desired", 0, 2, 3, 1, 0, 0, 0},
         {"ordinals.start went past all", 3, 2, 3, 1, 1, 4, 3},
         {"past one", 1, 1, 3, 1, 1, 2, 2},
         {"past two", 2, 1, 3, 1, 1, 2, 2},
         {"past the only voter", 1, 1, 1, 1, 0, 2, 1},
         {"past one of two, and paused", 1, 0, 2, 1, 0, 2, 2},
-        {"most live elsewhere", 0, 1, 3, 3, 0, 0, 0},
-        {"nobody is remembered", 0, 1, 0, 1, 0, 0, 0},
+        {"most voters are at another site", 0, 1, 3, 3, 0, 0, 0},
+        {"no voters are known", 0, 1, 0, 1, 0, 0, 0},
     };
 
     static const char urls[3][URL_BYTES];
@@ -170,8 +171,8 @@ static void which_range_restores_the_quorum(void **state)
         for (unsigned k = 0; k < 3; k++)
             voters[k].value = rows[i].first + k;
         is_found = member_owner_find_missing(&owners, voters, urls, rows[i].voters, &missing);
-        if (is_found != (rows[i].missing > 0) || missing.start != rows[i].heals_start ||
-            missing.replicas != rows[i].heals_replicas || missing.count != rows[i].missing)
+        if (is_found != (rows[i].missing > 0) || missing.start != rows[i].expected_start ||
+            missing.replicas != rows[i].expected_replicas || missing.count != rows[i].missing)
             fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)missing.replicas, (int)missing.start,
                      (int)missing.count);
     }
@@ -181,7 +182,7 @@ static void which_range_restores_the_quorum(void **state)
     assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
     assert_int_equal(missing.replicas, 3);
     record.slots[1].is_empty = false;
-    record.slots[1].has_left = true; /* it was taken out since: of two voters both are needed */
+    record.slots[1].has_left = true; /* it has since been removed, so both remaining voters are needed */
     set.replicas = 1;
     assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
     assert_int_equal(missing.count, 1);
@@ -189,14 +190,14 @@ static void which_range_restores_the_quorum(void **state)
     record.slots[1].has_left = false;
     set.replicas = 2;
     record.slots[1].is_empty = true;
-    record.slots[2].is_empty = true; /* nobody is left to bring it back */
+    record.slots[2].is_empty = true; /* no volume is left that could restore the quorum */
     assert_false(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &missing));
     record.state = RECORD_UNREADABLE;
     assert_false(
         member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, urls, 3, &(struct missing_voters){0}));
 }
 
-/* The list is in no order of theirs. */
+/* The member list is not sorted by ordinal. */
 static void missing_voters_are_sorted_by_ordinal(void **state)
 {
     static const char urls[3][URL_BYTES];
@@ -210,8 +211,8 @@ static void missing_voters_are_sorted_by_ordinal(void **state)
         assert_int_equal(missing.ordinals[i], i);
 }
 
-/* Its pod is wanted and will tell; whose volumes are missing stands in the record. */
-static void a_wanted_pod_is_no_guess(void **state)
+/* The unrecorded voter's pod is desired and will record itself. The record identifies the missing volumes. */
+static void an_unrecorded_desired_pod_does_not_make_the_result_a_guess(void **state)
 {
     struct missing_voters missing = {0};
     char urls[3][URL_BYTES] = {"", "http://etcd-1.example.com:2380"};
@@ -227,8 +228,7 @@ static void a_wanted_pod_is_no_guess(void **state)
     assert_false(missing.is_guess);
 }
 
-/* etcd-1 is wanted and never told its member, or told a former one: its empty volume holds no voter, whoever that was.
- */
+/* etcd-1 is desired, and recorded no member ID or a former one. In both cases its empty volume holds no voter. */
 static void an_empty_volume_holds_no_voter(void **state)
 {
     struct missing_voters missing = {0};
@@ -247,18 +247,18 @@ static void an_empty_volume_holds_no_voter(void **state)
         assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
         assert_int_equal(missing.replicas, 3);
     }
-    set.replicas = 1; /* its pod is gone, and may have joined after it came up empty, with no word in the record */
+    set.replicas = 1; /* its pod is gone, and may have joined after starting empty without updating the record */
     record.slots[1].id.value = 0;
     assert_true(member_owner_find_missing(&owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
     assert_int_equal(missing.replicas, 2);
 }
 
-/* etcd-1 runs on the volume of a member that was replaced: no pod of the two will bring the voter back. */
+/* etcd-1 runs on the volume of a member that was replaced, so neither of the two pods can restore the voter. */
 static void an_old_backup_holds_no_voter(void **state)
 {
-    static struct cluster_view seen;
-    const struct member_owners looked = {
-        .record = &record, .set = &set, .peer_urls = &ours, .view = &seen, .cluster = {CLUSTER}};
+    static struct cluster_view view;
+    const struct member_owners polled_owners = {
+        .record = &record, .set = &set, .peer_urls = &ours, .view = &view, .cluster = {CLUSTER}};
     struct missing_voters missing = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
@@ -268,15 +268,15 @@ static void an_old_backup_holds_no_voter(void **state)
     set.replicas = 2;
     record.slots[1].id.value = 77;
     snprintf(urls[1], URL_BYTES, "http://etcd-1.etcd.space.svc:2380");
-    assert_false(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3,
-                                           &missing)); /* the record may be late */
-    seen.endpoints[seen.endpoint_count++] =
+    assert_false(member_owner_find_missing(&polled_owners, (struct member_id[]){{1}, {2}, {3}}, known, 3,
+                                           &missing)); /* the record may be stale */
+    view.endpoints[view.endpoint_count++] =
         (struct endpoint_view){.state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {77}};
-    assert_true(member_owner_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
+    assert_true(member_owner_find_missing(&polled_owners, (struct member_id[]){{1}, {2}, {3}}, known, 3, &missing));
     assert_int_equal(missing.replicas, 3);
 }
 
-/* The record was emptied, and only etcd-0 has told it since: the others are known by their names. */
+/* The record was emptied, and only etcd-0 has written to it since. The other voters are identified by name. */
 static void an_unrecorded_voter_is_found_by_name(void **state)
 {
     static const struct {
@@ -284,26 +284,26 @@ static void an_unrecorded_voter_is_found_by_name(void **state)
         bool is_found, is_guess;
     } rows[] = {
         {"etcd.space.svc", "etcd.space.svc", true, false},
-        {"example.com", "example.com", true, true}, /* the other side of a move may have that name */
+        {"example.com", "example.com", true, true}, /* the other site of a migration may use that name */
         {"example.com", "east.example.com", false, false},
-        {"example.com", "", false, false}, /* a file of before */
+        {"example.com", "", false, false}, /* an older state file without URLs */
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct missing_voters missing = {0};
-        struct state_file notes = {.voters = {{1}, {2}, {3}}};
-        const struct state_file *known = &notes;
+        struct state_file state_file = {.voters = {{1}, {2}, {3}}};
+        const struct state_file *known = &state_file;
         begin(rows[i].domain);
         record.slot_count = 1;
         set.replicas = 1;
         for (unsigned k = 1; k < 3 && rows[i].theirs[0] != '\0'; k++)
-            snprintf(notes.voter_urls[k], URL_BYTES, "http://etcd-%u.%s:2380", k, rows[i].theirs);
+            snprintf(state_file.voter_urls[k], URL_BYTES, "http://etcd-%u.%s:2380", k, rows[i].theirs);
         if (member_owner_find_missing(&owners, known->voters, known->voter_urls, 3, &missing) != rows[i].is_found ||
             missing.is_guess != rows[i].is_guess || missing.replicas != (rows[i].is_found ? 2 : 0))
             fail_msg("%s: %d, a guess: %d", rows[i].theirs, (int)missing.replicas, missing.is_guess);
-        record.state = RECORD_UNREADABLE; /* then all are */
-        snprintf(notes.voter_urls[0], URL_BYTES, "%s", ours.url[0]);
+        record.state = RECORD_UNREADABLE; /* now all voters are identified by name */
+        snprintf(state_file.voter_urls[0], URL_BYTES, "%s", ours.url[0]);
         assert_int_equal(member_owner_find_missing(&owners, known->voters, known->voter_urls, 3, &missing),
                          rows[i].is_found);
     }
@@ -463,10 +463,10 @@ int main(void)
         cmocka_unit_test(which_members_belong_to_our_set),
         cmocka_unit_test(which_members_were_scaled_down),
         cmocka_unit_test(which_members_may_have_been_scaled_down),
-        cmocka_unit_test(who_is_wanted_beside_us),
+        cmocka_unit_test(the_set_wants_others_if_its_range_has_another_ordinal),
         cmocka_unit_test(which_range_restores_the_quorum),
         cmocka_unit_test(missing_voters_are_sorted_by_ordinal),
-        cmocka_unit_test(a_wanted_pod_is_no_guess),
+        cmocka_unit_test(an_unrecorded_desired_pod_does_not_make_the_result_a_guess),
         cmocka_unit_test(an_empty_volume_holds_no_voter),
         cmocka_unit_test(an_old_backup_holds_no_voter),
         cmocka_unit_test(an_unrecorded_voter_is_found_by_name),

@@ -1,5 +1,5 @@
-/* The quorum rule, a row a case: members as letters (V voter up, v voter down, L learner up, l learner down), and
- * the position of the member to remove. */
+/* Tests the quorum rule for removals. Each row gives the members as letters (V voter up, v voter down, L learner up, l
+ * learner down) and the position of the member to remove. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 
 struct row {
     const char *members;
-    size_t target; /* from 1; 9: nobody */
+    size_t target; /* 1-based; 9 = no such member */
     enum quorum_verdict verdict;
 };
 
@@ -50,7 +50,7 @@ static struct cluster_view *view_of(const char *members, struct quorum_health *o
     return view;
 }
 
-static void each_row_is_judged(void **state)
+static void a_removal_must_preserve_the_quorum(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -64,7 +64,7 @@ static void each_row_is_judged(void **state)
     }
 }
 
-static void without_a_barrier_read_nothing_is_allowed(void **state)
+static void no_removal_is_allowed_without_a_linearizable_read(void **state)
 {
     struct quorum_health health;
     struct cluster_view *view = view_of("VVV", &health);
@@ -86,8 +86,9 @@ static void a_quorum_is_more_than_half(void **state)
         assert_int_equal(quorum_size(voters), sizes[voters]);
 }
 
-/* Healthy: who answers as its ID in the list's cluster, with a leader or as a learner. */
-static void healthy_is_who_answers_as_its_id(void **state)
+/* A member is healthy if it responds with its own member ID and the list's cluster ID, and has a leader or is a
+ * learner. */
+static void a_healthy_member_responds_with_its_own_id(void **state)
 {
     static const struct {
         enum endpoint_state state;
@@ -133,10 +134,10 @@ static void without_a_member_list_no_member_is_healthy(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_is_judged),
-        cmocka_unit_test(without_a_barrier_read_nothing_is_allowed),
+        cmocka_unit_test(a_removal_must_preserve_the_quorum),
+        cmocka_unit_test(no_removal_is_allowed_without_a_linearizable_read),
         cmocka_unit_test(a_quorum_is_more_than_half),
-        cmocka_unit_test(healthy_is_who_answers_as_its_id),
+        cmocka_unit_test(a_healthy_member_responds_with_its_own_id),
         cmocka_unit_test(without_a_member_list_no_member_is_healthy),
     };
     return cmocka_run_group_tests_name("quorum", tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* Do the others reach a member at its peer URL? A row a case: what each of the other voters shows, read by read. */
+/* Tests whether the other voters can reach a member at its peer URL, judged by successive reads of their peer
+ * connection metrics. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,7 @@
 
 enum { OURS = 0xa0, STEP_MS = 100 };
 
-/* One read: a letter a voter: u up, d down, ? not to be asked. */
+/* Evaluates one read. Each letter is a voter's metric: u connected, d disconnected, ? cannot be queried. */
 static enum tri read_once(struct reached_watch *watch, const char *voters, bool may_hang, int64_t now_ms)
 {
     struct reached_facts facts = {
@@ -27,25 +28,25 @@ static enum tri read_once(struct reached_watch *watch, const char *voters, bool 
 static const struct {
     const char *name, *voters;
     bool may_hang;
-    int64_t for_ms; /* the same read again and again */
+    int64_t for_ms; /* how long the same read is repeated */
     enum tri verdict;
 } rows[] = {
-    {"alone: there is nobody else", "", false, 0, TRI_YES},
-    {"one read shows nothing: our own dial sets the gauge, too", "uu", false, 0, TRI_UNKNOWN},
+    {"no other voters", "", false, 0, TRI_YES},
+    {"one read proves nothing: our own dial also sets the metric", "uu", false, 0, TRI_UNKNOWN},
     {"both reach us", "uu", false, 300, TRI_YES},
     {"one of two is enough: with us a quorum", "ud", false, 300, TRI_YES},
     {"the other one is down", "u?", false, 300, TRI_YES},
-    {"nobody reaches us", "dd", false, 60000, TRI_NO},
-    {"one says no, the other cannot be asked", "d?", false, 60000, TRI_NO},
-    {"of four others two have to", "uddd", false, 60000, TRI_NO},
-    {"of four others two do", "uudd", false, 300, TRI_YES},
-    {"an address that keeps silent: a dial hangs for up to two seconds", "uu", true, 2000, TRI_UNKNOWN},
-    {"and then it would have failed", "uu", true, 2500, TRI_YES},
-    {"nobody can be asked: not at once", "??", false, 9000, TRI_UNKNOWN},
-    {"nobody can be asked: not for ever", "??", false, 10000, TRI_YES},
+    {"no voter reaches us", "dd", false, 60000, TRI_NO},
+    {"one reports a failure, the other cannot be queried", "d?", false, 60000, TRI_NO},
+    {"one of four is not enough", "uddd", false, 60000, TRI_NO},
+    {"two of four are enough", "uudd", false, 300, TRI_YES},
+    {"the address drops packets: a dial hangs for up to two seconds", "uu", true, 2000, TRI_UNKNOWN},
+    {"the address drops packets: the dial would have timed out", "uu", true, 2500, TRI_YES},
+    {"no voter can be queried: undecided at first", "??", false, 9000, TRI_UNKNOWN},
+    {"no voter can be queried: assumed reachable after ten seconds", "??", false, 10000, TRI_YES},
 };
 
-static void each_row_is_judged(void **state)
+static void enough_voters_must_reach_the_member(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -58,8 +59,9 @@ static void each_row_is_judged(void **state)
     }
 }
 
-/* As measured: up when we have dialled them, down with their own dial, a tenth of a second later. */
-static void a_gauge_that_falls_begins_anew(void **state)
+/* Measured with etcd: the metric is set when the member dials a voter, and cleared 100 ms later when the voter's own
+ * dial fails. */
+static void a_cleared_metric_resets_the_timer(void **state)
 {
     struct reached_watch watch = {0};
 
@@ -71,7 +73,7 @@ static void a_gauge_that_falls_begins_anew(void **state)
     assert_int_equal(read_once(&watch, "uu", false, 1700), TRI_YES);
 }
 
-static void reads_far_apart_and_other_members_begin_anew(void **state)
+static void a_long_gap_or_another_target_resets_the_watch(void **state)
 {
     struct reached_watch watch = {0};
 
@@ -83,47 +85,51 @@ static void reads_far_apart_and_other_members_begin_anew(void **state)
     assert_int_equal(reached_judge(&watch, &(struct reached_facts){0}), TRI_UNKNOWN);
 }
 
-/* What one voter shows for so long, beside a member whose address may swallow a dial. */
+/* Each row is one voter's state, held for for_ms. The member's address may drop packets, so a dial may hang. */
 static const struct {
     const char *name;
     struct reached_voter voter;
     bool is_plain;
     int64_t for_ms;
     enum tri verdict;
-} seen[] = {
-    {"its connection was there the last time, too", {.held_ms = 50}, true, 0, TRI_YES},
-    {"it has just come: a stranger's port may have been its own", {.held_ms = 0}, true, 0, TRI_UNKNOWN},
+} voter_rows[] = {
+    {"the connection also existed at the previous read", {.held_ms = 50}, true, 0, TRI_YES},
+    {"a new connection may belong to another process", {.held_ms = 0}, true, 0, TRI_UNKNOWN},
     {"with TLS it may still refuse our certificate", {.held_ms = 50}, false, 0, TRI_UNKNOWN},
-    {"no handshake takes so long", {.held_ms = 250}, false, 0, TRI_YES},
-    {"but for one with a member far away", {.held_ms = 250, .response_ms = 200}, false, 0, TRI_UNKNOWN},
-    {"nor that", {.held_ms = 450, .response_ms = 200}, false, 0, TRI_YES},
-    {"beside us no dial hangs", {.is_here = true}, true, 300, TRI_YES},
-    {"far away an election timeout is longer, and a dial with it", {.response_ms = 200}, true, 3400, TRI_UNKNOWN},
-    {"until it is over", {.response_ms = 200}, true, 3500, TRI_YES},
+    {"the connection has outlasted a handshake", {.held_ms = 250}, false, 0, TRI_YES},
+    {"a handshake with a distant voter takes longer", {.held_ms = 250, .response_ms = 200}, false, 0, TRI_UNKNOWN},
+    {"the connection has outlasted a distant voter's handshake",
+     {.held_ms = 450, .response_ms = 200},
+     false,
+     0,
+     TRI_YES},
+    {"a dial from our own network cannot hang", {.is_here = true}, true, 300, TRI_YES},
+    {"a distant voter has a longer dial timeout", {.response_ms = 200}, true, 3400, TRI_UNKNOWN},
+    {"the longer dial timeout has passed", {.response_ms = 200}, true, 3500, TRI_YES},
 };
 
-static void a_connection_of_its_own_needs_no_time(void **state)
+static void a_held_connection_proves_reachability_without_waiting(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof seen / sizeof seen[0]; i++) {
+    for (size_t i = 0; i < sizeof voter_rows / sizeof voter_rows[0]; i++) {
         struct reached_facts facts = {
-            .target = {OURS}, .may_hang = true, .is_plain = seen[i].is_plain, .voter_count = 1};
+            .target = {OURS}, .may_hang = true, .is_plain = voter_rows[i].is_plain, .voter_count = 1};
         struct reached_watch watch = {0};
         enum tri verdict = TRI_UNKNOWN;
-        facts.voters[0] = seen[i].voter;
+        facts.voters[0] = voter_rows[i].voter;
         facts.voters[0].id.value = 1;
         facts.voters[0].is_up = TRI_YES;
-        for (facts.now_ms = 5000; facts.now_ms <= 5000 + seen[i].for_ms; facts.now_ms += STEP_MS)
+        for (facts.now_ms = 5000; facts.now_ms <= 5000 + voter_rows[i].for_ms; facts.now_ms += STEP_MS)
             verdict = reached_judge(&watch, &facts);
-        if (verdict != seen[i].verdict)
-            fail_msg("%s: %d", seen[i].name, (int)verdict);
-        facts.voters[0].is_up = TRI_NO; /* whatever it holds: its own word counts */
+        if (verdict != voter_rows[i].verdict)
+            fail_msg("%s: %d", voter_rows[i].name, (int)verdict);
+        facts.voters[0].is_up = TRI_NO; /* the voter's metric overrides any held connection */
         assert_int_equal(reached_judge(&watch, &facts), TRI_NO);
     }
 }
 
-/* The first answer came over a new connection, and took two ways. */
-static void the_shortest_way_counts(void **state)
+/* The first response needed a new connection, so it took two round trips. */
+static void the_shortest_response_time_is_used(void **state)
 {
     struct reached_facts facts = {.target = {OURS}, .may_hang = true, .voter_count = 1, .now_ms = 1000};
     struct reached_watch watch = {0};
@@ -186,11 +192,11 @@ static void without_tls_any_held_connection_is_proof(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_is_judged),
-        cmocka_unit_test(a_gauge_that_falls_begins_anew),
-        cmocka_unit_test(reads_far_apart_and_other_members_begin_anew),
-        cmocka_unit_test(a_connection_of_its_own_needs_no_time),
-        cmocka_unit_test(the_shortest_way_counts),
+        cmocka_unit_test(enough_voters_must_reach_the_member),
+        cmocka_unit_test(a_cleared_metric_resets_the_timer),
+        cmocka_unit_test(a_long_gap_or_another_target_resets_the_watch),
+        cmocka_unit_test(a_held_connection_proves_reachability_without_waiting),
+        cmocka_unit_test(the_shortest_response_time_is_used),
         cmocka_unit_test(each_voter_has_its_own_timer),
         cmocka_unit_test(a_gap_of_over_five_seconds_resets_the_watch),
         cmocka_unit_test(reachability_is_assumed_ten_seconds_after_the_last_failure),

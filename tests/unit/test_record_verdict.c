@@ -1,4 +1,4 @@
-/* What the record means for a member that runs, and when a seat is lost. */
+/* Tests how a running member interprets the set record, and when its membership counts as lost. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@ static enum record_verdict judge(enum record_state state, uint64_t recorded, uin
     return record_judge(&record, (struct cluster_id){ours});
 }
 
-static void each_record_is_judged(void **state)
+static void the_record_is_compared_with_our_cluster_id(void **state)
 {
     (void)state;
     assert_int_equal(judge(RECORD_CLUSTER, OURS, 0, OURS), RECORD_ACCEPTS_OURS);
@@ -34,7 +34,7 @@ static void each_record_is_judged(void **state)
     assert_int_equal(judge(RECORD_CLUSTER, OTHER, 0, 0), RECORD_INCONCLUSIVE);
 }
 
-static void only_a_record_that_takes_ours_lets_go(void **state)
+static void a_conflict_lasts_until_the_record_accepts_our_cluster(void **state)
 {
     (void)state;
     assert_true(record_still_names_another(false, RECORD_NAMES_ANOTHER));
@@ -46,7 +46,7 @@ static void only_a_record_that_takes_ours_lets_go(void **state)
     assert_false(record_still_names_another(false, RECORD_FORGOT_OURS));
 }
 
-static void only_a_fresh_founder_stops(void **state)
+static void only_an_unconfirmed_bootstrap_member_stops(void **state)
 {
     (void)state;
     assert_true(bootstrap_is_unconfirmed("nonce", false));
@@ -54,33 +54,33 @@ static void only_a_fresh_founder_stops(void **state)
     assert_false(bootstrap_is_unconfirmed("", false));
     assert_true(bootstrap_must_stop(RECORD_NAMES_ANOTHER, true));
     assert_false(
-        bootstrap_must_stop(RECORD_NAMES_ANOTHER, false)); /* somebody edited the record: a serving member goes on */
+        bootstrap_must_stop(RECORD_NAMES_ANOTHER, false)); /* the record was edited: a serving member keeps running */
     assert_false(bootstrap_must_stop(RECORD_INCONCLUSIVE, true));
     assert_false(bootstrap_must_stop(RECORD_ACCEPTS_OURS, true));
 }
 
-static void when_a_seat_is_lost(void **state)
+static void membership_is_lost_when_a_fresh_list_omits_a_started_member(void **state)
 {
     const struct membership_facts lost = {.list_is_fresh = true, .etcd_answers = true};
-    struct membership_facts bent;
+    struct membership_facts changed;
 
     (void)state;
     assert_true(membership_is_lost(&lost));
     assert_false(membership_is_lost(&(struct membership_facts){0}));
-    bent = lost, bent.list_is_fresh = false;
-    assert_false(membership_is_lost(&bent));
-    bent = lost, bent.is_listed = true;
-    assert_false(membership_is_lost(&bent));
-    bent = lost, bent.is_settled = true;
-    assert_false(membership_is_lost(&bent));
-    bent = (struct membership_facts){.list_is_fresh = true, .plan_says_start = true};
-    assert_false(membership_is_lost(&bent)); /* never started: it joins again */
-    bent.has_ids = true;
-    assert_true(membership_is_lost(&bent));
-    bent.has_ids = false, bent.removal_was_asked = true;
-    assert_true(membership_is_lost(&bent));
-    bent.plan_says_start = false;
-    assert_false(membership_is_lost(&bent));
+    changed = lost, changed.list_is_fresh = false;
+    assert_false(membership_is_lost(&changed));
+    changed = lost, changed.is_listed = true;
+    assert_false(membership_is_lost(&changed));
+    changed = lost, changed.is_settled = true;
+    assert_false(membership_is_lost(&changed));
+    changed = (struct membership_facts){.list_is_fresh = true, .plan_says_start = true};
+    assert_false(membership_is_lost(&changed)); /* never started: it joins again */
+    changed.has_ids = true;
+    assert_true(membership_is_lost(&changed));
+    changed.has_ids = false, changed.removal_was_asked = true;
+    assert_true(membership_is_lost(&changed));
+    changed.plan_says_start = false;
+    assert_false(membership_is_lost(&changed));
 }
 
 static void a_nonce_of_any_length_marks_a_bootstrap(void **state)
@@ -92,10 +92,10 @@ static void a_nonce_of_any_length_marks_a_bootstrap(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_record_is_judged),
-        cmocka_unit_test(only_a_record_that_takes_ours_lets_go),
-        cmocka_unit_test(only_a_fresh_founder_stops),
-        cmocka_unit_test(when_a_seat_is_lost),
+        cmocka_unit_test(the_record_is_compared_with_our_cluster_id),
+        cmocka_unit_test(a_conflict_lasts_until_the_record_accepts_our_cluster),
+        cmocka_unit_test(only_an_unconfirmed_bootstrap_member_stops),
+        cmocka_unit_test(membership_is_lost_when_a_fresh_list_omits_a_started_member),
         cmocka_unit_test(a_nonce_of_any_length_marks_a_bootstrap),
     };
     return cmocka_run_group_tests_name("record_verdict", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Whether a scheduled snapshot is due, and which member takes it. */
+/* Tests whether a scheduled snapshot is due, and which member takes it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,7 +24,7 @@ static struct cluster_view *view;
 static struct set_record *record;
 static struct cluster_facts cluster;
 
-/* Members 1, 2 and 3, all fit and of our set; 1 leads. */
+/* Members 1, 2 and 3 are healthy, caught up and in our StatefulSet. Member 1 is the leader. */
 static int set_up(void **state)
 {
     (void)state;
@@ -55,7 +55,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void when_one_is_due(void **state)
+static void a_snapshot_is_due_one_interval_after_the_last(void **state)
 {
     static const struct {
         const char *what;
@@ -68,10 +68,10 @@ static void when_one_is_due(void **state)
         {"just taken", 100 * HOUR_S, 100 * HOUR_S, false},
         {"a second too early", 100 * HOUR_S, 108 * HOUR_S - 1, false},
         {"on time", 100 * HOUR_S, 108 * HOUR_S, true},
-        {"nobody was there for a week", 100 * HOUR_S, 268 * HOUR_S, true},
+        {"no member ran for a week", 100 * HOUR_S, 268 * HOUR_S, true},
         {"by a clock that is a little ahead", 101 * HOUR_S, 100 * HOUR_S, false},
-        {"as far ahead as the schedule", 100 * HOUR_S + EVERY_MS / 1000, 100 * HOUR_S, false},
-        {"further than that", 100 * HOUR_S + EVERY_MS / 1000 + 1, 100 * HOUR_S, true},
+        {"one interval in the future", 100 * HOUR_S + EVERY_MS / 1000, 100 * HOUR_S, false},
+        {"more than one interval in the future", 100 * HOUR_S + EVERY_MS / 1000 + 1, 100 * HOUR_S, true},
         {"from the future", 1000 * HOUR_S, 100 * HOUR_S, true},
     };
 
@@ -81,20 +81,20 @@ static void when_one_is_due(void **state)
             fail_msg("%s", rows[i].what);
 }
 
-static void what_is_news(void **state)
+static void only_a_newer_snapshot_of_our_cluster_replaces_the_known_one(void **state)
 {
     static const struct {
         const char *what;
-        int64_t told_s, known_s;
+        int64_t reported_s, known_s;
         uint64_t cluster;
-        bool is_news;
+        bool is_newer;
     } rows[] = {
         {"the first", 50 * HOUR_S, 0, CLUSTER, true},
         {"a newer one", 60 * HOUR_S, 50 * HOUR_S, CLUSTER, true},
         {"the same", 50 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
         {"an older one", 40 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
         {"of the cluster that ours was restored from", 60 * HOUR_S, 50 * HOUR_S, 0xc2, false},
-        {"nobody says of which cluster", 60 * HOUR_S, 50 * HOUR_S, 0, true},
+        {"the cluster ID is unknown", 60 * HOUR_S, 50 * HOUR_S, 0, true},
         {"from the future", 1000 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
         {"after one from the future", 60 * HOUR_S, 1000 * HOUR_S, CLUSTER, true},
         {"none", 0, 0, CLUSTER, false},
@@ -102,54 +102,55 @@ static void what_is_news(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct taken_snapshot told = {.at_s = rows[i].told_s, .cluster = {rows[i].cluster}},
+        const struct taken_snapshot reported = {.at_s = rows[i].reported_s, .cluster = {rows[i].cluster}},
                                     known = {.at_s = rows[i].known_s};
-        if (schedule_is_newer(&told, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) != rows[i].is_news)
+        if (schedule_is_newer(&reported, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) !=
+            rows[i].is_newer)
             fail_msg("%s", rows[i].what);
     }
 }
 
 static void nothing_is_special(void) {}
-static void second_is_silent(void) { cluster.health.is_healthy[1] = false; }
+static void second_is_unresponsive(void) { cluster.health.is_healthy[1] = false; }
 static void second_lags(void) { view->endpoints[1].raft_applied_index = 10; }
-static void second_is_called_corrupt(void)
+static void second_has_corrupt_alarm(void)
 {
     view->endpoints[0].is_corrupt = true;
     view->endpoints[0].corrupt_member.value = 2;
 }
-static void somebody_is_called_corrupt(void) { view->endpoints[0].is_corrupt = true; }
+static void corrupt_alarm_names_no_member(void) { view->endpoints[0].is_corrupt = true; }
 static void second_leads(void) { cluster.leader.value = 2; }
-static void all_others_are_silent(void) { cluster.health.is_healthy[1] = cluster.health.is_healthy[2] = false; }
+static void followers_are_unresponsive(void) { cluster.health.is_healthy[1] = cluster.health.is_healthy[2] = false; }
 static void first_is_alone(void) { view->list.count = 1; }
 static void third_joins(void) { view->list.members[2].is_learner = true; }
 static void third_joins_and_is_down(void) { third_joins(), cluster.health.is_healthy[2] = false; }
-static void second_is_of_the_other_side(void) { record->slots[1].id.value = 9; }
+static void second_is_at_another_site(void) { record->slots[1].id.value = 9; }
 static void record_is_not_read(void)
 {
-    second_is_of_the_other_side();
+    second_is_at_another_site();
     record->state = RECORD_UNREADABLE;
 }
 static void no_quorum(void) { view->live = LIVE_NO_QUORUM; }
 
-static void whose_turn_it_is(void **state)
+static void members_start_in_order_with_the_leader_last(void **state)
 {
     static const struct {
         const char *what;
         void (*arrange)(void);
         int64_t begins[MEMBERS]; /* in eighths of a part (P) of the schedule, by member; -1 = never */
     } rows[] = {
-        {"the lowest ID that does not lead; who leads is the last", nothing_is_special, {2 * P, 0, P}},
-        {"another one leads", second_leads, {0, 2 * P, P}},
-        {"a member is silent, and may live", second_is_silent, {P + 1, -1, 1}},
+        {"the follower with the lowest ID is first, the leader last", nothing_is_special, {2 * P, 0, P}},
+        {"another member is the leader", second_leads, {0, 2 * P, P}},
+        {"a member is unresponsive, but may be running", second_is_unresponsive, {P + 1, -1, 1}},
         {"a member lags behind", second_lags, {P, -1, 0}},
-        {"a member's data is called corrupt", second_is_called_corrupt, {-1, -1, -1}},
-        {"nobody knows whose data is corrupt", somebody_is_called_corrupt, {-1, -1, -1}},
-        {"only the leader is heard", all_others_are_silent, {2, -1, -1}},
+        {"a member has a CORRUPT alarm", second_has_corrupt_alarm, {-1, -1, -1}},
+        {"a CORRUPT alarm names no member", corrupt_alarm_names_no_member, {-1, -1, -1}},
+        {"only the leader responds", followers_are_unresponsive, {2, -1, -1}},
         {"a cluster of one", first_is_alone, {0, -1, -1}},
-        {"a learner is being filled", third_joins, {2 * P, P, -1}},
+        {"a learner is catching up", third_joins, {2 * P, P, -1}},
         {"an unresponsive learner gets no head start", third_joins_and_is_down, {2 * P, P, -1}},
-        {"the other side of a move has its own", second_is_of_the_other_side, {P, 0, 0}},
-        {"no record tells who is of our set", record_is_not_read, {2 * P, 0, P}},
+        {"the other site of a migration has its own schedule", second_is_at_another_site, {P, 0, 0}},
+        {"the record is unreadable, so the set's members are unknown", record_is_not_read, {2 * P, 0, P}},
         {"no quorum", no_quorum, {-1, -1, -1}},
     };
 
@@ -164,7 +165,7 @@ static void whose_turn_it_is(void **state)
             if (rows[i].begins[k] < 0)
                 facts.due_for_ms = 100 * (int64_t)EVERY_MS;
             if ((schedule_decide(&facts).action == SCHEDULE_TAKE) != (rows[i].begins[k] >= 0))
-                fail_msg("%s: member %zu, when it is its turn", rows[i].what, k + 1);
+                fail_msg("%s: member %zu, at its start time", rows[i].what, k + 1);
             facts.due_for_ms = begins_ms - 1;
             if (rows[i].begins[k] > 0 && schedule_decide(&facts).action != SCHEDULE_WAIT)
                 fail_msg("%s: member %zu, before", rows[i].what, k + 1);
@@ -172,7 +173,7 @@ static void whose_turn_it_is(void **state)
     }
 }
 
-static void failures_are_tried_again_with_growing_pauses(void **state)
+static void failures_are_retried_with_backoff(void **state)
 {
     struct schedule_facts facts = {.cluster = &cluster, .every_ms = EVERY_MS, .due_for_ms = EVERY_MS};
     int64_t before_ms = 0;
@@ -192,7 +193,7 @@ static void failures_are_tried_again_with_growing_pauses(void **state)
     }
 }
 
-static void a_member_that_stands_still_is_let_go(void **state)
+static void a_stalled_snapshot_is_aborted_after_ten_seconds(void **state)
 {
     (void)state;
     assert_false(schedule_must_abort(9999));
@@ -240,11 +241,11 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
-        TEST(when_one_is_due),
-        TEST(what_is_news),
-        TEST(whose_turn_it_is),
-        TEST(failures_are_tried_again_with_growing_pauses),
-        TEST(a_member_that_stands_still_is_let_go),
+        TEST(a_snapshot_is_due_one_interval_after_the_last),
+        TEST(only_a_newer_snapshot_of_our_cluster_replaces_the_known_one),
+        TEST(members_start_in_order_with_the_leader_last),
+        TEST(failures_are_retried_with_backoff),
+        TEST(a_stalled_snapshot_is_aborted_after_ten_seconds),
         TEST(a_wait_ends_when_the_head_start_or_the_backoff_does),
         TEST(all_members_share_a_schedule_unless_the_record_has_us),
         TEST(a_directory_matches_with_any_number_of_slashes),

@@ -17,7 +17,7 @@ static struct cluster_view *view;
 static struct set_record *record;
 static struct cluster_facts cluster;
 
-/* Members 1, 2 and 3, all fit and of our set; 1 leads. */
+/* Members 1, 2 and 3 are healthy, caught up and in our StatefulSet. Member 1 is the leader. */
 static int set_up(void **state)
 {
     (void)state;
@@ -56,149 +56,153 @@ struct sidecar {
     bool is_due, is_up;
 };
 
-struct story {
-    uint64_t chance;
+struct simulation {
+    uint64_t random_state;
     int64_t now_s;
-    bool has_record; /* all can read and write it */
+    bool has_record; /* all sidecars can read and write the set record */
     struct sidecar sidecars[MEMBERS];
-    int64_t begun_s[1024]; /* each snapshot */
+    int64_t begun_s[1024]; /* the start time of each snapshot */
     size_t taken;
 };
 
-static uint64_t draw(struct story *story, uint64_t below)
+static uint64_t random_below(struct simulation *simulation, uint64_t below)
 {
-    story->chance ^= story->chance << 13;
-    story->chance ^= story->chance >> 7;
-    story->chance ^= story->chance << 17;
-    return story->chance % below;
+    simulation->random_state ^= simulation->random_state << 13;
+    simulation->random_state ^= simulation->random_state >> 7;
+    simulation->random_state ^= simulation->random_state << 17;
+    return simulation->random_state % below;
 }
 
-/* What agent/sidecar/snapshot.c does in a turn, without the work. */
-static void run_iteration(struct story *story, size_t at)
+/* Models one loop iteration of agent/sidecar/snapshot.c, without taking a real snapshot. */
+static void run_iteration(struct simulation *simulation, size_t at)
 {
-    struct sidecar *own = &story->sidecars[at];
-    int64_t clock_s = story->now_s + own->clock_off_s;
+    struct sidecar *own = &simulation->sidecars[at];
+    int64_t clock_s = simulation->now_s + own->clock_off_s;
     struct schedule_facts facts = {.cluster = &cluster, .every_ms = EVERY_MS};
     struct schedule_decision decision;
     bool was_due = own->is_due;
 
     if (own->taking_until_s != 0) {
-        if (story->now_s < own->taking_until_s)
+        if (simulation->now_s < own->taking_until_s)
             return;
         own->taking_until_s = 0;
         own->last.at_s = clock_s - TAKES_S;
         record->snapshot = own->last;
     }
     for (size_t i = 0; i < MEMBERS; i++) {
-        const struct taken_snapshot *told = story->has_record ? &record->snapshot : &story->sidecars[i].last;
-        facts.another_in_progress |= i != at && story->sidecars[i].is_up && story->sidecars[i].taking_until_s != 0;
-        if ((story->has_record || story->sidecars[i].is_up) &&
-            schedule_is_newer(told, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
-            own->last = *told;
+        const struct taken_snapshot *reported =
+            simulation->has_record ? &record->snapshot : &simulation->sidecars[i].last;
+        facts.another_in_progress |=
+            i != at && simulation->sidecars[i].is_up && simulation->sidecars[i].taking_until_s != 0;
+        if ((simulation->has_record || simulation->sidecars[i].is_up) &&
+            schedule_is_newer(reported, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
+            own->last = *reported;
     }
     own->is_due = schedule_is_due(&own->last, EVERY_MS, clock_s);
     if (own->is_due && !was_due)
-        own->due_since_s = own->again_s = story->now_s;
-    if (!own->is_due || story->now_s < own->again_s)
+        own->due_since_s = own->again_s = simulation->now_s;
+    if (!own->is_due || simulation->now_s < own->again_s)
         return;
     cluster.ours.value = at + 1;
-    facts.due_for_ms = (story->now_s - own->due_since_s) * 1000;
+    facts.due_for_ms = (simulation->now_s - own->due_since_s) * 1000;
     decision = schedule_decide(&facts);
-    own->again_s = story->now_s + decision.again_in_ms / 1000;
+    own->again_s = simulation->now_s + decision.again_in_ms / 1000;
     if (decision.action != SCHEDULE_TAKE)
         return;
-    own->taking_until_s = story->now_s + TAKES_S;
-    assert_true(story->taken < sizeof story->begun_s / sizeof story->begun_s[0]);
-    story->begun_s[story->taken++] = story->now_s;
+    own->taking_until_s = simulation->now_s + TAKES_S;
+    assert_true(simulation->taken < sizeof simulation->begun_s / sizeof simulation->begun_s[0]);
+    simulation->begun_s[simulation->taken++] = simulation->now_s;
 }
 
-static void go_on(struct story *story, int64_t for_s)
+static void run_for(struct simulation *simulation, int64_t for_s)
 {
-    for (int64_t end_s = story->now_s + for_s; story->now_s < end_s; story->now_s += STEP_S)
+    for (int64_t end_s = simulation->now_s + for_s; simulation->now_s < end_s; simulation->now_s += STEP_S)
         for (size_t i = 0; i < MEMBERS; i++)
-            if (story->sidecars[i].is_up)
-                run_iteration(story, i);
+            if (simulation->sidecars[i].is_up)
+                run_iteration(simulation, i);
 }
 
-static struct story begin(uint64_t seed, bool has_record)
+static struct simulation new_simulation(uint64_t seed, bool has_record)
 {
-    struct story story = {
-        .chance = seed * 0x9e3779b97f4a7c15U + 1, .now_s = 1000000 * (int64_t)STEP_S, .has_record = has_record};
+    struct simulation simulation = {
+        .random_state = seed * 0x9e3779b97f4a7c15U + 1, .now_s = 1000000 * (int64_t)STEP_S, .has_record = has_record};
 
     for (size_t i = 0; i < MEMBERS; i++)
-        story.sidecars[i].is_up = true;
+        simulation.sidecars[i].is_up = true;
     record->snapshot = (struct taken_snapshot){0};
-    return story;
+    return simulation;
 }
 
-static void set_up_or_down(struct story *story, size_t at, bool is_up)
+static void set_up_or_down(struct simulation *simulation, size_t at, bool is_up)
 {
-    int64_t clock_off_s = story->sidecars[at].clock_off_s;
+    int64_t clock_off_s = simulation->sidecars[at].clock_off_s;
 
-    if (is_up != story->sidecars[at].is_up)
-        story->sidecars[at] = (struct sidecar){.is_up = is_up, .clock_off_s = clock_off_s};
+    if (is_up != simulation->sidecars[at].is_up)
+        simulation->sidecars[at] = (struct sidecar){.is_up = is_up, .clock_off_s = clock_off_s};
     cluster.health.is_healthy[at] = is_up;
 }
 
-static void a_healthy_set_takes_one_a_schedule(void **state)
+static void a_healthy_set_takes_one_snapshot_per_interval(void **state)
 {
     (void)state;
     for (int has_record = 0; has_record < 2; has_record++) {
-        struct story story = begin(1, has_record);
-        go_on(&story, DAYS * 24 * HOUR_S);
-        assert_in_range(story.taken, DAYS * 3 - 2, DAYS * 3 + 1);
+        struct simulation simulation = new_simulation(1, has_record);
+        run_for(&simulation, DAYS * 24 * HOUR_S);
+        assert_in_range(simulation.taken, DAYS * 3 - 2, DAYS * 3 + 1);
     }
 }
 
-/* All were away for days, and come back within minutes: one is made up for, and one alone. */
-static void a_gap_is_made_up_for_once(void **state)
+/* All members are down for days and return within minutes. The missed snapshots are made up for only once. */
+static void missed_snapshots_are_made_up_for_once(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct story story = begin(seed, true);
+        struct simulation simulation = new_simulation(seed, true);
         size_t before;
-        go_on(&story, 24 * HOUR_S);
+        run_for(&simulation, 24 * HOUR_S);
         for (size_t i = 0; i < MEMBERS; i++)
-            set_up_or_down(&story, i, false);
-        go_on(&story, 100 * HOUR_S);
-        before = story.taken;
+            set_up_or_down(&simulation, i, false);
+        run_for(&simulation, 100 * HOUR_S);
+        before = simulation.taken;
         for (size_t i = 0; i < MEMBERS; i++) {
-            set_up_or_down(&story, (i + seed) % MEMBERS, true);
-            go_on(&story, STEP_S * (int64_t)(1 + draw(&story, 2)));
+            set_up_or_down(&simulation, (i + seed) % MEMBERS, true);
+            run_for(&simulation, STEP_S * (int64_t)(1 + random_below(&simulation, 2)));
         }
-        go_on(&story, 7 * HOUR_S);
-        assert_in_range(story.taken - before, 1,
-                        2); /* two where who came first finds itself alone, and its snapshot is not there yet */
+        run_for(&simulation, 7 * HOUR_S);
+        assert_in_range(simulation.taken - before, 1,
+                        2); /* two if the first member to return is alone, and its snapshot has not finished yet */
     }
 }
 
-/* Members die and come back, clocks jump by days, the record goes and comes: one that serves is enough. */
-static void whatever_happens_snapshots_go_on(void **state)
+/* Members fail and return, clocks jump by days, and the record is unavailable at times. One serving member is enough to
+ * keep taking snapshots. */
+static void snapshots_continue_despite_failures_and_clock_jumps(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct story story = begin(seed, true);
+        struct simulation simulation = new_simulation(seed, true);
         for (int i = 0; i < DAYS * 4; i++) {
-            size_t at = draw(&story, MEMBERS);
-            switch (draw(&story, 5)) {
+            size_t at = random_below(&simulation, MEMBERS);
+            switch (random_below(&simulation, 5)) {
             case 0:
                 if (at != 0)
-                    set_up_or_down(&story, at, !story.sidecars[at].is_up);
+                    set_up_or_down(&simulation, at, !simulation.sidecars[at].is_up);
                 break;
-            case 1: /* one that jumped back again and again would never get there */
+            case 1: /* a clock that kept jumping back would never reach the due time */
                 if (i % 12 == 0)
-                    story.sidecars[at].clock_off_s = (int64_t)draw(&story, 20 * 24 * HOUR_S) - 10 * 24 * HOUR_S;
+                    simulation.sidecars[at].clock_off_s =
+                        (int64_t)random_below(&simulation, 20 * 24 * HOUR_S) - 10 * 24 * HOUR_S;
                 break;
-            case 2: story.has_record = !story.has_record; break;
+            case 2: simulation.has_record = !simulation.has_record; break;
             default: break;
             }
-            go_on(&story, 6 * HOUR_S);
+            run_for(&simulation, 6 * HOUR_S);
         }
-        for (size_t i = 1; i < story.taken; i++)
-            if (story.begun_s[i] - story.begun_s[i - 1] > 3 * EVERY_MS / 1000)
+        for (size_t i = 1; i < simulation.taken; i++)
+            if (simulation.begun_s[i] - simulation.begun_s[i - 1] > 3 * EVERY_MS / 1000)
                 fail_msg("seed %llu: none for %lld h", (unsigned long long)seed,
-                         (long long)(story.begun_s[i] - story.begun_s[i - 1]) / HOUR_S);
-        assert_true(story.now_s - story.begun_s[story.taken - 1] <= 3 * EVERY_MS / 1000);
+                         (long long)(simulation.begun_s[i] - simulation.begun_s[i - 1]) / HOUR_S);
+        assert_true(simulation.now_s - simulation.begun_s[simulation.taken - 1] <= 3 * EVERY_MS / 1000);
     }
 }
 
@@ -206,9 +210,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
-        TEST(a_healthy_set_takes_one_a_schedule),
-        TEST(a_gap_is_made_up_for_once),
-        TEST(whatever_happens_snapshots_go_on),
+        TEST(a_healthy_set_takes_one_snapshot_per_interval),
+        TEST(missed_snapshots_are_made_up_for_once),
+        TEST(snapshots_continue_despite_failures_and_clock_jumps),
     };
     return cmocka_run_group_tests_name("schedule_simulation", tests, NULL, NULL);
 }

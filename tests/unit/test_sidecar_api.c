@@ -1,4 +1,5 @@
-/* What a sidecar or an init asks of the Kubernetes API, how often, and that nobody waits for an API that hangs. */
+/* Tests which Kubernetes API requests the sidecar and init make, how often, and that a hanging API server blocks
+ * neither. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,15 +29,15 @@ static int set_up(void **state)
     return 0;
 }
 
-static void our_pod_ends(int64_t grace_left_ms)
+static void our_pod_terminates(int64_t grace_left_ms)
 {
     fake.own_pod.is_deleted = true;
     fake.own_pod.grace_left_ms = grace_left_ms;
     fake.set.replicas = 3;
 }
 
-/* Quorum reads take more than a second, and one address keeps silent: a look then takes its whole time, each time. */
-static void a_look_that_takes_its_time_stops_no_leave(void **state)
+/* Linearizable reads take over a second and one endpoint is unresponsive, so every poll runs until its timeout. */
+static void a_slow_poll_does_not_block_a_leave(void **state)
 {
     (void)state;
     fake.etcd_hangs = true;
@@ -48,7 +49,8 @@ static void a_look_that_takes_its_time_stops_no_leave(void **state)
     assert_int_not_equal(fake.removals + fake.moves, 0);
 }
 
-/* Who comes back is told at once; who may not come back runs on until the API says which it is. */
+/* A pod that will be recreated gets its verdict immediately. If that is unknown, it keeps running until the API
+ * responds. */
 static void an_api_that_hangs_gives_no_verdict(void **state)
 {
     int64_t began_ms = monotonic_ms();
@@ -65,8 +67,8 @@ static void an_api_that_hangs_gives_no_verdict(void **state)
     assert_int_equal(fake.verdict, REASON_STAY_COMES_BACK);
 }
 
-/* Turns of a tenth of a second, until there is a verdict. */
-static int64_t turns_until_verdict(int64_t most_ms)
+/* Runs iterations of 100 ms until there is a verdict. Returns the elapsed time. */
+static int64_t run_until_verdict(int64_t most_ms)
 {
     int64_t began_ms = sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
 
@@ -78,21 +80,21 @@ static int64_t turns_until_verdict(int64_t most_ms)
     return fake.world.clock.now_ms(&fake) - began_ms;
 }
 
-static void an_api_that_stays_away_ends_at_the_deadline(void **state)
+static void an_unavailable_api_is_retried_until_the_deadline(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
-    assert_in_range(turns_until_verdict(60000), 25000, 26000);
+    assert_in_range(run_until_verdict(60000), 25000, 26000);
     assert_int_equal(fake.verdict, REASON_STAY_UNPROVEN);
-    assert_in_range(fake.own_pod_reads, 12, 20); /* soon, then every two seconds */
+    assert_in_range(fake.own_pod_reads, 12, 20); /* quick retries at first, then every two seconds */
 }
 
-static void the_api_says_when_to_ask_again(void **state)
+static void retry_after_is_honored(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
     fake.own_pod.again_in_ms = 7000;
-    turns_until_verdict(6900);
+    run_until_verdict(6900);
     assert_int_equal(fake.own_pod_reads, 1);
     fake.own_pod.again_in_ms = 600000; /* later than the deadline: once more before it */
     fake.jumped_ms += 500;
@@ -103,22 +105,22 @@ static void the_api_says_when_to_ask_again(void **state)
     assert_int_equal(fake.own_pod_reads, 3);
 }
 
-/* Without a Role: not longer than an API server needs to start. */
-static void an_api_that_forbids_is_given_up(void **state)
+/* Without a Role, the sidecar retries only for as long as an API server needs to start. */
+static void forbidden_requests_are_retried_for_ten_seconds(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
     fake.own_pod.is_forbidden = true;
-    assert_in_range(turns_until_verdict(60000), 10000, 13000);
+    assert_in_range(run_until_verdict(60000), 10000, 13000);
     assert_int_equal(fake.verdict, REASON_STAY_UNPROVEN);
     fake.verdicts = 0;
-    assert_in_range(turns_until_verdict(60000), 0, 2500); /* and the next one need not wait so long */
+    assert_in_range(run_until_verdict(60000), 0, 2500); /* the next request waits less */
 }
 
-static void publish_nothing(void *self, const struct sidecar *turned)
+static void publish_nothing(void *self, const struct sidecar *published)
 {
     (void)self;
-    (void)turned;
+    (void)published;
 }
 
 static bool take_poke(void *self)
@@ -127,7 +129,7 @@ static bool take_poke(void *self)
     return true;
 }
 
-static bool asked_from_the_second_turn_on(void *self, enum leave_asked *out_how)
+static bool asked_from_the_second_iteration_on(void *self, enum leave_asked *out_how)
 {
     static bool is_second;
 
@@ -151,8 +153,8 @@ static bool stops_when_answered(void *self)
     return fake.verdicts > 0;
 }
 
-/* Somebody asks us to leave in the middle of a write of the record, and nobody at the API answers. */
-static void a_write_that_hangs_gives_way(void **state)
+/* A leave request arrives during a write of the record, and the API server does not respond. */
+static void a_leave_request_interrupts_a_hanging_write(void **state)
 {
     int64_t began_ms = monotonic_ms();
     struct usher_error err = {0};
@@ -161,15 +163,14 @@ static void a_write_that_hangs_gives_way(void **state)
     fake.api_hangs = fake.only_writes_hang = fake.is_poked = true;
     fake.record.slots[0].id.value = 0xdead; /* so there is something to write */
     fake.world.clock.is_stopping = stops_when_answered;
-    sidecar.channel.is_asked = asked_from_the_second_turn_on;
+    sidecar.channel.is_asked = asked_from_the_second_iteration_on;
     sidecar.publish = publish_nothing;
     sidecar.take_poke = take_poke;
-    sidecar.iteration.leave_limit_ms = 0; /* it ends with the turn that follows the verdict */
+    sidecar.iteration.leave_limit_ms = 0; /* the loop exits in the iteration after the verdict */
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
     assert_int_equal(fake.record_swaps, 1);
     assert_int_not_equal(fake.verdicts, 0);
-    assert_in_range(monotonic_ms() - began_ms, 900,
-                    2900); /* the question about our pod takes that, and the write nothing */
+    assert_in_range(monotonic_ms() - began_ms, 900, 2900); /* reading our pod takes this long; the write adds nothing */
 }
 
 static unsigned reads_before_verdict;
@@ -184,9 +185,9 @@ static void done_after_a_read(void *self, enum usher_exit exit, enum reason reas
     reads_before_verdict += fake.verdicts++ == 0 ? fake.record_reads : 0;
 }
 
-/* The end of a move, where the record tells who is outside: a read of it that was cut short is made good before the
- * verdict. */
-static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
+/* At the end of a migration, the record shows which members are outside the set. An interrupted read of it is repeated
+ * before the verdict. */
+static void an_interrupted_record_read_is_repeated_before_the_verdict(void **state)
 {
     struct usher_error err = {0};
 
@@ -205,23 +206,23 @@ static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
     assert_int_equal(sidecar.usher.record.state, RECORD_CLUSTER);
 }
 
-/* A second hook, or SIGTERM, in the middle of the look: nothing was learnt, and no verdict comes of it. */
-static void a_look_that_was_cut_short_gives_no_verdict(void **state)
+/* A second hook or SIGTERM interrupts the poll. The poll has no result, so there is no verdict. */
+static void an_interrupted_poll_gives_no_verdict(void **state)
 {
     (void)state;
-    our_pod_ends(60000);
+    our_pod_terminates(60000);
     sidecar.usher.view.live = LIVE_UNKNOWN;
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdicts + fake.own_pod_reads, 0);
-    sidecar.iteration.leaving_since_ms -= sidecar.iteration.leave_limit_ms; /* but not for ever */
+    sidecar.iteration.leaving_since_ms -= sidecar.iteration.leave_limit_ms; /* until the deadline */
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
 }
 
-static void nobody_else_is_asked_for_a_stay(void **state)
+static void a_stay_verdict_queries_no_other_member(void **state)
 {
     (void)state;
-    sidecar.usher.view.endpoint_count = 1; /* a settled voter's turn asks its own etcd alone */
+    sidecar.usher.view.endpoint_count = 1; /* a settled voter polls only its local etcd */
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdict, REASON_STAY_COMES_BACK);
     assert_int_equal(fake.status_calls, 0);
@@ -240,7 +241,7 @@ static void events_come_after_the_verdict(void **state)
     assert_string_equal(fake.last_event, "Left");
 }
 
-/* A sidecar that was told to stop while its etcd goes on turns twenty times a second. */
+/* After a stop signal, the sidecar runs twenty iterations a second while its etcd is still up. */
 static void a_stop_signal_does_not_flood_the_api(void **state)
 {
     (void)state;
@@ -251,14 +252,14 @@ static void a_stop_signal_does_not_flood_the_api(void **state)
     assert_int_equal(fake.own_pod_reads, 1);
     assert_int_equal(fake.events, 1);
     fake.jumped_ms += 2100;
-    our_pod_ends(30000);
+    our_pod_terminates(30000);
     fake.set.replicas = 0;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_SIGNAL));
     assert_int_equal(fake.verdict, REASON_STAY_PAUSED);
     assert_true(fake.own_pod_reads == 2 && fake.set_reads == 1);
 }
 
-static void nor_while_the_api_is_away(void **state)
+static void a_stop_signal_does_not_flood_an_unavailable_api(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
@@ -270,8 +271,8 @@ static void nor_while_the_api_is_away(void **state)
     assert_int_equal(fake.events, 0);
 }
 
-/* What a hook heard before the signal came says nothing: that may have been a liveness restart. */
-static void a_signal_asks_anew(void **state)
+/* What was read for a hook before the signal is stale: that hook may have been for a liveness restart. */
+static void a_signal_rereads_the_pod(void **state)
 {
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
@@ -282,7 +283,7 @@ static void a_signal_asks_anew(void **state)
     assert_int_equal(fake.own_pod_reads, 2);
 }
 
-static void each_hook_asks_anew(void **state)
+static void each_hook_rereads_the_pod(void **state)
 {
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
@@ -290,15 +291,15 @@ static void each_hook_asks_anew(void **state)
     assert_int_equal(fake.own_pod_reads, 2);
 }
 
-/* A life that ends by a scale-down costs two calls. */
+/* Leaving after a scale-down costs two API calls. */
 static void leaving_costs_two_calls(void **state)
 {
     (void)state;
-    our_pod_ends(30000);
+    our_pod_terminates(30000);
     fake.set.replicas = 0;
     fake.set.start = 1;
     fake.set.replicas = 2;
-    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* moves the leader */
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* transfers leadership */
     assert_int_equal(fake.moves, 1);
     sidecar.usher.view.endpoints[0].leader.value = sidecar.usher.view.endpoints[1].leader.value =
         sidecar.usher.view.endpoints[2].leader.value = 2;
@@ -307,10 +308,10 @@ static void leaving_costs_two_calls(void **state)
     assert_true(fake.own_pod_reads == 1 && fake.set_reads == 1);
 }
 
-static void replicas_that_change_in_the_middle_count(void **state)
+static void a_scale_up_during_a_leave_cancels_it(void **state)
 {
     (void)state;
-    our_pod_ends(60000);
+    our_pod_terminates(60000);
     fake.set.start = 1;
     fake.set.replicas = 2;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
@@ -318,7 +319,7 @@ static void replicas_that_change_in_the_middle_count(void **state)
     fake.set.start = 0;
     sidecar.usher.view.live = LIVE_REACHABLE;
     fake.jumped_ms += 2100;
-    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* hands the leadership over: it restarts */
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* transfers leadership for a restart */
     sidecar.usher.view.endpoints[0].leader.value = sidecar.usher.view.endpoints[1].leader.value =
         sidecar.usher.view.endpoints[2].leader.value = 2;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
@@ -326,11 +327,11 @@ static void replicas_that_change_in_the_middle_count(void **state)
     assert_int_equal(fake.removals, 0);
 }
 
-/* The grace period is counted from where the leaving is counted from, also when the API was away in between. */
-static void the_grace_period_bounds_the_leaving(void **state)
+/* The limit from the grace period is relative to the start of the leave, even if the API was unavailable in between. */
+static void the_grace_period_bounds_the_leave(void **state)
 {
     (void)state;
-    our_pod_ends(40000);
+    our_pod_terminates(40000);
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - 20000;
     fake.set.start = 1;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
@@ -338,10 +339,10 @@ static void the_grace_period_bounds_the_leaving(void **state)
     assert_in_range(sidecar.iteration.leave_limit_ms, 57000, 57500);
 }
 
-static void another_pods_grace_is_not_ours(void **state)
+static void the_grace_period_of_another_pod_is_ignored(void **state)
 {
     (void)state;
-    our_pod_ends(40000);
+    our_pod_terminates(40000);
     snprintf(fake.own_pod.uid, UID_BYTES, "another");
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_int_equal(fake.verdict, REASON_STAY_UNPROVEN);
@@ -350,7 +351,7 @@ static void another_pods_grace_is_not_ours(void **state)
 
 /* -- the set record -- */
 
-static void a_claim_that_was_not_written_is_not_believed(void **state)
+static void a_failed_claim_does_not_change_the_cached_record(void **state)
 {
     struct usher *usher = &sidecar.usher;
     struct join_decision claim = {.action = JOIN_BOOTSTRAP, .reason = REASON_BOOTSTRAP};
@@ -363,10 +364,10 @@ static void a_claim_that_was_not_written_is_not_believed(void **state)
     observe_record(usher);
     assert_int_equal(apply_join(usher, &claim, &again_in_ms, &err), APPLY_FAILED);
     assert_int_equal(usher->record.state, RECORD_EMPTY);
-    assert_int_equal(usher->observed.record_read_at_ms, -1); /* and the next turn reads it */
+    assert_int_equal(usher->observed.record_read_at_ms, -1); /* so the next iteration rereads it */
 }
 
-static void a_forgetting_that_was_not_written_is_not_believed(void **state)
+static void a_failed_forget_does_not_change_the_cached_record(void **state)
 {
     struct usher *usher = &sidecar.usher;
     struct join_decision forget = {.action = JOIN_FORGET,
@@ -380,7 +381,7 @@ static void a_forgetting_that_was_not_written_is_not_believed(void **state)
     assert_int_equal(usher->record.state, RECORD_CLUSTER);
 }
 
-/* Two pods see one permit: the one that finds it gone has none. */
+/* Two pods see the same permit. The pod that finds it already consumed cannot use it. */
 static void a_permit_is_used_once(void **state)
 {
     struct usher *usher = &sidecar.usher;
@@ -397,7 +398,7 @@ static void a_permit_is_used_once(void **state)
     assert_int_equal(fake.record.permits.count, 0);
 }
 
-/* A pod that is refused (here: no data directory) asks again and again, but not the API. */
+/* A pod whose start is refused (here: no data directory) keeps retrying, but does not call the API each time. */
 static void a_refused_pod_does_not_flood_the_api(void **state)
 {
     struct usher *usher = &sidecar.usher;
@@ -406,8 +407,8 @@ static void a_refused_pod_does_not_flood_the_api(void **state)
     (void)state;
     snprintf(fake.settings.data_dir, PATH_BYTES, "%s/missing/data", (const char *)*state);
     for (int i = 0; i < 5; i++) {
-        struct join_iteration turn = {0};
-        assert_true(join_iteration(usher, &turn, &err) && turn.is_refused);
+        struct join_iteration iteration = {0};
+        assert_true(join_iteration(usher, &iteration, &err) && iteration.is_refused);
     }
     assert_int_equal(fake.record_reads, 1);
     fake.jumped_ms += 5100;
@@ -415,11 +416,11 @@ static void a_refused_pod_does_not_flood_the_api(void **state)
     assert_int_equal(fake.record_reads, 2);
 }
 
-/* I10: API and etcd hang together. */
-static void data_starts_within_three_seconds(void **state)
+/* Invariant I10, with both the API server and etcd hanging. */
+static void a_member_with_data_starts_within_three_seconds(void **state)
 {
     struct usher *usher = &sidecar.usher;
-    struct join_iteration turn = {0};
+    struct join_iteration iteration = {0};
     struct usher_error err = {0};
     static char header[64 * 1024];
     size_t length = scratch_read(USHER_TESTS_DIR "/unit/wal-headers/" WAL, header, sizeof header);
@@ -433,10 +434,10 @@ static void data_starts_within_three_seconds(void **state)
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.view = (struct cluster_view){.live = LIVE_UNREACHABLE};
     began_ms = monotonic_ms();
-    if (!join_iteration(usher, &turn, &err))
+    if (!join_iteration(usher, &iteration, &err))
         fail_msg("%s", err.text);
-    assert_int_equal(turn.decision.action, JOIN_START);
-    assert_true(turn.is_finished);
+    assert_int_equal(iteration.decision.action, JOIN_START);
+    assert_true(iteration.is_finished);
     assert_in_range(monotonic_ms() - began_ms, 2500, 3500);
 }
 
@@ -444,29 +445,29 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_look_that_takes_its_time_stops_no_leave),
+        TEST(a_slow_poll_does_not_block_a_leave),
         TEST(an_api_that_hangs_gives_no_verdict),
-        TEST(an_api_that_stays_away_ends_at_the_deadline),
-        TEST(the_api_says_when_to_ask_again),
-        TEST(an_api_that_forbids_is_given_up),
-        TEST(a_write_that_hangs_gives_way),
-        TEST(a_record_that_was_cut_short_is_read_for_who_asks),
-        TEST(a_look_that_was_cut_short_gives_no_verdict),
-        TEST(nobody_else_is_asked_for_a_stay),
+        TEST(an_unavailable_api_is_retried_until_the_deadline),
+        TEST(retry_after_is_honored),
+        TEST(forbidden_requests_are_retried_for_ten_seconds),
+        TEST(a_leave_request_interrupts_a_hanging_write),
+        TEST(an_interrupted_record_read_is_repeated_before_the_verdict),
+        TEST(an_interrupted_poll_gives_no_verdict),
+        TEST(a_stay_verdict_queries_no_other_member),
         TEST(events_come_after_the_verdict),
         TEST(a_stop_signal_does_not_flood_the_api),
-        TEST(nor_while_the_api_is_away),
-        TEST(a_signal_asks_anew),
-        TEST(each_hook_asks_anew),
+        TEST(a_stop_signal_does_not_flood_an_unavailable_api),
+        TEST(a_signal_rereads_the_pod),
+        TEST(each_hook_rereads_the_pod),
         TEST(leaving_costs_two_calls),
-        TEST(replicas_that_change_in_the_middle_count),
-        TEST(the_grace_period_bounds_the_leaving),
-        TEST(another_pods_grace_is_not_ours),
-        TEST(a_claim_that_was_not_written_is_not_believed),
-        TEST(a_forgetting_that_was_not_written_is_not_believed),
+        TEST(a_scale_up_during_a_leave_cancels_it),
+        TEST(the_grace_period_bounds_the_leave),
+        TEST(the_grace_period_of_another_pod_is_ignored),
+        TEST(a_failed_claim_does_not_change_the_cached_record),
+        TEST(a_failed_forget_does_not_change_the_cached_record),
         TEST(a_permit_is_used_once),
         TEST(a_refused_pod_does_not_flood_the_api),
-        TEST(data_starts_within_three_seconds),
+        TEST(a_member_with_data_starts_within_three_seconds),
     };
     return cmocka_run_group_tests_name("sidecar_api", tests, NULL, NULL);
 }

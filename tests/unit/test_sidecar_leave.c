@@ -1,5 +1,5 @@
-/* Leaving while things go on around it: refusals that last, elections, an API that fails, pods that end before they
- * ever joined. */
+/* Tests leaving under adverse conditions: persistent refusals, elections, API failures, and pods that terminate before
+ * they have joined. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,17 +25,17 @@ static int set_up(void **state)
     return 0;
 }
 
-static void our_pod_ends(void)
+static void our_pod_terminates(void)
 {
     fake.own_pod.is_deleted = true;
     fake.own_pod.grace_left_ms = 30000;
 }
 
-/* etcd refuses the removal for good: a request that has ended must not take the member out later. */
-static void an_order_ends_at_its_deadline(void **state)
+/* etcd keeps refusing the removal. An expired request must not remove the member later. */
+static void an_admin_command_expires_at_its_deadline(void **state)
 {
     const struct leaving *leaving = fake_world_memory(&task_leave);
-    bool is_told = false;
+    bool is_reported = false;
 
     (void)state;
     fake.answer.outcome = CALL_REFUSED;
@@ -44,20 +44,20 @@ static void an_order_ends_at_its_deadline(void **state)
     for (int i = 0; i < 100 && fake.verdicts == 0; i++) {
         sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
-        is_told |= strstr(leaving->last_progress.text, "connected for 5 s") != NULL;
+        is_reported |= strstr(leaving->last_progress.text, "connected for 5 s") != NULL;
         fake.jumped_ms += 1000;
     }
-    assert_true(is_told);
+    assert_true(is_reported);
     assert_int_equal(fake.verdicts, 1);
     assert_int_equal(fake.verdict, REASON_STAY_NOT_TAKEN);
 }
 
-/* The end of a move, of one member to two others: the leadership was handed on, and the next look meets the election.
- */
-static void a_moment_without_leader_is_no_pause(void **state)
+/* The end of a migration from one member to two others. Leadership was transferred, and the next poll happens during
+ * the election. */
+static void an_election_does_not_turn_a_migration_into_a_pause(void **state)
 {
     (void)state;
-    our_pod_ends();
+    our_pod_terminates();
     fake.set.replicas = 0;
     fake.set.created = 1;
     fake.record.slot_count = sidecar.usher.record.slot_count = 1;
@@ -73,11 +73,11 @@ static void a_moment_without_leader_is_no_pause(void **state)
     assert_int_equal(fake.verdicts, 0);
 }
 
-/* Proven two seconds ago, the leave waits for a voter, and the API fails now. */
-static void an_api_that_fails_in_the_middle_takes_no_proof_back(void **state)
+/* The scale-down was confirmed two seconds ago, the leave is waiting for a voter, and now the API fails. */
+static void an_api_failure_does_not_undo_a_confirmed_scale_down(void **state)
 {
     (void)state;
-    our_pod_ends();
+    our_pod_terminates();
     fake.set.start = 1;
     fake.set.replicas = 2;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
@@ -88,11 +88,11 @@ static void an_api_that_fails_in_the_middle_takes_no_proof_back(void **state)
     assert_int_equal(fake.verdicts, 0);
 }
 
-/* A sidecar --with-init that still waits for its turn to join, and is scaled down. */
-static void who_never_joined_leaves_at_once(void **state)
+/* A sidecar with --with-init is scaled down while it is still waiting to join. */
+static void a_pod_that_never_joined_stops_immediately(void **state)
 {
     (void)state;
-    our_pod_ends();
+    our_pod_terminates();
     fake.set.start = 1;
     fake.set.replicas = 2;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-9.peers:2380");
@@ -106,8 +106,8 @@ static void who_never_joined_leaves_at_once(void **state)
     assert_int_equal(fake.verdict, REASON_STAY_NEVER_JOINED);
 }
 
-/* A learner whose pod ends was told to stay a moment ago (a restart): it must not become a voter now. */
-static void who_ends_is_not_promoted(void **state)
+/* A learner whose pod is terminating has just got a stay verdict (a restart). It must not be promoted now. */
+static void a_terminating_learner_is_not_promoted(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 3; i++)
@@ -123,15 +123,16 @@ static void who_ends_is_not_promoted(void **state)
     sidecar.iteration.membership = MEMBERSHIP_LEARNER;
     sidecar.iteration.own.is_learner = true;
     sidecar.iteration.own.has_quorum = false;
-    our_pod_ends();
+    our_pod_terminates();
     fake.own_pod.ordinal = 2;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    for (int i = 0; i < 20; i++, fake.jumped_ms += 50) /* a second is enough for one that may vote */
+    for (int i = 0; i < 20; i++, fake.jumped_ms += 50) /* an eligible learner would be promoted within a second */
         fake_world_take(&sidecar, &task_promote);
     assert_int_equal(fake.promotions, 0);
 }
 
-/* Refused for good, and an hour later somebody else removes us: that was not our own leave, and --rejoin holds. */
+/* etcd refuses our request. If another client removes the member an hour later, that is not our own leave, and --rejoin
+ * applies. */
 static void a_refused_request_claims_no_removal(void **state)
 {
     (void)state;
@@ -145,15 +146,15 @@ static void a_refused_request_claims_no_removal(void **state)
     assert_true(sidecar.iteration.state.removal_was_asked);
 }
 
-static void turns_after(int seconds)
+static void reconcile_for(int seconds)
 {
     for (int i = 0; i < seconds; i++, fake.jumped_ms += 1000)
         fake_world_take(&sidecar, &task_reconcile);
 }
 
-/* Nobody knew whether etcd took it, and the list goes on holding us: who removes us later is somebody else, and
- * --rejoin counts. */
-static void nor_does_one_that_was_lost(void **state)
+/* The outcome of the request is unknown, and the member stays listed. A later removal is attributed to another client,
+ * so --rejoin applies. */
+static void a_lost_request_claims_no_later_removal(void **state)
 {
     struct member_list *list = &sidecar.usher.view.list;
 
@@ -161,23 +162,23 @@ static void nor_does_one_that_was_lost(void **state)
     fake.answer.outcome = CALL_UNKNOWN;
     ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
-    turns_after(60); /* who asked still waits */
+    reconcile_for(60); /* the caller is still waiting */
     assert_true(sidecar.iteration.state.removal_was_asked);
     sidecar.iteration.asked = LEAVE_NOT_ASKED;
     sidecar.iteration.leaving_since_ms = -1;
-    turns_after(10); /* it may be late */
+    reconcile_for(10); /* the removal may still be applied */
     assert_true(sidecar.iteration.state.removal_was_asked);
-    turns_after(10);
+    reconcile_for(10);
     assert_false(sidecar.iteration.state.removal_was_asked);
     list->members[0] = list->members[--list->count];
     sidecar.iteration.membership = MEMBERSHIP_NONE;
-    turns_after(1);
+    reconcile_for(1);
     assert_true(sidecar.iteration.state.was_removed && !sidecar.iteration.state.has_left);
 }
 
-static void we_are_scaled_away(void)
+static void we_are_scaled_down(void)
 {
-    our_pod_ends();
+    our_pod_terminates();
     fake.set.start = 1;
     fake.set.replicas = 1;
 }
@@ -211,7 +212,7 @@ static int leave_for(int seconds)
 static void a_dead_member_is_removed_once_it_is_recorded(void **state)
 {
     (void)state;
-    we_are_scaled_away();
+    we_are_scaled_down();
     has_just_joined(2);
     goes_down(2);
     fake.record.slot_count = 2;
@@ -224,12 +225,12 @@ static void a_dead_member_is_removed_once_it_is_recorded(void **state)
     assert_int_equal(fake.removed.value, 3);
 }
 
-/* The slot still has the ID of the member's predecessor in our copy, so the member looks like another site that could
- * carry on alone. */
+/* In our copy of the record, the slot still has the ID of the member's predecessor. The member therefore appears to
+ * belong to another site that could continue alone. */
 static void a_replaced_member_does_not_turn_a_pause_into_a_migration(void **state)
 {
     (void)state;
-    our_pod_ends();
+    our_pod_terminates();
     fake.set.replicas = 0;
     has_just_joined(2);
     sidecar.usher.record.slot_count = 3;
@@ -241,7 +242,7 @@ static void a_replaced_member_does_not_turn_a_pause_into_a_migration(void **stat
 static void an_emptied_record_does_not_replace_our_copy(void **state)
 {
     (void)state;
-    we_are_scaled_away();
+    we_are_scaled_down();
     has_just_joined(2);
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
@@ -252,7 +253,7 @@ static void an_emptied_record_does_not_replace_our_copy(void **state)
 static void a_missing_voter_is_named_with_its_node(void **state)
 {
     (void)state;
-    we_are_scaled_away();
+    we_are_scaled_down();
     goes_down(1);
     fake.reach = REACH_NO_NAME;
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7"};
@@ -268,7 +269,7 @@ static void a_missing_voter_is_named_with_its_node(void **state)
 static void the_last_voter_names_the_pods_that_may_join(void **state)
 {
     (void)state;
-    we_are_scaled_away();
+    we_are_scaled_down();
     sidecar.usher.view.list.count = 1;
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7", .waiting_reason = "ErrImagePull"};
     assert_int_equal(leave_for(10), 10);
@@ -286,7 +287,7 @@ static void the_quorum_is_lost(void)
 static void an_acknowledged_removal_needs_no_confirmation(void **state)
 {
     (void)state;
-    we_are_scaled_away();
+    we_are_scaled_down();
     ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
     assert_int_equal(fake.removed.value, 1);
@@ -298,7 +299,7 @@ static void an_acknowledged_removal_needs_no_confirmation(void **state)
 
 static void uninstall_without_volumes(void)
 {
-    our_pod_ends();
+    our_pod_terminates();
     fake.own_pod.data_volume = fake.own_pod.wal_volume = VOLUME_EPHEMERAL;
     fake.set.answer = API_NOT_FOUND;
     the_quorum_is_lost();
@@ -323,13 +324,13 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(an_order_ends_at_its_deadline),
-        TEST(a_moment_without_leader_is_no_pause),
-        TEST(an_api_that_fails_in_the_middle_takes_no_proof_back),
-        TEST(who_never_joined_leaves_at_once),
-        TEST(who_ends_is_not_promoted),
+        TEST(an_admin_command_expires_at_its_deadline),
+        TEST(an_election_does_not_turn_a_migration_into_a_pause),
+        TEST(an_api_failure_does_not_undo_a_confirmed_scale_down),
+        TEST(a_pod_that_never_joined_stops_immediately),
+        TEST(a_terminating_learner_is_not_promoted),
         TEST(a_refused_request_claims_no_removal),
-        TEST(nor_does_one_that_was_lost),
+        TEST(a_lost_request_claims_no_later_removal),
         TEST(a_dead_member_is_removed_once_it_is_recorded),
         TEST(a_replaced_member_does_not_turn_a_pause_into_a_migration),
         TEST(an_emptied_record_does_not_replace_our_copy),

@@ -1,5 +1,5 @@
-/* Is our seat given up? How long the Kubernetes API may take to say so, when it is asked again, and what of its word
- * stays. */
+/* Tests how the sidecar confirms that its pod was scaled down: the timeouts of Kubernetes API requests, their retries,
+ * and which responses are cached. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +16,7 @@
 static struct fake_world fake;
 static struct sidecar sidecar;
 static const struct leaving *leaving;
-static int64_t given_ms; /* how long the last question about our pod could take */
+static int64_t timeout_ms; /* the timeout of the last read of our pod */
 
 static int set_up(void **state)
 {
@@ -28,34 +28,34 @@ static int set_up(void **state)
     return 0;
 }
 
-static void let_pass(int64_t ms) { fake.jumped_ms += ms; }
+static void advance_clock(int64_t ms) { fake.jumped_ms += ms; }
 
-static void silent_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
-                       struct usher_error *err)
+static void read_pod_without_response(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                                      struct usher_error *err)
 {
     (void)self, (void)name, (void)err;
-    given_ms = deadline_left_ms(deadline);
+    timeout_ms = deadline_left_ms(deadline);
     *out = (struct pod_facts){.ordinal = -1, .grace_left_ms = -1};
 }
 
 /* A verdict may take 25 s here. */
-static void a_question_takes_three_seconds_at_most_and_less_near_the_end(void **state)
+static void a_request_times_out_after_three_seconds_or_less_near_the_deadline(void **state)
 {
     static const struct {
         int64_t asked_for_ms, least_ms, most_ms;
     } rows[] = {{0, 2000, 3000}, {23000, 1001, 2000}, {24900, 500, 1000}};
 
     (void)state;
-    fake.world.kube.read_pod = silent_pod;
+    fake.world.kube.read_pod = read_pod_without_response;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        let_pass(60000);
+        advance_clock(60000);
         sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - rows[i].asked_for_ms;
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-        assert_in_range(given_ms, rows[i].least_ms, rows[i].most_ms);
+        assert_in_range(timeout_ms, rows[i].least_ms, rows[i].most_ms);
     }
 }
 
-static void who_says_nothing_is_asked_soon_and_then_less_often(void **state)
+static void an_unresponsive_api_is_retried_with_backoff(void **state)
 {
     static const int64_t pauses_ms[] = {200, 400, 800, 1600, 2000, 2000};
 
@@ -66,33 +66,34 @@ static void who_says_nothing_is_asked_soon_and_then_less_often(void **state)
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         assert_int_equal(fake.own_pod_reads, i + 1);
         assert_int_equal(leaving->api_pause_ms, pauses_ms[i]);
-        let_pass(pauses_ms[i]);
+        advance_clock(pauses_ms[i]);
     }
     assert_int_equal(log_bench_count("scaled down: the test's API server does not say"),
                      sizeof pauses_ms / sizeof pauses_ms[0]);
     assert_int_equal(log_bench_count("Seen: the test's API server does not say"), 1);
     log_bench_end();
-    fake.own_pod.again_in_ms = 600000; /* as it wants; but once more two seconds before the end */
+    fake.own_pod.again_in_ms =
+        600000; /* Retry-After is honored, but there is a last attempt two seconds before the deadline */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(leaving->api_again_at_ms, sidecar.iteration.leaving_since_ms + 23000);
 }
 
-/* Forbidden for 10 s without a break: a Role is missing. */
-static void an_api_that_starts_forbids_for_a_moment(void **state)
+/* Only 10 s of uninterrupted Forbidden responses mean that a Role is missing. */
+static void brief_forbidden_responses_are_tolerated(void **state)
 {
     (void)state;
     fake.own_pod.answer = API_UNKNOWN;
-    for (int i = 0; i < 5; i++, let_pass(4000)) {
+    for (int i = 0; i < 5; i++, advance_clock(4000)) {
         fake.own_pod.is_forbidden = i != 2;
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
         assert_true(leaving->api_may_respond && !leaving_is_forbidden(leaving));
     }
-    let_pass(2000);
+    advance_clock(2000);
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_true(leaving_is_forbidden(leaving));
 }
 
-static void our_seat_is_given_up(void)
+static void we_are_scaled_down(void)
 {
     fake.own_pod.is_deleted = true;
     fake.own_pod.grace_left_ms = 60000;
@@ -101,57 +102,57 @@ static void our_seat_is_given_up(void)
     sidecar.usher.view.live = LIVE_NO_QUORUM; /* so the leave goes on */
 }
 
-/* Each two seconds the set is asked for again: it may want us back. Our pod's end is never taken back. */
+/* The StatefulSet is reread every two seconds, because it may be scaled up again. A pod's deletion is irreversible. */
 static void a_deletion_is_read_once(void **state)
 {
     (void)state;
-    our_seat_is_given_up();
-    for (int i = 0; i < 6; i++, let_pass(1000))
+    we_are_scaled_down();
+    for (int i = 0; i < 6; i++, advance_clock(1000))
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(fake.own_pod_reads, 1);
     assert_int_equal(fake.set_reads, 3);
 }
 
-static void a_set_that_is_not_told_of_stays_as_it_was(void **state)
+static void a_failed_read_keeps_the_cached_stateful_set(void **state)
 {
     (void)state;
-    our_seat_is_given_up();
+    we_are_scaled_down();
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     fake.set.answer = API_UNKNOWN;
-    let_pass(2100);
+    advance_clock(2100);
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(fake.set_reads, 2);
     assert_true(leaving->set.answer == API_FOUND && leaving->set.start == 1);
     fake.set = (struct stateful_set_facts){.answer = API_NOT_FOUND};
-    let_pass(2100);
+    advance_clock(2100);
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(leaving->set.answer, API_NOT_FOUND);
-    assert_string_equal(leaving->set.name, "etcd"); /* which its pods still have */
+    assert_string_equal(leaving->set.name, "etcd"); /* its pods still use this name */
 }
 
-/* It may tell of our pod, and refuse us the set. */
-static void who_is_refused_the_set_is_forbidden(void **state)
+/* The API may return our pod, but forbid reading the StatefulSet. */
+static void a_forbidden_stateful_set_read_counts_as_forbidden(void **state)
 {
     (void)state;
-    our_seat_is_given_up();
+    we_are_scaled_down();
     fake.set = (struct stateful_set_facts){.answer = API_UNKNOWN, .is_forbidden = true};
-    for (int i = 0; i < 2; i++, let_pass(6000)) {
-        assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* it may tell yet */
+    for (int i = 0; i < 2; i++, advance_clock(6000)) {
+        assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* a retry may still succeed */
         assert_false(leaving_is_forbidden(leaving));
     }
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_true(leaving_is_forbidden(leaving));
 }
 
-/* A pod without a StatefulSet: no later answer says more. */
-static void nothing_is_awaited_that_the_api_does_not_know(void **state)
+/* The pod has no StatefulSet, so a retry cannot reveal more. */
+static void a_pod_without_a_stateful_set_gets_its_verdict_immediately(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 3; i++)
         sidecar.usher.view.endpoints[i].leader.value = 2;
     fake.own_pod.answer = API_UNKNOWN;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    let_pass(1000);
+    advance_clock(1000);
     fake.own_pod.answer = API_FOUND;
     fake.own_pod.is_deleted = true;
     fake.own_pod.set_name[0] = fake.own_pod.set_uid[0] = '\0';
@@ -160,9 +161,9 @@ static void nothing_is_awaited_that_the_api_does_not_know(void **state)
     assert_int_equal(fake.set_reads, 0);
 }
 
-/* A liveness restart runs the hook, too, and the next one may be the pod's end. A stop signal asks at each turn about
- * one and the same end. */
-static void that_our_pod_stays_holds_for_one_stop_signal(void **state)
+/* A liveness restart also runs the hook, and the next hook may be for the pod's deletion. A stop signal repeats the
+ * same request in every iteration. */
+static void the_pod_state_is_cached_for_a_signal_but_not_for_hooks(void **state)
 {
     static const struct {
         enum leave_asked how;
@@ -173,17 +174,17 @@ static void that_our_pod_stays_holds_for_one_stop_signal(void **state)
         fake_world_init(&fake, *state, 3);
         fake_world_sidecar(&fake, &sidecar);
         sidecar.iteration.stopping_since_ms = fake.world.clock.now_ms(&fake);
-        for (int k = 0; k < 4; k++, let_pass(400))
+        for (int k = 0; k < 4; k++, advance_clock(400))
             fake_world_leave(&sidecar, rows[i].how);
         assert_int_equal(fake.own_pod_reads, rows[i].reads);
     }
 }
 
-/* --leave-timeout, or no grace period to go by. */
+/* The limit is unchanged with --leave-timeout, or if the grace period is unknown. */
 static void a_limit_comes_from_the_grace_period(void **state)
 {
     (void)state;
-    our_seat_is_given_up();
+    we_are_scaled_down();
     fake.own_pod.grace_left_ms = -1;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
@@ -196,8 +197,7 @@ static void a_limit_comes_from_the_grace_period(void **state)
     fake_world_sidecar(&fake, &sidecar);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     fake.settings.uses_grace_period = true;
-    sidecar.iteration.leaving_since_ms =
-        fake.world.clock.now_ms(&fake) - 5000; /* which is where the limit is counted from */
+    sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - 5000; /* the limit is relative to this time */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 62000);
 }
@@ -205,7 +205,7 @@ static void a_limit_comes_from_the_grace_period(void **state)
 static void an_expired_grace_period_leaves_two_seconds(void **state)
 {
     (void)state;
-    our_seat_is_given_up();
+    we_are_scaled_down();
     fake.own_pod.grace_left_ms = 0;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 2000);
@@ -244,7 +244,7 @@ static void after_the_deadline_the_api_is_read_only_if_it_responded_in_this_term
 
     (void)state;
     sidecar.iteration.end_since_ms = fake.world.clock.now_ms(&fake);
-    let_pass(25000);
+    advance_clock(25000);
     own.proof_read_at_ms = sidecar.iteration.end_since_ms - 1;
     leaving_read_proof(&own, &sidecar.iteration);
     assert_int_equal(fake.own_pod_reads, 0);
@@ -257,14 +257,14 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_question_takes_three_seconds_at_most_and_less_near_the_end),
-        TEST(who_says_nothing_is_asked_soon_and_then_less_often),
-        TEST(an_api_that_starts_forbids_for_a_moment),
+        TEST(a_request_times_out_after_three_seconds_or_less_near_the_deadline),
+        TEST(an_unresponsive_api_is_retried_with_backoff),
+        TEST(brief_forbidden_responses_are_tolerated),
         TEST(a_deletion_is_read_once),
-        TEST(a_set_that_is_not_told_of_stays_as_it_was),
-        TEST(who_is_refused_the_set_is_forbidden),
-        TEST(nothing_is_awaited_that_the_api_does_not_know),
-        TEST(that_our_pod_stays_holds_for_one_stop_signal),
+        TEST(a_failed_read_keeps_the_cached_stateful_set),
+        TEST(a_forbidden_stateful_set_read_counts_as_forbidden),
+        TEST(a_pod_without_a_stateful_set_gets_its_verdict_immediately),
+        TEST(the_pod_state_is_cached_for_a_signal_but_not_for_hooks),
         TEST(a_limit_comes_from_the_grace_period),
         TEST(an_expired_grace_period_leaves_two_seconds),
         TEST(a_successful_read_ends_the_backoff_and_updates_the_pod_state),

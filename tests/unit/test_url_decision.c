@@ -1,5 +1,5 @@
-/* Our own entry in the member list, a row a case: how the facts differ from a voter of three that has moved, whose
- * former URL is dead. */
+/* Tests when a member updates its own peer URL in the member list. Each row changes the base case: one of three voters
+ * has a new URL, and its former URL is unreachable. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,7 @@
 
 #include "usher/core/sidecar/url_decision.h"
 
-struct bench {
+struct fixture {
     struct url_facts facts;
     struct cluster_view view;
     struct url_list peer_urls;
@@ -24,9 +24,9 @@ static void set_url(struct url_list *list, size_t at, const char *url)
     snprintf(list->url[at], URL_BYTES, "%s", url);
 }
 
-static struct bench *bench_new(void)
+static struct fixture *fixture_new(void)
 {
-    struct bench *b = calloc(1, sizeof *b);
+    struct fixture *b = calloc(1, sizeof *b);
 
     if (b == NULL)
         abort();
@@ -49,60 +49,63 @@ static struct bench *bench_new(void)
     return b;
 }
 
-static void plain(struct bench *b) { (void)b; }
-static void zeroed(struct bench *b) { b->facts = (struct url_facts){0}; }
-static void as_listed(struct bench *b) { set_url(&b->peer_urls, 0, "http://old-0:2380/"); }
-static void some_listed(struct bench *b) { set_url(&b->peer_urls, 1, "http://old-0:2380"); }
-static void more_listed(struct bench *b) { set_url(&b->view.list.members[0].peer_urls, 1, "http://new-0:2380"); }
-static void no_urls(struct bench *b) { b->peer_urls.count = 0; }
-static void learner(struct bench *b) { b->view.list.members[0].is_learner = true; }
-static void not_listed(struct bench *b) { b->facts.ours.value = 0xb0; }
-static void own_id_unknown(struct bench *b) { b->facts.ours.value = 0; }
-static void no_quorum(struct bench *b) { b->view.live = LIVE_NO_QUORUM; }
-static void another_cluster(struct bench *b) { b->view.cluster.value = 0xc2; }
-static void taken(struct bench *b) { set_url(&b->peer_urls, 0, "http://old-1:2380"); }
-static void held(struct bench *b) { b->facts.holder = (struct url_holder){.is_held = true, .member = {0xa1}}; }
-static void taken_by_one_who_lives_elsewhere(struct bench *b)
+static void plain(struct fixture *b) { (void)b; }
+static void zeroed(struct fixture *b) { b->facts = (struct url_facts){0}; }
+static void as_listed(struct fixture *b) { set_url(&b->peer_urls, 0, "http://old-0:2380/"); }
+static void some_listed(struct fixture *b) { set_url(&b->peer_urls, 1, "http://old-0:2380"); }
+static void more_listed(struct fixture *b) { set_url(&b->view.list.members[0].peer_urls, 1, "http://new-0:2380"); }
+static void no_urls(struct fixture *b) { b->peer_urls.count = 0; }
+static void learner(struct fixture *b) { b->view.list.members[0].is_learner = true; }
+static void not_listed(struct fixture *b) { b->facts.ours.value = 0xb0; }
+static void own_id_unknown(struct fixture *b) { b->facts.ours.value = 0; }
+static void no_quorum(struct fixture *b) { b->view.live = LIVE_NO_QUORUM; }
+static void another_cluster(struct fixture *b) { b->view.cluster.value = 0xc2; }
+static void taken(struct fixture *b) { set_url(&b->peer_urls, 0, "http://old-1:2380"); }
+static void held(struct fixture *b) { b->facts.holder = (struct url_holder){.is_held = true, .member = {0xa1}}; }
+static void taken_by_a_member_running_elsewhere(struct fixture *b)
 {
     taken(b), set_url(&b->view.list.members[1].client_urls, 0, "http://old-0:2379"), held(b);
 }
-static void taken_by_one_who_lives_there(struct bench *b)
+static void taken_by_a_member_running_there(struct fixture *b)
 {
     taken(b), set_url(&b->view.list.members[1].client_urls, 0, "http://OLD-1:2379");
 }
-static void taken_by_one_who_is_silent(struct bench *b)
+static void taken_by_an_unresponsive_member(struct fixture *b)
 {
-    taken_by_one_who_lives_elsewhere(b), b->facts.health.is_healthy[1] = false;
+    taken_by_a_member_running_elsewhere(b), b->facts.health.is_healthy[1] = false;
 }
-static void not_asked(struct bench *b) { b->facts.reach[0] = REACH_UNKNOWN; }
-static void no_name(struct bench *b) { b->facts.reach[0] = REACH_NO_NAME; }
-static void refused(struct bench *b) { b->facts.reach[0] = REACH_REFUSED; }
-static void silent(struct bench *b) { b->facts.reach[0] = REACH_SILENT; }
-static void second_silent(struct bench *b)
+static void not_probed(struct fixture *b) { b->facts.reach[0] = REACH_UNKNOWN; }
+static void no_name(struct fixture *b) { b->facts.reach[0] = REACH_NO_NAME; }
+static void refused(struct fixture *b) { b->facts.reach[0] = REACH_REFUSED; }
+static void times_out(struct fixture *b) { b->facts.reach[0] = REACH_SILENT; }
+static void second_times_out(struct fixture *b)
 {
     set_url(&b->peer_urls, 1, "http://new:1"), b->facts.reach[1] = REACH_SILENT;
 }
-static void one_down(struct bench *b) { b->facts.health.is_healthy[2] = false; }
-static void both_work(struct bench *b) { b->facts.former_reach[0] = REACH_ACCEPTS; }
-static void both_work_one_down(struct bench *b) { both_work(b), one_down(b); }
-static void from_localhost(struct bench *b)
+static void one_down(struct fixture *b) { b->facts.health.is_healthy[2] = false; }
+static void both_work(struct fixture *b) { b->facts.former_reach[0] = REACH_ACCEPTS; }
+static void both_work_one_down(struct fixture *b) { both_work(b), one_down(b); }
+static void from_localhost(struct fixture *b)
 {
     both_work_one_down(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://localhost:2380");
 }
-static void from_ipv6_loopback(struct bench *b)
+static void from_ipv6_loopback(struct fixture *b)
 {
     both_work_one_down(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://[::1]:2380");
 }
-static void to_tls_one_down(struct bench *b) { both_work_one_down(b), set_url(&b->peer_urls, 0, "https://old-0:2380"); }
-static void both_work_of_two(struct bench *b)
+static void to_tls_one_down(struct fixture *b)
+{
+    both_work_one_down(b), set_url(&b->peer_urls, 0, "https://old-0:2380");
+}
+static void both_work_of_two(struct fixture *b)
 {
     both_work(b), b->view.list.count = 2, b->facts.health.is_healthy[1] = false;
 }
-static void alone(struct bench *b) { both_work(b), b->view.list.count = 1; }
+static void alone(struct fixture *b) { both_work(b), b->view.list.count = 1; }
 
 static const struct row {
     const char *name;
-    void (*bend)(struct bench *);
+    void (*arrange)(struct fixture *);
     enum url_action action;
     enum reason reason;
 } rows[] = {
@@ -110,7 +113,7 @@ static const struct row {
     {"nothing is known", zeroed, URL_NOTHING, REASON_UNKNOWN},
     {"as listed, but for a slash", as_listed, URL_NOTHING, REASON_UNKNOWN},
     {"one of two is listed", some_listed, URL_NOTHING, REASON_UNKNOWN},
-    {"a person listed one more", more_listed, URL_NOTHING, REASON_UNKNOWN},
+    {"an administrator added a second URL", more_listed, URL_NOTHING, REASON_UNKNOWN},
     {"never with an empty list", no_urls, URL_NOTHING, REASON_UNKNOWN},
     {"never for a learner", learner, URL_NOTHING, REASON_UNKNOWN},
     {"not in the list", not_listed, URL_NOTHING, REASON_UNKNOWN},
@@ -118,20 +121,20 @@ static const struct row {
     {"no quorum", no_quorum, URL_NOTHING, REASON_UNKNOWN},
     {"another cluster's list", another_cluster, URL_NOTHING, REASON_UNKNOWN},
     {"another member has it", taken, URL_WAIT, REASON_URL_TAKEN},
-    {"another member has it, and lives where we were", taken_by_one_who_lives_elsewhere, URL_UPDATE,
+    {"another member has it, and runs at our former address", taken_by_a_member_running_elsewhere, URL_UPDATE,
      REASON_URL_CORRECTED},
-    {"another member has it, and lives there", taken_by_one_who_lives_there, URL_WAIT, REASON_URL_TAKEN},
-    {"another member has it, and keeps silent", taken_by_one_who_is_silent, URL_WAIT, REASON_URL_TAKEN},
-    {"it leads to another member", held, URL_WAIT, REASON_URL_TAKEN},
-    {"not tried", not_asked, URL_WAIT, REASON_URL_UNREACHABLE},
+    {"another member has it, and runs there", taken_by_a_member_running_there, URL_WAIT, REASON_URL_TAKEN},
+    {"another member has it, and is unresponsive", taken_by_an_unresponsive_member, URL_WAIT, REASON_URL_TAKEN},
+    {"it resolves to another member", held, URL_WAIT, REASON_URL_TAKEN},
+    {"not tried", not_probed, URL_WAIT, REASON_URL_UNREACHABLE},
     {"a typo: no such name", no_name, URL_WAIT, REASON_URL_UNREACHABLE},
     {"nothing listens there", refused, URL_WAIT, REASON_URL_UNREACHABLE},
-    {"silence", silent, URL_WAIT, REASON_URL_UNREACHABLE},
-    {"one of two keeps silent", second_silent, URL_WAIT, REASON_URL_UNREACHABLE},
-    {"one is down, and nobody finds us where we were", one_down, URL_UPDATE, REASON_URL_CORRECTED},
+    {"the connection times out", times_out, URL_WAIT, REASON_URL_UNREACHABLE},
+    {"one of two times out", second_times_out, URL_WAIT, REASON_URL_UNREACHABLE},
+    {"a voter is down, and our former URL is unreachable", one_down, URL_UPDATE, REASON_URL_CORRECTED},
     {"the former URL still works", both_work, URL_UPDATE, REASON_URL_CORRECTED},
     {"the former URL still works and we are needed", both_work_one_down, URL_WAIT, REASON_URL_WAITS},
-    {"etcd's default: nobody else finds us there", from_localhost, URL_UPDATE, REASON_URL_CORRECTED},
+    {"no peer can use etcd's default URL", from_localhost, URL_UPDATE, REASON_URL_CORRECTED},
     {"no peer can use an IPv6 loopback address", from_ipv6_loopback, URL_UPDATE, REASON_URL_CORRECTED},
     {"TLS on the same port: the former URL only seems to work", to_tls_one_down, URL_UPDATE, REASON_URL_CORRECTED},
     {"of two voters none can be spared", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
@@ -158,22 +161,22 @@ static void a_url_has_another_spelling(void **state)
     }
 }
 
-static void each_row(void **state)
+static void each_row_gives_the_expected_decision(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct bench *b = bench_new();
+        struct fixture *b = fixture_new();
         struct url_decision decision;
-        rows[i].bend(b);
+        rows[i].arrange(b);
         decision = url_decide(&b->facts);
         if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
-            decision.needs_other_spelling != (rows[i].bend == taken_by_one_who_lives_elsewhere))
+            decision.needs_other_spelling != (rows[i].arrange == taken_by_a_member_running_elsewhere))
             fail_msg("%s: action %d, %s", rows[i].name, decision.action, reason_name(decision.reason));
         free(b);
     }
 }
 
-static void a_move_needs_two_known_places(void **state)
+static void a_url_change_needs_two_known_and_disjoint_lists(void **state)
 {
     static const struct url_list none, here = {1, {"http://a:2380"}}, there = {1, {"http://b:2380"}},
                                        both = {2, {"http://a:2380/", "http://b:2380"}};
@@ -186,24 +189,27 @@ static void a_move_needs_two_known_places(void **state)
     assert_false(url_has_moved(&here, &both));
 }
 
-static void to_tls(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2380"); }
-static void from_tls(struct bench *b)
+static void to_tls(struct fixture *b) { set_url(&b->peer_urls, 0, "https://old-0:2380"); }
+static void from_tls(struct fixture *b)
 {
     as_listed(b), set_url(&b->view.list.members[0].peer_urls, 0, "https://old-0:2380");
 }
-static void to_tls_on_another_port(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2382"); }
-static void to_tls_with_a_second_address(struct bench *b)
+static void to_tls_on_another_port(struct fixture *b) { set_url(&b->peer_urls, 0, "https://old-0:2382"); }
+static void to_tls_with_a_second_address(struct fixture *b)
 {
     to_tls(b), set_url(&b->view.list.members[0].peer_urls, 1, "http://nat:2380");
 }
-static void to_no_scheme(struct bench *b) { set_url(&b->peer_urls, 0, "old-0:2380"); }
-static void from_no_scheme(struct bench *b) { to_tls(b), set_url(&b->view.list.members[0].peer_urls, 0, "old-0:2380"); }
-static void to_tls_without_quorum(struct bench *b) { to_tls(b), no_quorum(b); }
+static void to_no_scheme(struct fixture *b) { set_url(&b->peer_urls, 0, "old-0:2380"); }
+static void from_no_scheme(struct fixture *b)
+{
+    to_tls(b), set_url(&b->view.list.members[0].peer_urls, 0, "old-0:2380");
+}
+static void to_tls_without_quorum(struct fixture *b) { to_tls(b), no_quorum(b); }
 
 static void only_the_scheme_is_stale(void **state)
 {
     static const struct {
-        void (*change)(struct bench *);
+        void (*change)(struct fixture *);
         bool is_stale;
     } cases[] = {{to_tls, true},
                  {from_tls, true},
@@ -218,7 +224,7 @@ static void only_the_scheme_is_stale(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct bench *b = bench_new();
+        struct fixture *b = fixture_new();
         cases[i].change(b);
         if (url_scheme_is_stale(&b->facts) != cases[i].is_stale)
             fail_msg("case %zu", i);
@@ -240,9 +246,9 @@ static void a_url_that_might_not_fit_has_no_other_spelling(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row),
+        cmocka_unit_test(each_row_gives_the_expected_decision),
         cmocka_unit_test(a_url_has_another_spelling),
-        cmocka_unit_test(a_move_needs_two_known_places),
+        cmocka_unit_test(a_url_change_needs_two_known_and_disjoint_lists),
         cmocka_unit_test(only_the_scheme_is_stale),
         cmocka_unit_test(a_url_that_might_not_fit_has_no_other_spelling),
     };

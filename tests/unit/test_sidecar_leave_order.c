@@ -1,5 +1,5 @@
-/* Who leaves beside dead colleagues, and as the last of its set: who goes first, what the record and the data say
- * afterwards. */
+/* Tests leaving while other members are dead, and as the last member of a set: the order of removals, and the resulting
+ * set record and state file. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,8 +30,9 @@ static int set_up(void **state)
     return 0;
 }
 
-/* We are etcd-0 of three; the third's node is dead, its pod ends for ever; etcd-1 alone is wanted. */
-static void scaled_beside_a_dead_node(void)
+/* We are etcd-0 of three, and only etcd-1 is still desired. The node of etcd-2 is dead, so its pod is stuck in
+ * Terminating. */
+static void scaled_down_with_a_dead_node(void)
 {
     fake.own_pod.is_deleted = true;
     fake.own_pod.grace_left_ms = 60000;
@@ -41,7 +42,7 @@ static void scaled_beside_a_dead_node(void)
     fake.view.endpoint_count = sidecar.usher.view.endpoint_count = 2;
 }
 
-static void turns(int seconds)
+static void run_for(int seconds)
 {
     for (int i = 0; i < seconds && fake.verdicts == 0; i++) {
         sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
@@ -50,16 +51,18 @@ static void turns(int seconds)
     }
 }
 
-static void the_dead_one_goes_first(void **state)
+static void the_dead_member_is_removed_first(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
-    turns(3);
+    scaled_down_with_a_dead_node();
+    run_for(3);
     assert_int_equal(fake.removals, 1);
     assert_int_equal(fake.removed.value, DEAD + 1);
-    assert_non_null(strstr(fake.written_to, "http")); /* somebody who lives was asked */
+    assert_non_null(strstr(fake.written_to, "http")); /* the request went to a live member */
     assert_string_equal(fake.other_pod_name, "etcd-2");
-    assert_in_range(fake.gauge_reads, 2, 7); /* and one a turn: does the leader hear whom we cannot ask? */
+    assert_in_range(
+        fake.gauge_reads, 2,
+        7); /* plus one per iteration, to check whether the leader receives traffic from the unreachable member */
     assert_string_equal(fake.last_event, "GhostRemoved");
     assert_non_null(strstr(fake.last_event_text, "member 3 (etcd-2) was removed: "));
     assert_int_equal(sidecar.usher.counters.removals, 1);
@@ -67,11 +70,12 @@ static void the_dead_one_goes_first(void **state)
     assert_int_equal(sidecar.report.leave, REASON_LEAVE_DEAD_FIRST);
 }
 
-/* Turns come twenty times a second, the API is asked once; and what it said stands while it fails. */
-static void the_api_tells_of_the_dead_one_s_pod_once_a_second(void **state)
+/* The loop runs twenty times a second, but reads the pod once a second. The last response stays valid while the API
+ * fails. */
+static void the_pod_of_the_dead_member_is_read_once_a_second(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     for (int i = 0; i < 30; i++) {
         sidecar.iteration.list_read_at_ms = fake.world.clock.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
@@ -79,17 +83,17 @@ static void the_api_tells_of_the_dead_one_s_pod_once_a_second(void **state)
     }
     assert_int_equal(fake.other_pod_reads, 2);
     fake.other_pod.answer = API_UNKNOWN;
-    turns(3);
+    run_for(3);
     assert_int_equal(fake.removed.value, DEAD + 1);
 }
 
-static void a_removal_that_was_refused_is_not_told(void **state)
+static void a_refused_removal_emits_no_event(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     fake.answer = (struct etcd_answer){.outcome = CALL_REFUSED, .message = "unhealthy cluster"};
     log_bench_begin();
-    turns(5);
+    run_for(5);
     assert_true(log_bench_count("3 (etcd-2) failed: unhealthy cluster") > 1);
     log_bench_end();
     assert_true(fake.removals > 1 && fake.removed.value == DEAD + 1);
@@ -97,36 +101,37 @@ static void a_removal_that_was_refused_is_not_told(void **state)
     assert_int_equal(sidecar.usher.counters.removals, 0);
 }
 
-static void but_not_while_its_pod_lives(void **state)
+static void a_member_is_kept_while_its_pod_is_not_deleted(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     fake.other_pod.is_deleted = false;
-    turns(100);
+    run_for(100);
     assert_int_equal(fake.removals, 0);
     assert_int_equal(fake.verdict, REASON_LEAVE_QUORUM);
 }
 
-static void nor_while_a_voter_is_connected_to_it(void **state)
+static void a_member_is_kept_while_a_voter_is_connected_to_it(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     fake.shows_connected = true;
-    turns(100);
+    run_for(100);
     assert_int_equal(fake.removals, 0);
 }
 
-static void nor_when_its_seat_is_wanted(void **state)
+static void a_member_is_kept_unless_it_was_scaled_down(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     fake.set.replicas = 2;
-    turns(100);
+    run_for(100);
     assert_int_equal(fake.removals, 0);
 }
 
-/* The end of a move: three others carry the cluster, etcd-1 is down. We are etcd-0, and can go without it. */
-static void moved_beside_a_dead_node(void **state)
+/* The end of a migration: three members run at the target site, and etcd-1 is down. We are etcd-0, and can leave
+ * without removing it. */
+static void migrated_with_a_dead_node(void **state)
 {
     struct cluster_view *view = &fake.view;
 
@@ -143,55 +148,56 @@ static void moved_beside_a_dead_node(void **state)
     fake_world_sidecar(&fake, &sidecar);
 }
 
-/* Nobody can say whether the dead one is down: who can go without that does so in time. */
-static void who_can_go_without_it_waits_ten_seconds(void **state)
+/* No peer metric confirms that the member is down. A member that can leave without removing it does so before the
+ * deadline. */
+static void a_leave_waits_ten_seconds_for_an_optional_removal(void **state)
 {
-    moved_beside_a_dead_node(state);
+    migrated_with_a_dead_node(state);
     fake.gauges_unread = true;
-    turns(6);
+    run_for(6);
     assert_int_equal(fake.moves + fake.removals, 0);
     assert_int_equal(sidecar.last.reason, REASON_LEAVE_DEAD_FIRST);
     assert_string_equal(sidecar.last.action, "wait");
-    turns(8);
+    run_for(8);
     assert_int_equal(fake.moves, LEADER_MOVES_MAX);
     assert_int_equal(fake.removed.value, 1);
 }
 
-static void and_not_at_all_for_one_that_comes_back(void **state)
+static void a_leave_does_not_wait_for_a_member_that_may_return(void **state)
 {
-    moved_beside_a_dead_node(state);
+    migrated_with_a_dead_node(state);
     fake.other_pod.answer = API_FOUND;
-    turns(1);
+    run_for(1);
     assert_int_equal(fake.moves, 1);
 }
 
-/* A gauge can show a dead member as connected for ever. The leader hears nothing from it, which the second read shows.
- */
-static void a_gauge_that_leaks_hides_no_dead_one(void **state)
+/* The peer connection metric can show a dead member as connected forever. The second read shows that the leader
+ * receives no traffic from it. */
+static void a_stale_peer_metric_does_not_hide_a_dead_member(void **state)
 {
-    moved_beside_a_dead_node(state);
+    migrated_with_a_dead_node(state);
     fake.shows_connected = fake.counts_bytes = true;
     while (fake.removals + fake.moves == 0)
-        turns(1);
+        run_for(1);
     assert_int_equal(fake.removed.value, 2);
 }
 
-/* The API told that the first one's pod is gone, and says nothing of the second's. */
-static void what_is_known_of_one_pod_says_nothing_of_another(void **state)
+/* The API reported the first member's pod as deleted, and does not respond for the second member's pod. */
+static void a_cached_pod_state_applies_to_one_member_only(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     while (fake.removals == 0)
-        turns(1);
+        run_for(1);
     sidecar.usher.view.list.members[DEAD].id.value = 9;
     fake.record.slots[DEAD].id.value = sidecar.usher.record.slots[DEAD].id.value = 9;
     fake.other_pod.answer = API_UNKNOWN;
-    turns(10);
+    run_for(10);
     assert_int_equal(fake.removals, 1);
 }
 
-/* The end of a move: two others carry the cluster, and nobody of ours is left in the list. */
-static void the_last_one_writes_that_the_set_moved(void **state)
+/* The end of a migration: two members run at the target site, and no member of our set is still listed. */
+static void the_last_member_records_the_migration(void **state)
 {
     struct cluster_view *view = &sidecar.usher.view;
 
@@ -206,14 +212,14 @@ static void the_last_one_writes_that_the_set_moved(void **state)
         snprintf(view->list.members[i].peer_urls.url[0], URL_BYTES, "http://etcd-%zu.east.example.com:2380", i);
     fake.swap_fails = true;
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
-    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* once more */
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* the write will be retried */
     fake.swap_fails = false;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.record.has_migrated_away);
     assert_int_equal(fake.verdict, REASON_LEFT);
 }
 
-static void who_leaves_others_of_its_set_behind_does_not(void **state)
+static void no_migration_is_recorded_while_members_of_the_set_remain(void **state)
 {
     (void)state;
     leaving->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd"};
@@ -223,38 +229,38 @@ static void who_leaves_others_of_its_set_behind_does_not(void **state)
     assert_int_equal(fake.record_swaps, 0);
 }
 
-/* The pod may end with its etcd, which ends with its membership. */
-static void data_is_marked_as_soon_as_the_removal_is_taken(void **state)
+/* etcd exits when its member is removed, and the pod may terminate with it. */
+static void data_is_marked_as_soon_as_the_removal_is_accepted(void **state)
 {
-    struct state_file notes = {0};
+    struct state_file state_file = {0};
     struct usher_error err = {0};
 
     (void)state;
     leaving->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_ADMIN);
     assert_int_equal(fake.removals, 1);
-    assert_int_equal(state_file_read(fake.settings.data_dir, &notes, &err), STATE_FILE_READ);
-    assert_int_equal(notes.left.member.value, 1);
-    assert_int_equal(notes.left.cluster.value, FAKE_CLUSTER);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &state_file, &err), STATE_FILE_READ);
+    assert_int_equal(state_file.left.member.value, 1);
+    assert_int_equal(state_file.left.cluster.value, FAKE_CLUSTER);
 }
 
-/* Scaled to one and back at once: what the API says by now does not undo the removal. */
-static void a_removal_that_was_taken_is_no_stay(void **state)
+/* The set is scaled to one and immediately back. The new replica count does not undo the removal. */
+static void an_accepted_removal_never_becomes_a_stay_verdict(void **state)
 {
     (void)state;
-    scaled_beside_a_dead_node();
+    scaled_down_with_a_dead_node();
     fake.answers_status[DEAD] = true;
     leaving->leader_moves_tried = LEADER_MOVES_MAX;
-    turns(1);
+    run_for(1);
     assert_int_equal(fake.removals, 1);
     fake.set.start = 0;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     fake.jumped_ms += 2100;
-    turns(3);
+    run_for(3);
     assert_int_equal(fake.verdicts, 0);
 }
 
-/* What a learner's sidecar says that has no quorum, five seconds later. */
+/* Advances five seconds, and returns the message from the sidecar of a learner without a quorum. */
 static const char *advice(void)
 {
     fake.jumped_ms += 5000;
@@ -264,11 +270,11 @@ static const char *advice(void)
 }
 
 /* 3 -> 0 -> 1 */
-static void who_waits_for_a_quorum_says_which_number_brings_it(void **state)
+static void the_advice_names_the_replica_count_that_restores_the_quorum(void **state)
 {
     (void)state;
     sidecar.usher.state_file_status = STATE_FILE_READ;
-    sidecar.usher.view.endpoint_count = 0; /* nobody answers */
+    sidecar.usher.view.endpoint_count = 0; /* no member responds */
     sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
         sidecar.usher.state_file.voters[i].value = i + 1;
@@ -282,7 +288,7 @@ static void who_waits_for_a_quorum_says_which_number_brings_it(void **state)
     fake.set.start = 0, fake.set.replicas = 2;
     assert_string_equal(advice(), "");
     fake.set.replicas = 3, fake.set.created = 1,
-    fake.set.is_ordered = true; /* the others are made when we are ready, and we are a learner */
+    fake.set.is_ordered = true; /* the other pods are created once we are ready, but we are a learner */
     assert_non_null(strstr(advice(), "podManagementPolicy Parallel"));
 }
 
@@ -290,21 +296,21 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_dead_one_goes_first),
-        TEST(the_api_tells_of_the_dead_one_s_pod_once_a_second),
-        TEST(a_removal_that_was_refused_is_not_told),
-        TEST(but_not_while_its_pod_lives),
-        TEST(nor_while_a_voter_is_connected_to_it),
-        TEST(nor_when_its_seat_is_wanted),
-        TEST(who_can_go_without_it_waits_ten_seconds),
-        TEST(and_not_at_all_for_one_that_comes_back),
-        TEST(a_gauge_that_leaks_hides_no_dead_one),
-        TEST(what_is_known_of_one_pod_says_nothing_of_another),
-        TEST(the_last_one_writes_that_the_set_moved),
-        TEST(who_leaves_others_of_its_set_behind_does_not),
-        TEST(data_is_marked_as_soon_as_the_removal_is_taken),
-        TEST(a_removal_that_was_taken_is_no_stay),
-        TEST(who_waits_for_a_quorum_says_which_number_brings_it),
+        TEST(the_dead_member_is_removed_first),
+        TEST(the_pod_of_the_dead_member_is_read_once_a_second),
+        TEST(a_refused_removal_emits_no_event),
+        TEST(a_member_is_kept_while_its_pod_is_not_deleted),
+        TEST(a_member_is_kept_while_a_voter_is_connected_to_it),
+        TEST(a_member_is_kept_unless_it_was_scaled_down),
+        TEST(a_leave_waits_ten_seconds_for_an_optional_removal),
+        TEST(a_leave_does_not_wait_for_a_member_that_may_return),
+        TEST(a_stale_peer_metric_does_not_hide_a_dead_member),
+        TEST(a_cached_pod_state_applies_to_one_member_only),
+        TEST(the_last_member_records_the_migration),
+        TEST(no_migration_is_recorded_while_members_of_the_set_remain),
+        TEST(data_is_marked_as_soon_as_the_removal_is_accepted),
+        TEST(an_accepted_removal_never_becomes_a_stay_verdict),
+        TEST(the_advice_names_the_replica_count_that_restores_the_quorum),
     };
-    return cmocka_run_group_tests_name("sidecar_first", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_leave_order", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* The sidecar beside the leader and a member that is dead: what it asks whom, and when it removes. */
+/* Tests the automatic removal of dead members (task_janitor): which requests the leader's sidecar makes, and when it
+ * removes a member. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,10 +17,10 @@ enum { SECOND_MS = 1000, LAST = 3, AFTER_S = 600 };
 static struct fake_world fake;
 static struct sidecar sidecar;
 
-/* Four voters; the last one is of another set, and dead. */
-static void begin(const char *folder)
+/* Four voters. The last one belongs to another set and is dead. */
+static void begin(const char *directory)
 {
-    fake_world_init(&fake, folder, LAST + 1);
+    fake_world_init(&fake, directory, LAST + 1);
     fake.settings.janitor_after_ms = AFTER_S * SECOND_MS;
     fake.settings.min_voters = 3;
     fake.record.slot_count = LAST;
@@ -36,7 +37,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static void turn(int seconds)
+static void run_for(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         fake_world_take(&sidecar, &task_janitor);
@@ -44,84 +45,84 @@ static void turn(int seconds)
     }
 }
 
-static void the_dead_are_removed(void **state)
+static void a_dead_member_is_removed(void **state)
 {
     (void)state;
     sidecar.iteration.own.raft_term = fake.view.endpoints[0].raft_term = 7;
-    turn(AFTER_S - 1);
+    run_for(AFTER_S - 1);
     assert_int_equal(fake.removals, 0);
-    turn(45);
+    run_for(45);
     assert_int_equal(fake.removals, 1);
     assert_int_equal(fake.removed.value, LAST + 1);
     assert_string_equal(fake.last_event, "DeadMemberRemoved");
     assert_non_null(strstr(fake.last_event_text, "member 4 (etcd-3) was removed"));
-    assert_in_range(fake.gauge_reads, 23, 27); /* our own in each round, and those of all, twice */
+    assert_in_range(fake.gauge_reads, 23, 27); /* the local metrics in each round, plus all members' metrics twice */
     assert_int_equal(fake.own_pod_reads + fake.set_reads + fake.record_reads, 0);
 }
 
-static void one_at_a_time(void **state)
+static void members_are_removed_one_at_a_time(void **state)
 {
     (void)state;
     fake.settings.min_voters = 1;
     fake.answers_status[LAST - 1] = false;
-    turn(AFTER_S + 45);
+    run_for(AFTER_S + 45);
     assert_int_equal(fake.removals, 1);
-    fake.view.list.members[2] = fake.view.list.members[3]; /* it is off the list, the other one still dead */
+    fake.view.list.members[2] = fake.view.list.members[3]; /* one member is removed; the other is still dead */
     fake.view.list.count--;
     fake.answers_status[2] = false;
     sidecar.usher.view = fake.view;
-    turn(AFTER_S - 60);
+    run_for(AFTER_S - 60);
     assert_int_equal(fake.removals, 1);
-    turn(120);
+    run_for(120);
     assert_int_equal(fake.removals, 2);
 }
 
-static void life_in_between_starts_anew(void **state)
+static void a_response_resets_the_timer(void **state)
 {
     (void)state;
-    turn(AFTER_S - 60);
+    run_for(AFTER_S - 60);
     fake.answers_status[LAST] = true;
-    turn(40);
+    run_for(40);
     fake.answers_status[LAST] = false;
-    turn(AFTER_S - 60);
+    run_for(AFTER_S - 60);
     assert_int_equal(fake.removals, 0);
-    turn(120);
+    run_for(120);
     assert_int_equal(fake.removals, 1);
 }
 
-static void what_the_gauges_show_holds(void **state)
+static void connected_or_unreadable_peer_metrics_block_the_removal(void **state)
 {
     (void)state;
     fake.shows_connected = true;
-    turn(2000);
+    run_for(2000);
     assert_int_equal(fake.removals, 0);
     fake.shows_connected = false;
     fake.gauges_unread = true;
-    turn(2000);
+    run_for(2000);
     assert_int_equal(fake.removals, 0);
 }
 
-static void gone_meanwhile(void **state)
+static void an_already_removed_member_is_not_removed_again(void **state)
 {
     (void)state;
-    fake.view.list.count = LAST; /* our own view still holds it */
-    turn(1000);
+    fake.view.list.count = LAST; /* our cached member list still has it */
+    run_for(1000);
     assert_int_equal(fake.removals, 0);
 }
 
-static void another_one_leads_meanwhile(void **state)
+static void a_leader_change_cancels_the_removal(void **state)
 {
     (void)state;
     while (fake.gauge_reads == 0)
-        turn(1);
+        run_for(1);
     sidecar.iteration.own.leader.value = 2;
     for (size_t i = 0; i < fake.view.endpoint_count; i++)
         fake.view.endpoints[i].leader.value = 2;
-    turn(2000);
+    run_for(2000);
     assert_int_equal(fake.removals, 0);
 }
 
-static void who_may_not_care_asks_nobody(void **state)
+static void an_ineligible_sidecar_makes_no_requests(void **state)
 {
     static const enum {
         OFF,
@@ -130,20 +131,20 @@ static void who_may_not_care_asks_nobody(void **state)
         NO_LEADER,
         STOPPING,
         OTHER_CLUSTER
-    } ways[] = {OFF, LEARNER, NO_QUORUM, NO_LEADER, STOPPING, OTHER_CLUSTER};
+    } cases[] = {OFF, LEARNER, NO_QUORUM, NO_LEADER, STOPPING, OTHER_CLUSTER};
 
-    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin(*state);
-        if (ways[i] == OFF)
+        if (cases[i] == OFF)
             fake.settings.janitor_after_ms = 0;
-        if (ways[i] == LEARNER)
+        if (cases[i] == LEARNER)
             sidecar.iteration.membership = MEMBERSHIP_LEARNER;
-        if (ways[i] == NO_LEADER)
+        if (cases[i] == NO_LEADER)
             sidecar.iteration.own.leader.value = 0;
-        sidecar.iteration.own.has_quorum = ways[i] != NO_QUORUM;
-        sidecar.iteration.is_stopping = ways[i] == STOPPING;
-        sidecar.iteration.state.other_cluster_is_recorded = ways[i] == OTHER_CLUSTER;
-        turn(2000);
+        sidecar.iteration.own.has_quorum = cases[i] != NO_QUORUM;
+        sidecar.iteration.is_stopping = cases[i] == STOPPING;
+        sidecar.iteration.state.other_cluster_is_recorded = cases[i] == OTHER_CLUSTER;
+        run_for(2000);
         assert_int_equal(fake.status_calls + fake.gauge_reads + fake.removals, 0);
     }
 }
@@ -156,7 +157,7 @@ static void traffic_from_the_first_member_of_the_list_keeps_it(void **state)
     fake.bytes_a_read = 1;
     sidecar.iteration.id.value = sidecar.iteration.own.leader.value = 2;
     for (int i = 0; i < 2 * AFTER_S; i++) {
-        turn(1);
+        run_for(1);
         assert_false(sidecar.polls_all[sidecar.task_index]); /* no removal is due */
     }
 }
@@ -165,7 +166,7 @@ static void the_member_list_of_another_cluster_is_ignored(void **state)
 {
     (void)state;
     sidecar.usher.view.cluster.value = 9;
-    turn(1);
+    run_for(1);
     assert_int_equal(fake.status_calls, 0);
 }
 
@@ -173,15 +174,15 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(the_dead_are_removed),
-        TEST(one_at_a_time),
-        TEST(life_in_between_starts_anew),
-        TEST(what_the_gauges_show_holds),
-        TEST(gone_meanwhile),
-        TEST(another_one_leads_meanwhile),
-        TEST(who_may_not_care_asks_nobody),
+        TEST(a_dead_member_is_removed),
+        TEST(members_are_removed_one_at_a_time),
+        TEST(a_response_resets_the_timer),
+        TEST(connected_or_unreadable_peer_metrics_block_the_removal),
+        TEST(an_already_removed_member_is_not_removed_again),
+        TEST(a_leader_change_cancels_the_removal),
+        TEST(an_ineligible_sidecar_makes_no_requests),
         TEST(traffic_from_the_first_member_of_the_list_keeps_it),
         TEST(the_member_list_of_another_cluster_is_ignored),
     };
-    return cmocka_run_group_tests_name("sidecar_janitor", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sidecar_dead_auto_removal", tests, NULL, NULL);
 }
