@@ -162,8 +162,8 @@ static void on_termination_reply(void *out, const struct agent_reply *reply)
 
     if (!reply->is_from_member)
         return;
-    report->was_heard = true;
-    report->end.is_ending = json_is_true(json_object_get(leave, "pod_is_ending"));
+    report->responded = true;
+    report->end.is_terminating = json_is_true(json_object_get(leave, "pod_is_ending"));
     (void)json_read_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
     report->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
     report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
@@ -199,11 +199,11 @@ static enum tri tri_from_json(const json_t *reported)
  * outweighs the absence of an agent on all others. */
 static void on_neighbour_reply(void *out, const struct agent_reply *reply)
 {
-    struct peer_agent *neighbour = (struct peer_agent *)out + reply->index, reported = {.word = PEER_AGENT_ABSENT};
+    struct peer_agent *neighbour = (struct peer_agent *)out + reply->index, reported = {.state = PEER_AGENT_ABSENT};
     const json_t *status = reply->status;
 
     if (status != NULL && json_is_string(json_object_get(status, "version"))) {
-        reported.word = neighbour_state_of(status);
+        reported.state = neighbour_state_of(status);
         reported.cluster.value = status_id(status, "cluster_id");
         (void)json_read_text(status, "client_url", reported.client_url, sizeof reported.client_url);
         (void)json_read_text(status, "name", reported.name, sizeof reported.name);
@@ -211,9 +211,10 @@ static void on_neighbour_reply(void *out, const struct agent_reply *reply)
         reported.is_first_endpoint = tri_from_json(json_object_get(status, "stands_first"));
         (void)json_read_text(status, "record_reader", reported.reader, sizeof reported.reader);
     } else if (reply->http->outcome != HTTP_ANSWERED && reply->http->tcp_accepted && !reply->http->was_hung_up) {
-        reported.word = PEER_AGENT_UNKNOWN;
+        reported.state = PEER_AGENT_UNKNOWN;
     }
-    if (reported.word != PEER_AGENT_ABSENT && (neighbour->word == PEER_AGENT_ABSENT || reported.word > neighbour->word))
+    if (reported.state != PEER_AGENT_ABSENT &&
+        (neighbour->state == PEER_AGENT_ABSENT || reported.state > neighbour->state))
         *neighbour = reported;
 }
 
@@ -223,12 +224,12 @@ void etcd_neighbours(void *client, const char *const *client_urls, size_t count,
     const struct agent_query query = {.on_reply = on_neighbour_reply, .out = out_neighbours};
 
     for (size_t i = 0; i < count; i++)
-        out_neighbours[i] = (struct peer_agent){.word = PEER_AGENT_ABSENT};
+        out_neighbours[i] = (struct peer_agent){.state = PEER_AGENT_ABSENT};
     if (!query_agents(client, client_urls, count, deadline, query))
         memset(out_neighbours, 0, count * sizeof *out_neighbours); /* unknown, not absent */
     for (size_t i = 0; i < count; i++)
-        if (out_neighbours[i].word == PEER_AGENT_EMPTY && !url_equals(out_neighbours[i].client_url, client_urls[i]))
-            out_neighbours[i].word = PEER_AGENT_NO_CLUSTER;
+        if (out_neighbours[i].state == PEER_AGENT_EMPTY && !url_equals(out_neighbours[i].client_url, client_urls[i]))
+            out_neighbours[i].state = PEER_AGENT_NO_CLUSTER;
 }
 
 /* Skips invalid entries, and returns the number of IDs. */

@@ -298,7 +298,7 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
         return REACH_REFUSED;
     if (reply->name_not_found)
         return REACH_NO_NAME;
-    return reply->is_inconclusive || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
+    return reply->is_inconclusive || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_TIMEOUT;
 }
 
 static void on_no_response(struct probe *probe, enum request_type request_type, struct http_batch *batch,

@@ -30,7 +30,7 @@ static enum port_result classify_failure(const struct http_reply *reply)
         return PORT_SERVER_UNTRUSTED;
     if (reply->rejection == HTTP_CLIENT_REJECTED)
         return PORT_CLIENT_REJECTED;
-    return reply->is_inconclusive ? PORT_UNKNOWN : PORT_SILENT;
+    return reply->is_inconclusive ? PORT_UNKNOWN : PORT_NO_REPLY;
 }
 
 static void on_version_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -41,15 +41,15 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
 
     (void)self, (void)batch;
     if (reply->outcome != HTTP_ANSWERED) {
-        answer->word = classify_failure(reply);
+        answer->result = classify_failure(reply);
         snprintf(answer->text, sizeof answer->text, "%s", reply->problem);
         return;
     }
     body = json_loadb(reply->body, reply->body_bytes, 0, NULL);
     greeting = json_get_text(body, PREFLIGHT_GREETING_KEY);
-    answer->word = greeting != NULL                                      ? PORT_PREFLIGHT
-                   : json_is_string(json_object_get(body, "etcdserver")) ? PORT_ETCD
-                                                                         : PORT_OTHER;
+    answer->result = greeting != NULL                                      ? PORT_PREFLIGHT
+                     : json_is_string(json_object_get(body, "etcdserver")) ? PORT_ETCD
+                                                                           : PORT_OTHER;
     snprintf(answer->text, sizeof answer->text, "%s", greeting != NULL ? greeting : "");
     answer->took_ms = reply->took_ms;
     answer->clock_skew_ms = etcd_clock_off_ms(http_reply_date_s(reply), clock_ms(), reply->took_ms);
@@ -66,7 +66,7 @@ static void probe_pending(struct etcd_client *client, const char *const *urls, s
     if (!http_batch_begin(client->http, deadline, on_version_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++)
-        if (out_answers[i].word <= PORT_SILENT)
+        if (out_answers[i].result <= PORT_NO_REPLY)
             etcd_batch_add(client, batch, urls[i], &request, &out_answers[i]);
     http_batch_run(batch, false);
 }
@@ -135,7 +135,7 @@ static void on_metrics_reply(void *self, size_t index, const struct http_reply *
     if (!http_reply_is_ok(reply))
         return;
     (void)etcd_wire_read_quota(reply->body, reply->body_bytes, &members[index].quota_bytes);
-    etcd_wire_read_round_trips(reply->body, reply->body_bytes, &members[index].ways);
+    etcd_wire_read_round_trips(reply->body, reply->body_bytes, &members[index].round_trips);
 }
 
 static void on_vars_reply(void *self, size_t index, const struct http_reply *reply)

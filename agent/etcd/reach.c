@@ -27,7 +27,7 @@ static void record_result(struct probes *probes, size_t url, enum reach reach)
 /* One reachable address is enough, and a name is not dead while any of its addresses may be alive. */
 static enum reach verdict(unsigned seen)
 {
-    static const enum reach order[] = {REACH_ACCEPTS, REACH_SILENT, REACH_UNKNOWN, REACH_REFUSED, REACH_NO_NAME};
+    static const enum reach order[] = {REACH_ACCEPTS, REACH_TIMEOUT, REACH_UNKNOWN, REACH_REFUSED, REACH_NO_NAME};
 
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
         if ((seen & 1U << (unsigned)order[i]) != 0)
@@ -42,7 +42,7 @@ static enum reach reach_of(int error)
     case ECONNREFUSED: return REACH_REFUSED;
     case EHOSTUNREACH: /* the machine is off, or a firewall rejects the connection */
     case ETIMEDOUT:
-    case ECONNRESET: return REACH_SILENT;
+    case ECONNRESET: return REACH_TIMEOUT;
     default: /* a local failure (no such network, socket or memory) says nothing about the server */
         return REACH_UNKNOWN;
     }
@@ -161,7 +161,7 @@ static void wait_for_connects(struct probes *probes, struct deadline deadline)
     }
     for (size_t i = 0; i < probes->count; i++)
         if (probes->fds[i].fd >= 0) {
-            record_result(probes, probes->url[i], REACH_SILENT);
+            record_result(probes, probes->url[i], REACH_TIMEOUT);
             close(probes->fds[i].fd);
         }
 }

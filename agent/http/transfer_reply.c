@@ -42,8 +42,8 @@ size_t transfer_on_body(char *data, size_t size, size_t count, void *self)
 /* Returns true if the DNS lookup has not finished. An IP address or a reused connection counts as finished. */
 static bool waits_for_name(CURL *easy)
 {
-    curl_off_t looked_up_us = 0;
-    return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &looked_up_us) == CURLE_OK && looked_up_us == 0;
+    curl_off_t lookup_us = 0;
+    return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &lookup_us) == CURLE_OK && lookup_us == 0;
 }
 
 /* Does not use the connect time: for https, curl reports it only after the handshake, and a server whose certificate is

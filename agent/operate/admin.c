@@ -57,8 +57,8 @@ static bool find_members(struct admin_command *admin, const struct admin_ops *op
 {
     if (admin->was_checked || admin->usher.view.live != LIVE_REACHABLE)
         return true;
-    while (ops->resolves_members && admin->target_count < admin->settings->word_count)
-        if (!admin_resolve_member(admin, admin->settings->words[admin->target_count], err))
+    while (ops->resolves_members && admin->target_count < admin->settings->operand_count)
+        if (!admin_resolve_member(admin, admin->settings->operands[admin->target_count], err))
             return false;
     admin->was_checked = ops->check == NULL || ops->check(admin, err);
     return admin->was_checked;

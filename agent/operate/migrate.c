@@ -50,9 +50,9 @@ static bool parse_argument(const char *argument, struct migrate_facts *out)
 static bool parse_arguments(const struct settings *settings, struct migrate_facts *out, struct usher_error *err)
 {
     out->source = out->target = (struct migrate_site){.replicas = -1};
-    for (size_t i = 0; i < settings->word_count; i++)
-        if (!parse_argument(settings->words[i], out)) {
-            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MIGRATE_USAGE);
+    for (size_t i = 0; i < settings->operand_count; i++)
+        if (!parse_argument(settings->operands[i], out)) {
+            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->operands[i], MIGRATE_USAGE);
             err->exit = USHER_EXIT_USAGE;
             return false;
         }
@@ -184,7 +184,7 @@ enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *er
     struct migrate_facts facts = {.observed = &admin->facts, .record = &admin->usher.record};
     struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
-    bool reports_network = admin->settings->word_count == 1 && strcmp(admin->settings->words[0], "network") == 0;
+    bool reports_network = admin->settings->operand_count == 1 && strcmp(admin->settings->operands[0], "network") == 0;
 
     if (!reports_network && !parse_arguments(admin->settings, &facts, err))
         return err->exit;

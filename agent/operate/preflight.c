@@ -110,8 +110,8 @@ static void listen_on_peer_port(struct preflight *preflight)
     }
     to_plain_http(url, plain);
     world->network.identify_ports(world->self, &queried, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
-    preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
-                                : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
+    preflight->facts.own_port = answer.result <= PORT_NO_REPLY ? OWN_PORT_NO_REPLY
+                                : answer.result == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
                                     ? OWN_PORT_LEADS_HERE
                                     : OWN_PORT_ELSEWHERE;
     snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.60s: %.180s", url,
@@ -225,7 +225,7 @@ static void probe_peers(struct preflight *preflight)
     world->network.identify_ports(world->self, queried.url, queried.count, files.certificate[0] != '\0' ? &files : NULL,
                                   deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < queried.count; i++)
-        preflight->facts.members[queried.member[i]].peer = answers[i].word;
+        preflight->facts.members[queried.member[i]].peer = answers[i].result;
 }
 
 static int compare_int64(const void *a, const void *b)
@@ -247,7 +247,7 @@ static void measure_round(struct preflight *preflight, struct queried *queried, 
                                   answers);
     for (size_t i = 0; i < queried->count; i++) {
         size_t member = queried->member[i];
-        if (answers[i].word != PORT_ETCD)
+        if (answers[i].result != PORT_ETCD)
             continue;
         preflight->facts.members[member].clock_skew_ms = answers[i].clock_skew_ms;
         if (is_counted)
@@ -334,8 +334,8 @@ static void poll_all_endpoints(struct preflight *preflight, bool first_lineariza
             observe_add_address(&request, known[count++], false);
         }
     if (!usher->world->etcd.poll(usher->world->self, &request,
-                                 deadline_in_ms(first_linearizable_read_is_enough ? LOOK_MS : REQUEST_MS), &usher->view,
-                                 &err))
+                                 deadline_in_ms(first_linearizable_read_is_enough ? CLUSTER_POLL_MS : REQUEST_MS),
+                                 &usher->view, &err))
         usher->view.live = LIVE_UNKNOWN;
     cluster_correct_learner_flags(&usher->view, (struct member_id){0});
 }
@@ -393,7 +393,7 @@ static void try_urls(struct preflight *preflight)
     world->network.probe(world->self, queried, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
     world->network.identify_ports(world->self, queried, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < urls->count; i++)
-        preflight->reach.word[i] = answers[i].word;
+        preflight->reach.result[i] = answers[i].result;
 }
 
 static bool check_ignored_names(const char *names, struct usher_error *err)

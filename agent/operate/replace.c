@@ -43,7 +43,7 @@ static const char *state_of(const struct cluster_facts *facts, const struct memb
 static bool check(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
-    const struct member *member = replace_member_of(&admin->facts, settings->words[0]);
+    const struct member *member = replace_member_of(&admin->facts, settings->operands[0]);
     const char *expected = settings->restore.expected;
     struct run *run = admin->state;
 
@@ -63,7 +63,7 @@ static struct admin_decision decide(const struct admin_command *admin)
 {
     const struct run *run = admin->state;
     const struct replace_facts facts = {.cluster = &admin->facts,
-                                        .pod = admin->settings->words[0],
+                                        .pod = admin->settings->operands[0],
                                         .may_rejoin = admin->settings->join.rejoin != REJOIN_NEVER,
                                         .holds_lock = maintenance_lock_is_fresh(&run->lock, admin),
                                         .confirmed = run->confirmed};

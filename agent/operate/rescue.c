@@ -133,7 +133,7 @@ static void print_last_snapshot(const struct admin_command *admin)
 
     if (last->at_s > 0)
         admin_print(admin, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
-                    last->place);
+                    last->location);
 }
 
 /* Installed kubectl plugins match this sentence. */

@@ -322,10 +322,10 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
     admin_redirect_progress(admin, false);
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.is_again = settings->restore.is_again;
-    run->facts.mode = settings->word_count > 0  ? RESTORE_FROM_SNAPSHOT
-                      : settings->from_volume   ? RESTORE_FROM_VOLUME
-                      : settings->restore.joins ? RESTORE_BY_JOINING
-                                                : RESTORE_MODE_UNKNOWN;
+    run->facts.mode = settings->operand_count > 0 ? RESTORE_FROM_SNAPSHOT
+                      : settings->from_volume     ? RESTORE_FROM_VOLUME
+                      : settings->restore.joins   ? RESTORE_BY_JOINING
+                                                  : RESTORE_MODE_UNKNOWN;
     if (!is_agents_user(settings, err))
         result = end_with_error(run, REASON_RESTORE_UNUSABLE, err);
     else if (settings->restore.cancels)

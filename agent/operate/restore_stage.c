@@ -50,7 +50,7 @@ bool restore_open_source(struct restore_run *run, struct usher_error *err)
     }
     if (run->facts.mode != RESTORE_FROM_SNAPSHOT)
         return true;
-    if (strcmp(settings->words[0], "-") != 0)
+    if (strcmp(settings->operands[0], "-") != 0)
         return open_store(run, err);
     return isatty(STDIN_FILENO) == 1
                ? usher_error_set(err, "standard input is a terminal: redirect a snapshot to it, or name a file")

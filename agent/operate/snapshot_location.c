@@ -16,7 +16,7 @@
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {
-    const char *argument = admin->settings->words[0];
+    const char *argument = admin->settings->operands[0];
     char location[STORE_TEXT_BYTES], *path = NULL;
 
     if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
@@ -69,7 +69,7 @@ static void print_result(const struct admin_command *admin, const char *location
 enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
-    const char *location = settings->words[0], *space_warning = NULL;
+    const char *location = settings->operands[0], *space_warning = NULL;
     struct store_result result = {0};
     struct usher_error space;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
@@ -184,7 +184,7 @@ static bool print(const struct store *store, bool wants_json, const struct store
 enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err)
 {
     bool wants_json = admin_wants_json(admin);
-    const char *argument = admin->settings->words[0];
+    const char *argument = admin->settings->operands[0];
     struct store_entry *entries = NULL;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
     struct store *store = NULL;

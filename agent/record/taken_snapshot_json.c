@@ -23,8 +23,8 @@ bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
 {
     struct taken_snapshot read = {0};
 
-    if (!read_time(object, &read.at_s) || !json_read_text(object, "place", read.place, sizeof read.place) ||
-        read.place[0] == '\0' || !json_read_text(object, "sha256", read.sha256, sizeof read.sha256) ||
+    if (!read_time(object, &read.at_s) || !json_read_text(object, "place", read.location, sizeof read.location) ||
+        read.location[0] == '\0' || !json_read_text(object, "sha256", read.sha256, sizeof read.sha256) ||
         !json_read_count(object, "revision", &read.revision) || !json_read_count(object, "bytes", &read.bytes) ||
         !json_read_id(object, "member", &read.member.value) || !json_read_id(object, "cluster-id", &read.cluster.value))
         return false;
@@ -47,7 +47,7 @@ json_t *taken_snapshot_new(const struct taken_snapshot *snapshot)
     if (gmtime_r(&at, &parts) == NULL || strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
         return NULL;
     object =
-        json_pack("{ss ss sI sI ss}", "place", snapshot->place, "time", text, "revision",
+        json_pack("{ss ss sI sI ss}", "place", snapshot->location, "time", text, "revision",
                   (json_int_t)snapshot->revision, "bytes", (json_int_t)snapshot->bytes, "sha256", snapshot->sha256);
     if (object != NULL && put_id(object, "member", snapshot->member.value) &&
         put_id(object, "cluster-id", snapshot->cluster.value))

@@ -200,7 +200,7 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
     if (leave_request_verdict(server->parts.leave, entry->ticket, &verdict))
         return send_printf(connection, status_of(verdict.exit), CONTENT_TEXT, "%s\nreason: %s (%d)\n", verdict.text,
                            reason_name(verdict.reason), (int)verdict.reason);
-    if (server->is_ending)
+    if (server->is_terminating)
         return send_no_verdict(connection, "the sidecar is exiting");
     if (monotonic_ms() - entry->since_ms >= server->parts.leave_limit_ms)
         return send_no_verdict(connection, "it timed out");

@@ -37,7 +37,7 @@ struct http_server {
     struct http_counters counters;
     unsigned waiting;
     int64_t swept_at_ms;
-    bool is_ending;
+    bool is_terminating;
     struct connection_entry entries[HTTP_CONNECTIONS_MAX];
 };
 

@@ -24,7 +24,7 @@ void http_server_notify_leave(struct http_server *server)
     for (size_t i = 0; server->waiting > 0 && i < HTTP_CONNECTIONS_MAX; i++) {
         struct connection_entry *entry = &server->entries[i];
         if (entry->is_suspended &&
-            (server->is_ending || leave_request_verdict(server->parts.leave, entry->ticket, &verdict)))
+            (server->is_terminating || leave_request_verdict(server->parts.leave, entry->ticket, &verdict)))
             resume(server, entry);
     }
 }
@@ -214,7 +214,7 @@ void http_server_free(struct http_server *server)
 {
     if (!server)
         return;
-    server->is_ending = true;
+    server->is_terminating = true;
     http_server_notify_leave(server);
     /* Twice: resumed connections are picked up by the first run and answered by the second at the latest. */
     for (int i = 0; i < 2; i++)

@@ -282,7 +282,7 @@ static void write_archives(struct bounded_text *text, const struct archive_usage
 
 static void write_counters(struct bounded_text *text, const struct published_counters *counters)
 {
-    counter(text, "turns_total", "Total number of iterations of the agent's main loop.", counters->turns);
+    counter(text, "turns_total", "Total number of iterations of the agent's main loop.", counters->iterations);
     counter(text, "member_adds_total", "Total number of times that this agent has added its member to the cluster.",
             counters->adds);
     counter(text, "promotions_total", "Total number of learners that this agent has promoted.", counters->promotions);

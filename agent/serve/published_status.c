@@ -122,7 +122,7 @@ static size_t index_of(const struct published_status *published, struct member_i
 /* Merges a member's data from a round. The loop's own data wins if it is newer. */
 static void merge_member(const struct published_member *polled, struct published_member *row)
 {
-    if (polled->heard_at_ms > row->heard_at_ms) {
+    if (polled->received_at_ms > row->received_at_ms) {
         row->is_healthy = polled->is_healthy;
         row->has_no_quorum = polled->has_no_quorum;
         memcpy(row->version, polled->version, sizeof row->version);
@@ -130,7 +130,7 @@ static void merge_member(const struct published_member *polled, struct published
         row->db_in_use_bytes = polled->db_in_use_bytes;
         row->raft_index = polled->raft_index;
         row->raft_applied_index = polled->raft_applied_index;
-        row->heard_at_ms = polled->heard_at_ms;
+        row->received_at_ms = polled->received_at_ms;
     }
     row->has_lag = polled->has_lag;
     row->lag = polled->lag;

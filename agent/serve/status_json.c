@@ -198,7 +198,7 @@ static json_t *member_object(const struct published_status *published, const str
     put(&object, "slot", text_or_null(member->slot));
     put(&object, "client_url", text_or_null(member->client_url));
     put(&object, "peer_url", text_or_null(member->peer_url));
-    put(&object, "heard_seconds", seconds_since(member->heard_at_ms, now_ms));
+    put(&object, "heard_seconds", seconds_since(member->received_at_ms, now_ms));
     put_reported(&object, published, member);
     return object;
 }
@@ -351,7 +351,7 @@ static void put_leave_and_counters(json_t **root, const struct published_status 
     put(&leave, "has_left", json_boolean(published->health.has_left));
     put(&leave, "was_removed", json_boolean(published->health.was_removed));
     put(&leave, "text", text_or_null(published->leave_text));
-    put(&leave, "pod_is_ending", json_boolean(published->end.is_ending));
+    put(&leave, "pod_is_ending", json_boolean(published->end.is_terminating));
     put(&leave, "set_uid", text_or_null(published->end.set_uid));
     put(&leave, "ordinal", count_if(published->end.set_uid[0] != '\0', (uint64_t)published->end.ordinal));
     put(root, "leave", leave);
@@ -363,7 +363,7 @@ static void put_leave_and_counters(json_t **root, const struct published_status 
 
     const struct published_counters *counters = &published->counters;
     json_t *counts = json_object();
-    put(&counts, "turns", count_of(counters->turns));
+    put(&counts, "turns", count_of(counters->iterations));
     put(&counts, "adds", count_of(counters->adds));
     put(&counts, "promotions", count_of(counters->promotions));
     put(&counts, "removals", count_of(counters->removals));

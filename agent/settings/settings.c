@@ -231,11 +231,11 @@ static void take_argument(enum settings_command command, const char *word, struc
     if (commands[command].arguments_max == 0)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
-    else if (settings->word_count >= commands[command].arguments_max)
+    else if (settings->operand_count >= commands[command].arguments_max)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word,
                          commands[command].usage);
     else
-        settings->words[settings->word_count++] = word;
+        settings->operands[settings->operand_count++] = word;
 }
 
 /* Collects the flags' values. If a flag is repeated, the last one wins. */

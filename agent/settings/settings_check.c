@@ -79,17 +79,17 @@ static void check_schedule(const struct settings *settings, const struct setting
 
 static void check_remove_member(const struct settings *settings, struct usher_error *problems)
 {
-    if (settings->word_count == 0 && !settings->other_side)
+    if (settings->operand_count == 0 && !settings->other_side)
         settings_problem(problems, "MEMBER is missing: name the members to remove, or use --other-side for all members "
                                    "outside this pod's StatefulSet");
-    if (settings->word_count > 0 && settings->other_side)
+    if (settings->operand_count > 0 && settings->other_side)
         settings_problem(problems, "--other-side cannot be combined with member names");
     check_record(settings, problems);
 }
 
 static void check_restore(const struct settings *settings, struct usher_error *problems)
 {
-    if (settings->word_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
+    if (settings->operand_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
         settings_problem(problems, "give only one of: a snapshot, --from-volume, --join, --cancel");
     if (settings->set_record[0] == '\0')
         settings_problem(problems,
@@ -135,7 +135,7 @@ void settings_check(enum settings_command command, const struct settings *settin
         check_secrets(&settings->secrets, problems);
     if (command == SETTINGS_FOR_REMOVE_MEMBER)
         check_remove_member(settings, problems);
-    if (command == SETTINGS_FOR_REPLACE && settings->word_count == 0)
+    if (command == SETTINGS_FOR_REPLACE && settings->operand_count == 0)
         settings_problem(problems, "POD is missing: the pod whose member is to be replaced");
     if (command == SETTINGS_FOR_REPLACE)
         check_record(settings, problems);

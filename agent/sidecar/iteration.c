@@ -140,7 +140,7 @@ void iteration_send_progress(const struct iteration *iteration, const struct mes
     char line[CHANNEL_LINE_BYTES];
 
     message_copy_line(message, line, sizeof line);
-    channel->say(channel->self, line);
+    channel->progress(channel->self, line);
 }
 
 void iteration_answer_leave(const struct iteration *iteration, enum usher_exit exit, enum reason reason,

@@ -35,7 +35,7 @@ static enum leader_site_verdict judge(const struct memory *memory, const struct 
 {
     struct usher *usher = iteration->usher;
     struct cluster_facts seen = iteration_poll_all(iteration);
-    struct termination_report reports[MEMBERS_MAX] = {{.was_heard = false}};
+    struct termination_report reports[MEMBERS_MAX] = {{.responded = false}};
     struct leader_site_facts facts = {.seen = &seen, .reports = reports, .leader_stable_ms = now_ms - memory->since_ms};
 
     observe_health(usher, &seen.health);

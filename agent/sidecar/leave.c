@@ -414,7 +414,7 @@ static void report(const void *own, struct report *out)
     const struct leaving *leaving = own;
 
     out->leave = leaving->last.reason;
-    out->end.is_ending = leaving->termination_is_published;
+    out->end.is_terminating = leaving->termination_is_published;
     out->end.ordinal = leaving->pod.ordinal;
     memcpy(out->end.set_uid, leaving->pod.set_uid, sizeof out->end.set_uid);
 }

@@ -383,7 +383,7 @@ static const char *reach_text(enum reach reach)
     switch (reach) {
     case REACH_NO_NAME: return "the host name does not resolve";
     case REACH_REFUSED: return "the connection is refused";
-    case REACH_SILENT: return "the connection times out";
+    case REACH_TIMEOUT: return "the connection times out";
     case REACH_ACCEPTS: return "the connection succeeds";
     case REACH_UNKNOWN: break;
     }

@@ -60,7 +60,7 @@ static void read_pod(struct known_pod *known, const struct pod_facts *ours, cons
     if (pod.answer == API_NOT_FOUND && known->pod.answer != API_NOT_FOUND)
         known->gone_since_ms = iteration_now_ms(iteration);
     known->pod = (struct other_pod){
-        .answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
+        .answer = pod.answer, .is_terminating = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
     if (pod.answer != API_FOUND)
         return;
     known->facts = pod;
@@ -79,12 +79,12 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
         return;
     world->agents.read_terminations(world->self, list, deadline_in_ms(AGENTS_MS), reports);
     for (size_t i = 0; i < list->count; i++) {
-        struct known_pod *known = reports[i].was_heard && is_unrecorded(iteration, &list->members[i])
+        struct known_pod *known = reports[i].responded && is_unrecorded(iteration, &list->members[i])
                                       ? entry_of(others, list->members[i].id)
                                       : NULL;
         if (known != NULL)
             known->pod = (struct other_pod){.answer = API_FOUND,
-                                            .is_ending = reports[i].end.is_ending,
+                                            .is_terminating = reports[i].end.is_terminating,
                                             .set_order = strcmp(reports[i].end.set_uid, ours->set_uid),
                                             .ordinal = reports[i].end.ordinal};
     }
@@ -124,7 +124,7 @@ static void other_pods_fill(struct other_pods *others, const struct iteration *i
     /* The health is as old as this iteration's linearizable read: seconds, if the API server is slow. */
     int64_t observed_at_ms = iteration->list_read_at_ms > iteration->quorum_read_at_ms ? iteration->list_read_at_ms
                                                                                        : iteration->quorum_read_at_ms;
-    bool is_any_ending = false;
+    bool is_any_terminating = false;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct known_pod *known = other_pods_find(others, list->members[i].id);
@@ -133,13 +133,13 @@ static void other_pods_fill(struct other_pods *others, const struct iteration *i
         facts->others[i] = known->pod;
         facts->others[i].gone_for_ms =
             known->pod.answer == API_NOT_FOUND ? iteration_now_ms(iteration) - known->gone_since_ms : 0;
-        is_any_ending |= (known->pod.is_ending || known->pod.is_unread) && facts->health.is_healthy[i];
+        is_any_terminating |= (known->pod.is_terminating || known->pod.is_unread) && facts->health.is_healthy[i];
     }
-    if (!is_any_ending)
+    if (!is_any_terminating)
         others->end_since_ms = -1;
     else if (others->end_since_ms < 0)
         others->end_since_ms = iteration_now_ms(iteration);
-    facts->others_end_for_ms = is_any_ending ? observed_at_ms - others->end_since_ms : 0;
+    facts->others_end_for_ms = is_any_terminating ? observed_at_ms - others->end_since_ms : 0;
 }
 
 /* --- the hold --- */

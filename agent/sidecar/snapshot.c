@@ -113,7 +113,7 @@ static void note_success(struct memory *memory, const struct iteration *iteratio
     memory->last.cluster = iteration->cluster;
     memory->taken_count++;
     message_clear(&memory->failure);
-    log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->place, (unsigned long long)taken->bytes,
+    log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->location, (unsigned long long)taken->bytes,
              (unsigned long long)taken->revision);
     if (iteration->usher->record_store.read != NULL)
         write_record(memory, iteration, now_ms);

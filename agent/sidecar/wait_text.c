@@ -37,7 +37,7 @@ static const char *network_cause(enum reach reach)
     switch (reach) {
     case REACH_NO_NAME: return "has no DNS record for";
     case REACH_REFUSED: return "refuses connections at";
-    case REACH_SILENT: return "does not answer (host down, network cut, or outdated DNS record) at";
+    case REACH_TIMEOUT: return "does not answer (host down, network cut, or outdated DNS record) at";
     case REACH_ACCEPTS: return "is not healthy, although it accepts connections at";
     case REACH_UNKNOWN: break;
     }
@@ -119,13 +119,14 @@ static void add_held_for(struct message *message, const struct iteration *iterat
     for (size_t i = 0; i < list->count; i++) {
         const struct known_pod *known = other_pods_find(&hold->others, list->members[i].id);
         if (restart_waits_for(facts, i))
-            add_awaited(message, iteration,
-                        &(struct awaited){.member = &list->members[i],
-                                          .is_healthy = facts->health.is_healthy[i],
-                                          .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
-                                          .pod_is_unread = facts->others[i].is_unread && !facts->others[i].is_ending,
-                                          .reach = reach[i],
-                                          .pod = known != NULL ? &known->facts : NULL});
+            add_awaited(
+                message, iteration,
+                &(struct awaited){.member = &list->members[i],
+                                  .is_healthy = facts->health.is_healthy[i],
+                                  .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
+                                  .pod_is_unread = facts->others[i].is_unread && !facts->others[i].is_terminating,
+                                  .reach = reach[i],
+                                  .pod = known != NULL ? &known->facts : NULL});
     }
     if (restart_awaits_replacement(facts))
         message_seen(message, "the third voter was removed, and a new pod has %d s to join in its place; ",

@@ -62,7 +62,7 @@ static void take_status(struct cluster_poll *poller, size_t index, const struct 
     poller->answered[index] = true;
     row->is_healthy = sees_leader ? TRI_YES : TRI_NO;
     row->has_no_quorum = !sees_leader;
-    row->heard_at_ms = monotonic_ms();
+    row->received_at_ms = monotonic_ms();
     memcpy(row->version, status->version, sizeof row->version);
     row->db_size_bytes = status->db_size_bytes;
     row->db_in_use_bytes = status->db_in_use_bytes;
@@ -76,7 +76,7 @@ static void take_no_response(struct published_member *row, const struct http_rep
         return;
     row->is_healthy = TRI_NO;
     row->has_no_quorum = false;
-    row->heard_at_ms = monotonic_ms();
+    row->received_at_ms = monotonic_ms();
 }
 
 /* A gRPC-only port serves no metrics. Its status has the same information, except for peer connections. */

@@ -176,7 +176,7 @@ static void fill_restore(const struct sidecar *sidecar, struct published_status 
 
 static void fill_counters(const struct usher_counters *from, struct published_counters *out)
 {
-    out->turns = from->looks;
+    out->iterations = from->polls;
     out->promotions = from->promotions;
     out->removals = from->removals;
     out->adds = from->adds;
@@ -219,7 +219,7 @@ static void take_list(const struct sidecar *sidecar, const struct published_memb
         const struct published_member *known = find(before, before_count, member->id);
         struct published_member *row = &out->members[out->member_count++];
         *row = known != NULL ? *known
-                             : (struct published_member){.id = member->id, .db_size_bytes = -1, .heard_at_ms = -1};
+                             : (struct published_member){.id = member->id, .db_size_bytes = -1, .received_at_ms = -1};
         memcpy(row->name, member->name, sizeof row->name);
         snprintf(row->client_url, sizeof row->client_url, "%s",
                  member->client_urls.count > 0 ? member->client_urls.url[0] : "");
@@ -272,8 +272,8 @@ static void take_answer(const struct sidecar *sidecar, struct published_member *
     if (endpoint != NULL && health_of(endpoint) != TRI_UNKNOWN) {
         row->is_healthy = health_of(endpoint);
         row->has_no_quorum = endpoint->state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint->member);
-        row->heard_at_ms = now_ms;
-    } else if (row->heard_at_ms < 0 || now_ms - row->heard_at_ms > RESPONSE_KEPT_MS) {
+        row->received_at_ms = now_ms;
+    } else if (row->received_at_ms < 0 || now_ms - row->received_at_ms > RESPONSE_KEPT_MS) {
         row->is_healthy = TRI_UNKNOWN;
     }
 }
@@ -306,7 +306,7 @@ void publish_note_status(struct published_status *out, const char *address, cons
         if (status_or_null == NULL ? !url_equals(row->client_url, address)
                                    : !member_id_equals(row->id, status_or_null->member))
             continue;
-        row->heard_at_ms = now_ms;
+        row->received_at_ms = now_ms;
         row->is_healthy = status_or_null != NULL && member_id_is_known(status_or_null->leader) ? TRI_YES : TRI_NO;
         row->has_no_quorum = status_or_null != NULL && row->is_healthy == TRI_NO;
         if (status_or_null == NULL)

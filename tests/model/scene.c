@@ -119,7 +119,7 @@ static struct endpoint_view *add_endpoint(struct scene *scene, enum endpoint_sta
     endpoint->state = state;
     endpoint->reach = state != ENDPOINT_UNREACHABLE                                       ? REACH_ACCEPTS
                       : scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NO_SET ? REACH_REFUSED
-                                                                                          : REACH_SILENT;
+                                                                                          : REACH_TIMEOUT;
     endpoint->cluster.value = cluster;
     endpoint->member.value = id;
     endpoint->leader.value = 0;

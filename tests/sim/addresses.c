@@ -55,8 +55,8 @@ enum reach sim_reach(int from, const char *url)
     bool is_outer = !sim_is_inner(url), is_other_site = to >= 0 && pod_set(from) != pod_set(to);
 
     if (sim_pods.has_outer_urls && is_outer != is_other_site)
-        return REACH_SILENT;
+        return REACH_TIMEOUT;
     if (to < 0 || !pods_are_linked(from, to))
-        return REACH_SILENT;
+        return REACH_TIMEOUT;
     return etcd_answers(to) ? REACH_ACCEPTS : REACH_REFUSED;
 }

@@ -63,10 +63,10 @@ struct pod_command *command_start(int slot, const struct admin_ops *kind)
 
 void command_add_word(struct pod_command *command, const char *word)
 {
-    char *copy = command->words[command->settings.word_count];
+    char *copy = command->words[command->settings.operand_count];
 
     snprintf(copy, sizeof command->words[0], "%s", word);
-    command->settings.words[command->settings.word_count++] = copy;
+    command->settings.operands[command->settings.operand_count++] = copy;
 }
 
 void command_kill(struct pod_command *command)

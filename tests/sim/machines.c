@@ -18,12 +18,12 @@ static void read_agent_states(void *self, const char *const *client_urls, size_t
         int to = sim_slot_of_url(client_urls[i]);
         const struct pod *pod = to < 0 ? NULL : &sim_pods.of[to];
         bool is_linked = pod != NULL && pods_are_linked(caller->slot, to);
-        out_agents[i] = (struct peer_agent){.word = is_linked ? PEER_AGENT_ABSENT : PEER_AGENT_UNKNOWN};
+        out_agents[i] = (struct peer_agent){.state = is_linked ? PEER_AGENT_ABSENT : PEER_AGENT_UNKNOWN};
         all_responded &= is_linked;
         if (!is_linked || !pod->exists || pod->sidecar == NULL)
             continue;
         out_agents[i].cluster = pod->sidecar_state->iteration.cluster;
-        out_agents[i].word =
+        out_agents[i].state =
             cluster_id_is_known(out_agents[i].cluster) ? PEER_AGENT_HAS_CLUSTER : PEER_AGENT_NO_CLUSTER;
         out_agents[i].is_first_endpoint = pod->sidecar_state->usher.observed.is_first_endpoint;
         snprintf(out_agents[i].name, NAME_BYTES, "%s", pod->settings.join.name);

@@ -333,8 +333,8 @@ static void check_success(const struct pod_command *command, const struct plugin
 {
     const struct request *request = find_request(answer->request);
     const struct sim_cluster *cluster = command->wrote_to;
-    struct sim_data named = command->settings.word_count > 0
-                                ? database_read(command->settings.words[0] + strlen("file:"))
+    struct sim_data named = command->settings.operand_count > 0
+                                ? database_read(command->settings.operands[0] + strlen("file:"))
                                 : (struct sim_data){0};
 
     if (request == NULL || cluster == NULL || cluster == request->replaces ||
@@ -342,7 +342,7 @@ static void check_success(const struct pod_command *command, const struct plugin
         rules_broken("R6: a restore is reported as complete, and no cluster that it created has accepted a write");
     if (named.cluster != NULL && (named.cluster != cluster->origin.cluster || named.index != cluster->origin.index))
         rules_broken("R6: a restore of %s is reported as complete, and the cluster has other data",
-                     command->settings.words[0]);
+                     command->settings.operands[0]);
     if (command->order->usher.record.restore.state !=
         REQUEST_VERIFIED) /* it stays complete when pods are added later */
         check_voters(command, request, cluster);

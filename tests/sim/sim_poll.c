@@ -48,7 +48,7 @@ static int64_t answers_after_ms(const struct caller *caller, const struct endpoi
     int at = sim_slot_of_url(endpoint->address);
 
     /* Without a quorum, the linearizable read blocks until the deadline. */
-    if (endpoint->reach == REACH_SILENT || endpoint->state == ENDPOINT_NO_QUORUM)
+    if (endpoint->reach == REACH_TIMEOUT || endpoint->state == ENDPOINT_NO_QUORUM)
         return left_ms;
     return endpoint->reach == REACH_ACCEPTS && at != caller->slot ? sim_pods.late_ms[at] : 0;
 }
@@ -211,7 +211,7 @@ bool sim_local_members(void *self, const char *address, struct deadline deadline
     int at = sim_slot_of_url(address);
 
     sleep_ms(sim_latency_ms(deadline));
-    if (reach == REACH_SILENT)
+    if (reach == REACH_TIMEOUT)
         sleep_ms(deadline_left_ms(deadline));
     if (reach != REACH_ACCEPTS || !etcd_answers(at) || sim_etcd.processes[at].is_mute ||
         etcd_member(sim_etcd.processes[at].id) == NULL)

@@ -159,7 +159,7 @@ static void read_states(void *self, const char *const *client_urls, size_t count
                         struct peer_agent *out_neighbours)
 {
     for (size_t i = 0; i < count; i++)
-        out_neighbours[i] = (struct peer_agent){.word = PEER_AGENT_ABSENT};
+        out_neighbours[i] = (struct peer_agent){.state = PEER_AGENT_ABSENT};
 }
 
 static void identify(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,

@@ -28,7 +28,7 @@ struct published_member *scene_add(struct published_status *snapshot, const char
                                         .db_in_use_bytes = is_healthy == TRI_YES ? 7654321 : 0,
                                         .has_lag = is_healthy == TRI_YES,
                                         .lag = snapshot->member_count,
-                                        .heard_at_ms = is_healthy == TRI_UNKNOWN ? -1 : SCENE_NOW_MS};
+                                        .received_at_ms = is_healthy == TRI_UNKNOWN ? -1 : SCENE_NOW_MS};
     snprintf(member->name, sizeof member->name, "%s", name);
     snprintf(member->slot, sizeof member->slot, "%s", name);
     snprintf(member->version, sizeof member->version, "%s", is_healthy == TRI_YES ? "3.6.17" : "");

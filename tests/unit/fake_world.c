@@ -57,7 +57,7 @@ static bool look(void *self, const struct poll_request *request, struct deadline
 
     (void)request;
     (void)err;
-    fake->looks++;
+    fake->polls++;
     hang(fake->etcd_hangs, deadline);
     *out = fake->view;
     return true;
@@ -107,11 +107,11 @@ static void gauges(void *self, const char *const *addresses, size_t count, struc
     assert_quick(fake, deadline);
     (void)addresses;
     (void)target;
-    fake->gauge_reads++;
+    fake->metric_reads++;
     hang(fake->others_are_silent, deadline);
     fake->received_bytes += fake->bytes_a_read;
     for (size_t i = 0; i < count; i++)
-        out[i] = (struct peer_metrics){.was_read = !fake->gauges_unread && !fake->others_are_silent,
+        out[i] = (struct peer_metrics){.was_read = !fake->metrics_unread && !fake->others_are_silent,
                                        .shows_connected = fake->shows_connected,
                                        .has_received_bytes = fake->counts_bytes,
                                        .received_bytes = fake->received_bytes};

@@ -22,7 +22,7 @@ struct fake_world {
     bool only_writes_hang;                 /* the set record can be read despite api_hangs */
     bool is_poked;                         /* a request is pending: interruptible calls return immediately */
     bool answers_status[MEMBERS_MAX];      /* by index in the view's list */
-    bool shows_connected, gauges_unread;   /* the peer metrics of all voters */
+    bool shows_connected, metrics_unread;  /* the peer metrics of all voters */
     bool counts_bytes;                     /* the metrics include received_bytes */
     uint64_t received_bytes, bytes_a_read; /* the counter for any peer, and its increase at each read */
     uint64_t raft_index[MEMBERS_MAX];      /* committed and applied, by index */
@@ -33,7 +33,7 @@ struct fake_world {
     int64_t silence_ms;                    /* the longest allowed timeout of a probe; initially 1 s */
 
     /* -- recorded calls -- */
-    unsigned own_pod_reads, other_pod_reads, set_reads, record_reads, record_swaps, looks, status_calls, gauge_reads,
+    unsigned own_pod_reads, other_pod_reads, set_reads, record_reads, record_swaps, polls, status_calls, metric_reads,
         removals, moves, promotions, adds, updates, reaches, nudges;
     unsigned events, verdicts, events_before_verdict;
     struct member_id removed, promoted;

@@ -82,7 +82,7 @@ static void expect_restore_failure(enum usher_exit exit, enum reason reason)
 
 static void restore_from_a_missing_file(void **state)
 {
-    fake.settings.words[fake.settings.word_count++] = scratch_path("%s/missing.db", (char *)*state);
+    fake.settings.operands[fake.settings.operand_count++] = scratch_path("%s/missing.db", (char *)*state);
     expect_restore_failure(USHER_EXIT_REFUSED, REASON_NO_SNAPSHOT);
 }
 

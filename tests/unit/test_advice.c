@@ -276,7 +276,7 @@ static void a_bootstrapping_member_keeps_its_claim(void **state)
     assert_prints_no_command(bench, REASON_CLAIMED_BY_OTHER);
     bench_set(bench->record.claim.slot, NAME_BYTES, "pod-0");
     assert_int_equal(decide_and_format(bench).would_help.kind, PERMIT_FORGET);
-    bench->view.endpoints[1].reach = REACH_SILENT;
+    bench->view.endpoints[1].reach = REACH_TIMEOUT;
     assert_prints_no_command(bench, REASON_CLAIMED_BY_OTHER);
     free(bench);
 }

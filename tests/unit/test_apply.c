@@ -85,11 +85,11 @@ static void the_list_in_an_add_response_is_used(void **state)
     assert_int_equal(apply(JOIN_ADD, 0), APPLY_DONE);
     assert_true(usher.observed.list_is_from_own_change);
     assert_int_equal(usher.view.list.count, 4);
-    polls = fake.looks;
+    polls = fake.polls;
     observe_cluster(&usher, deadline_in_ms(1000));
-    assert_int_equal(fake.looks, polls);
+    assert_int_equal(fake.polls, polls);
     observe_cluster(&usher, deadline_in_ms(1000));
-    assert_int_equal(fake.looks, polls + 1);
+    assert_int_equal(fake.polls, polls + 1);
 }
 
 /* The quorum may depend on the new voter's start. In that case no linearizable read could return the member list. */

@@ -2,7 +2,7 @@
 #include "join_cases.h"
 
 static void alone(struct bench *b) { bench_unreachable(b); }
-static void alone_timeout(struct bench *b) { alone(b), b->view.endpoints[2].reach = REACH_SILENT; }
+static void alone_timeout(struct bench *b) { alone(b), b->view.endpoints[2].reach = REACH_TIMEOUT; }
 static void alone_no_names(struct bench *b) { alone(b), b->view.endpoints[2].reach = REACH_NO_NAME; }
 static void api_reports(struct bench *b, enum api_answer answer, int64_t ready)
 {
@@ -107,11 +107,11 @@ static void once_record_unreadable(struct bench *b)
 {
     once(b), b->facts.settings.has_set_record = true, b->record.state = RECORD_UNREADABLE;
 }
-static void once_timeout(struct bench *b) { once(b), b->view.endpoints[1].reach = REACH_SILENT; }
+static void once_timeout(struct bench *b) { once(b), b->view.endpoints[1].reach = REACH_TIMEOUT; }
 static void once_not_tried(struct bench *b) { once(b), b->view.endpoints[1].reach = REACH_UNKNOWN; }
 static void once_trace(struct bench *b) { once(b), b->facts.volume.has_trace = true; }
 static void last_endpoint_unasked(struct bench *b) { alone(b), b->view.endpoints[2].state = ENDPOINT_UNKNOWN; }
-static void first_endpoint_times_out(struct bench *b) { alone(b), b->view.endpoints[0].reach = REACH_SILENT; }
+static void first_endpoint_times_out(struct bench *b) { alone(b), b->view.endpoints[0].reach = REACH_TIMEOUT; }
 static void not_the_first_without_a_set(struct bench *b) { not_the_first_machine(b), no_set(b); }
 static void another_agent_would_bootstrap(struct bench *b)
 {

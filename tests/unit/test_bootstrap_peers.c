@@ -17,7 +17,7 @@ static struct bench *without_agents(void)
 
     bench_unreachable(bench);
     for (size_t i = 0; i < 3; i++)
-        agents[i] = (struct peer_agent){.word = PEER_AGENT_ABSENT};
+        agents[i] = (struct peer_agent){.state = PEER_AGENT_ABSENT};
     return bench;
 }
 
@@ -41,7 +41,7 @@ static void an_open_port_may_be_an_etcd_until_its_agent_reports_an_empty_volume(
     bench_no_quorum(bench);
     bootstrap_peers_trust_empty(&bench->view, agents);
     assert_int_equal(bench->view.live, LIVE_NO_QUORUM);
-    agents[0].word = PEER_AGENT_EMPTY;
+    agents[0].state = PEER_AGENT_EMPTY;
     bootstrap_peers_trust_empty(&bench->view, agents);
     assert_int_equal(bench->view.live, LIVE_UNREACHABLE);
     free(bench);
@@ -54,7 +54,7 @@ static void an_agent_that_would_also_bootstrap_is_a_rival(void **state)
 
     (void)state;
     agents[2] = (struct peer_agent){
-        .word = PEER_AGENT_NO_CLUSTER, .is_first_endpoint = TRI_YES, .name = "x", .slot = "y", .reader = "1"};
+        .state = PEER_AGENT_NO_CLUSTER, .is_first_endpoint = TRI_YES, .name = "x", .slot = "y", .reader = "1"};
     assert_string_equal(bootstrap_peers_evaluate(&bench->facts, agents, NULL, NULL, 0).rival, "http://endpoint-3:2379");
     agents[2].reader[0] = '\0';
     settings->bootstrap = BOOTSTRAP_ONCE;
@@ -103,10 +103,10 @@ static void every_pod_with_an_older_volume_must_report(void **state)
     bench_set(bench->facts.set.name, NAME_BYTES, "pod");
     assert_true(bootstrap_peers_older_volume_unreported(&bench->facts, agents, &older, &ordinal));
     assert_int_equal(ordinal, 1);
-    agents[0] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "pod-1"};
+    agents[0] = (struct peer_agent){.state = PEER_AGENT_NO_CLUSTER, .slot = "pod-1"};
     assert_true(bootstrap_peers_older_volume_unreported(&bench->facts, agents, &older, &ordinal));
     assert_int_equal(ordinal, 2);
-    agents[2] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "pod-2"};
+    agents[2] = (struct peer_agent){.state = PEER_AGENT_EMPTY, .slot = "pod-2"};
     assert_false(bootstrap_peers_older_volume_unreported(&bench->facts, agents, &older, &ordinal));
     free(bench);
 }

@@ -75,7 +75,7 @@ static int set_up(void **state)
                                                          .is_started = true,
                                                          .is_learner = i == 2,
                                                          .db_size_bytes = -1,
-                                                         .heard_at_ms = -1};
+                                                         .received_at_ms = -1};
         snprintf(snapshot->members[i].client_url, URL_BYTES, "%s", bench->etcds[i].url);
     }
     fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_response);
@@ -192,10 +192,11 @@ static void a_poll_is_merged_with_newer_data(void **state)
     struct published_status *later = scene_well();
 
     request_poll(bench);
-    later->members[0] = (struct published_member){.id = bench->seen.members[2].id, .heard_at_ms = -1};
-    later->members[1] = (struct published_member){.id = {0xb1}, .heard_at_ms = -1};
-    later->members[2] = (struct published_member){
-        .id = bench->seen.members[0].id, .is_healthy = TRI_NO, .heard_at_ms = bench->seen.members[0].heard_at_ms + 1};
+    later->members[0] = (struct published_member){.id = bench->seen.members[2].id, .received_at_ms = -1};
+    later->members[1] = (struct published_member){.id = {0xb1}, .received_at_ms = -1};
+    later->members[2] = (struct published_member){.id = bench->seen.members[0].id,
+                                                  .is_healthy = TRI_NO,
+                                                  .received_at_ms = bench->seen.members[0].received_at_ms + 1};
     status_board_publish(bench->board, later);
     (void)status_board_read(bench->board, &bench->seen);
     assert_reaches(bench, "??y???y??");

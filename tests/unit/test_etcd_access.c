@@ -451,7 +451,7 @@ static void an_unresponsive_endpoint_is_not_waited_for_again(void **state)
     int64_t began_ms;
 
     assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(SHORT_MS), &bench->view, NULL));
-    assert_int_equal(bench->view.endpoints[1].reach, REACH_SILENT);
+    assert_int_equal(bench->view.endpoints[1].reach, REACH_TIMEOUT);
     request.addresses[1].was_unresponsive = true;
     began_ms = monotonic_ms();
     assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));

@@ -53,17 +53,17 @@ static void the_service_is_identified_by_its_reply(void **state)
         {"HTTP/1.0 200 x\r\n\r\n{\"" PREFLIGHT_GREETING_KEY "\":7}", PORT_OTHER},
         {"HTTP/1.0 400 x\r\n\r\nClient sent an HTTP request to an HTTPS server.\n", PORT_OTHER},
         {"HTTP/1.0 200 x\r\n\r\n[\"etcdserver\"]", PORT_OTHER},
-        {"", PORT_SILENT},
+        {"", PORT_NO_REPLY},
     };
     char url[64];
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (probe_with_reply(rows[i].reply).word != rows[i].word)
+        if (probe_with_reply(rows[i].reply).result != rows[i].word)
             fail_msg("%s", rows[i].reply);
     assert_string_equal(probe_with_reply(rows[1].reply).text, "etcd-0");
     snprintf(url, sizeof url, "http://127.0.0.1:%d", fake_refusing_port());
-    assert_int_equal(probe(url, LONG_MS).word, PORT_SILENT);
+    assert_int_equal(probe(url, LONG_MS).result, PORT_NO_REPLY);
 }
 
 static void an_untrusted_server_is_reported(void **state)
@@ -82,10 +82,10 @@ static void an_untrusted_server_is_reported(void **state)
     fake_tls_start(&untrusted, other, "127.0.0.1", &reply, 1);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&tls));
     etcd_probe_ports(&client, &target, 1, &files, deadline_in_ms(LONG_MS), &answer);
-    assert_int_equal(answer.word, PORT_ETCD);
+    assert_int_equal(answer.result, PORT_ETCD);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&untrusted));
     etcd_probe_ports(&client, &target, 1, &files, deadline_in_ms(LONG_MS), &answer);
-    assert_int_equal(answer.word, PORT_SERVER_UNTRUSTED);
+    assert_int_equal(answer.result, PORT_SERVER_UNTRUSTED);
     fake_tls_stop(&untrusted);
     fake_tls_stop(&tls);
 }
@@ -155,7 +155,7 @@ static void a_held_port_answers_and_records_its_clients(void **state)
     assert_int_equal(port_holder_callers(holder, callers, 4), 0);
     for (int i = 0; i < 2; i++) {
         struct port_answer answer = probe(url, LONG_MS);
-        assert_int_equal(answer.word, PORT_PREFLIGHT);
+        assert_int_equal(answer.result, PORT_PREFLIGHT);
         assert_string_equal(answer.text, "etcd-0");
     }
     assert_int_equal(port_holder_callers(holder, callers, 4), 1);

@@ -64,7 +64,7 @@ static void second_own_name_is_unknown(struct bench *b)
     b->facts.settings.peer_urls.count = 2, b->facts.reachability.ours[1] = REACH_NO_NAME;
     bench_set(b->facts.settings.peer_urls.url[1], URL_BYTES, "http://typo:2380");
 }
-static void own_url_times_out(struct bench *b) { b->facts.reachability.ours[0] = REACH_SILENT; }
+static void own_url_times_out(struct bench *b) { b->facts.reachability.ours[0] = REACH_TIMEOUT; }
 static void members_name_is_unknown(struct bench *b) { b->facts.reachability.members[1][0] = REACH_NO_NAME; }
 static void own_name_is_unclear(struct bench *b) { b->facts.reachability.ours[0] = REACH_UNKNOWN; }
 static void members_name_is_unclear(struct bench *b) { b->facts.reachability.members[2][0] = REACH_UNKNOWN; }
@@ -87,7 +87,7 @@ static void member_has_a_second_url(struct bench *b)
                          b->facts.reachability.members[1][1] = REACH_ACCEPTS;
     bench_set(b->view.list.members[1].peer_urls.url[1], URL_BYTES, "http://outside:2380");
 }
-static void member_times_out(struct bench *b) { b->facts.reachability.members[1][0] = REACH_SILENT; }
+static void member_times_out(struct bench *b) { b->facts.reachability.members[1][0] = REACH_TIMEOUT; }
 
 /* -- members that do not support learners -- */
 static void members_of_3_3(struct bench *b)

@@ -37,7 +37,7 @@ static int set_up(void **state)
         s->view.endpoints[i].cluster.value = CLUSTER;
         s->view.endpoints[i].member.value = i + 1;
         s->view.endpoints[i].raft_index = s->view.endpoints[i].raft_applied_index = 5000;
-        s->seen.health.is_healthy[i] = s->reports[i].was_heard = true;
+        s->seen.health.is_healthy[i] = s->reports[i].responded = true;
     }
     s->seen.view = &s->view;
     s->seen.cluster.value = CLUSTER;
@@ -66,11 +66,11 @@ static void recent_election(void) { s->facts.leader_stable_ms = MINUTE - 1; }
 static void a_learner(void) { s->view.list.members[2].is_learner = true; }
 static void local_is_learner(void) { s->view.list.members[0].is_learner = true; }
 static void voter_unavailable(void) { s->seen.health.is_healthy[2] = false; }
-static void pod_terminating(void) { s->reports[2].end.is_ending = true; }
+static void pod_terminating(void) { s->reports[2].end.is_terminating = true; }
 static void first_lags(void) { s->view.endpoints[0].raft_applied_index = 5000 - CAUGHT_UP_ENTRIES - 1; }
 static void first_lags_within_limit(void) { s->view.endpoints[0].raft_applied_index = 5000 - CAUGHT_UP_ENTRIES; }
-static void leader_agent_unresponsive(void) { s->reports[1].was_heard = false; }
-static void third_agent_unresponsive(void) { s->reports[2].was_heard = false; }
+static void leader_agent_unresponsive(void) { s->reports[1].responded = false; }
+static void third_agent_unresponsive(void) { s->reports[2].responded = false; }
 static void leader_is_candidate(void) { s->reports[1].wants_to_lead = true; }
 static void leader_is_candidate_and_voter_unavailable(void) { leader_is_candidate(), voter_unavailable(); }
 static void third_is_candidate(void) { s->reports[2].wants_to_lead = true; }

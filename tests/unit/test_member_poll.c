@@ -148,10 +148,10 @@ static void a_round_is_timed_and_needs_the_targets_address(void **state)
     delay_ms = 70;
     member_poll_run(&poll, iteration);
     assert_int_equal(poll.took_ms, 70);
-    assert_int_equal(fake.gauge_reads, 0);
+    assert_int_equal(fake.metric_reads, 0);
     member_poll_add_voters(&poll, iteration);
     member_poll_run(&poll, iteration);
-    assert_int_equal(fake.gauge_reads, 1);
+    assert_int_equal(fake.metric_reads, 1);
     assert_string_equal(requests, "3,3012,");
 }
 

@@ -27,7 +27,7 @@ static void read_metrics(void *self, const char *const *addresses, size_t count,
                          struct deadline deadline, struct peer_metrics *out)
 {
     (void)self, (void)target, (void)deadline;
-    fake.gauge_reads++;
+    fake.metric_reads++;
     for (size_t i = 0; i < count; i++)
         out[i] = metrics[addresses[i][strlen("http://")] - '0'];
     fake.jumped_ms += round_ms;
@@ -90,7 +90,7 @@ static void a_proof_lasts_until_the_member_or_its_url_changes(void **state)
     (void)state;
     assert_int_equal(proof_ms(1), 250);
     assert_int_equal(ask(1), TRI_YES);
-    assert_true(fake.gauge_reads == 3 && fake.reaches == 1);
+    assert_true(fake.metric_reads == 3 && fake.reaches == 1);
     snprintf(members[0].peer_urls.url[0], URL_BYTES, "http://moved:2380");
     assert_int_equal(ask(1), TRI_UNKNOWN);
     assert_string_equal(reached.url, "http://moved:2380");
@@ -108,7 +108,7 @@ static void nothing_is_queried_without_a_listed_url(void **state)
     assert_int_equal(ask(2), TRI_UNKNOWN);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_int_equal(ask(1), TRI_UNKNOWN);
-    assert_true(fake.gauge_reads == 0 && fake.reaches == 0);
+    assert_true(fake.metric_reads == 0 && fake.reaches == 0);
 }
 
 static void a_single_voter_needs_no_proof_but_its_learner_does(void **state)
@@ -116,7 +116,7 @@ static void a_single_voter_needs_no_proof_but_its_learner_does(void **state)
     (void)state;
     members[1].is_learner = members[2].is_learner = true;
     assert_int_equal(proof_ms(1), 0);
-    assert_int_equal(fake.gauge_reads, 0);
+    assert_int_equal(fake.metric_reads, 0);
     assert_int_equal(proof_ms(2), 250);
 }
 
@@ -134,14 +134,14 @@ static void a_round_without_voters_proves_nothing(void **state)
 static void the_proof_takes_longer_if_a_connection_attempt_may_hang(void **state)
 {
     (void)state;
-    probes[0] = REACH_SILENT;
+    probes[0] = REACH_TIMEOUT;
     assert_int_equal(proof_ms(1), 2500);
     members[0].peer_urls.count = 2;
     snprintf(members[0].peer_urls.url[1], URL_BYTES, "http://second:2380");
     assert_int_equal(proof_ms(1), 2500);
     probes[0] = REACH_ACCEPTS;
     assert_int_equal(proof_ms(1), 250);
-    probes[1] = REACH_SILENT;
+    probes[1] = REACH_TIMEOUT;
     assert_int_equal(proof_ms(1), 2500);
     metrics[1].response_ms = metrics[2].response_ms = 200; /* their election timeout is then two seconds */
     assert_int_equal(proof_ms(1), 3500);
@@ -167,7 +167,7 @@ static void distant_voters_and_those_of_another_set_may_hang(void **state)
 static void a_voter_on_this_machine_cannot_hang_on_our_url(void **state)
 {
     (void)state;
-    probes[0] = REACH_SILENT;
+    probes[0] = REACH_TIMEOUT;
     metrics[2].is_here = true;
     caller = 3; /* a local connection may come from any process */
     assert_int_equal(proof_ms(1), 250);
@@ -177,7 +177,7 @@ static void a_voter_on_this_machine_cannot_hang_on_our_url(void **state)
 static void a_voters_connection_to_our_peer_port_shortens_the_proof(void **state)
 {
     (void)state;
-    probes[0] = REACH_SILENT;
+    probes[0] = REACH_TIMEOUT;
     caller = 3;
     assert_int_equal(proof_ms(1), 1);
     assert_int_equal(proof_ms(2), 2500);      /* it says nothing about another member's port */
@@ -232,7 +232,7 @@ static void the_message_has_the_counts_and_our_own_probe(void **state)
     } rows[] = {{REACH_UNKNOWN, "not tested"},
                 {REACH_NO_NAME, "does not resolve"},
                 {REACH_REFUSED, "is refused"},
-                {REACH_SILENT, "times out"},
+                {REACH_TIMEOUT, "times out"},
                 {REACH_ACCEPTS, "succeeds"}};
     struct message message = {0};
 

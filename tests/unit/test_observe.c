@@ -401,9 +401,9 @@ static void the_response_to_our_own_change_replaces_one_poll(void **state)
     (void)state;
     observe_take_list(&usher, &fake.view.list);
     observe_cluster(&usher, deadline_never());
-    assert_true(fake.looks == 0 && usher.view.list.count == 3);
+    assert_true(fake.polls == 0 && usher.view.list.count == 3);
     observe_cluster(&usher, deadline_never());
-    assert_int_equal(fake.looks, 1);
+    assert_int_equal(fake.polls, 1);
 }
 
 static void at_most_eight_endpoints_of_other_clusters_are_logged(void **state)

@@ -103,7 +103,7 @@ static void three_machines(enum reach reach)
     static const char *const urls[] = {"http://a:2379", "http://b:2379", "http://ours:2379"};
 
     memset(responses, 0, sizeof responses);
-    responses[0].word = responses[1].word = PEER_AGENT_ABSENT;
+    responses[0].state = responses[1].state = PEER_AGENT_ABSENT;
     fake.world.agents.read_states = read_agent_states;
     fake.world.has_kubernetes = false;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
@@ -187,7 +187,7 @@ static void several_machines_may_have_the_bootstrap_name(void **state)
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
     for (size_t i = 0; i < 2; i++) {
-        responses[i].word = PEER_AGENT_EMPTY;
+        responses[i].state = PEER_AGENT_EMPTY;
         snprintf(responses[i].name, NAME_BYTES, "%s", i == 0 ? "a" : "default");
     }
     assert_int_equal(decided(), REASON_NOT_THE_ONE);
@@ -208,7 +208,7 @@ static void two_bootstrap_members_with_the_same_name_wait(void **state)
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "default");
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
     responses[1] = (struct peer_agent){
-        .word = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .is_first_endpoint = TRI_YES};
+        .state = PEER_AGENT_EMPTY, .name = "default", .client_url = "http://b:2379", .is_first_endpoint = TRI_YES};
     assert_int_equal(decided(), REASON_BOOTSTRAPPERS_DISAGREE);
     assert_string_equal(usher.facts.bootstrap.rival, "http://b:2379");
     assert_int_equal(usher.observed.is_first_endpoint, TRI_YES);
@@ -249,7 +249,7 @@ static bool register_reader(void *self, const char *ours, struct deadline deadli
 /* Each machine has a set record on its own disk and lists itself first. Both records are empty. */
 static void separate_records_do_not_bootstrap_two_clusters(void **state)
 {
-    struct peer_agent other = {.word = PEER_AGENT_EMPTY,
+    struct peer_agent other = {.state = PEER_AGENT_EMPTY,
                                .client_url = "http://b:2379",
                                .is_first_endpoint = TRI_YES,
                                .reader = "00000000000000bb"};
@@ -292,10 +292,10 @@ static void the_others_may_remember_a_cluster(void **state)
     fake.view.endpoints[0].reach = REACH_NO_NAME;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     assert_int_equal(queried_count, 1); /* an unresolvable host is not queried */
-    responses[1].word = PEER_AGENT_UNKNOWN;
+    responses[1].state = PEER_AGENT_UNKNOWN;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     assert_string_equal(usher.facts.bootstrap.unresponsive, "http://b:2379");
-    responses[1] = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
+    responses[1] = (struct peer_agent){.state = PEER_AGENT_HAS_CLUSTER, .cluster = {0xc9}};
     assert_int_equal(decided(), REASON_CLUSTER_REMEMBERED);
     fake.record.forgotten[fake.record.forgotten_count++].value = 0xc9; /* an operator abandoned it */
     assert_int_equal(decided(), REASON_BOOTSTRAP);
@@ -330,16 +330,16 @@ static void an_older_volume_may_hold_a_cluster(void **state)
     fake.world.has_kubernetes = true;
     fake.world.kube.find_older_volumes = find_older_volumes;
     older = (struct older_volumes){.count = 2, .ordinals = {1, 2}};
-    responses[0] = (struct peer_agent){.word = PEER_AGENT_EMPTY, .slot = "etcd-1"};
+    responses[0] = (struct peer_agent){.state = PEER_AGENT_EMPTY, .slot = "etcd-1"};
     assert_int_equal(decided(), REASON_ELDER_VOLUME);
     assert_int_equal(usher.facts.bootstrap.older_ordinal, 2);
-    responses[1] = (struct peer_agent){.word = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
+    responses[1] = (struct peer_agent){.state = PEER_AGENT_NO_CLUSTER, .slot = "etcd-2"};
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     responses[1] =
-        (struct peer_agent){.word = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
+        (struct peer_agent){.state = PEER_AGENT_UNKNOWN, .slot = "etcd-2"}; /* it has not read its volume yet */
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
     older.count = 0;
-    responses[1].word = PEER_AGENT_ABSENT;
+    responses[1].state = PEER_AGENT_ABSENT;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     api_lists_claims = false;
     assert_int_equal(decided(), REASON_SET_NOT_KNOWN);
@@ -388,13 +388,13 @@ static void an_open_port_is_ignored_only_if_its_agent_reports_an_empty_volume(vo
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     fake.view.endpoints[1].state = ENDPOINT_REFUSES;
-    responses[0].word = responses[1].word = PEER_AGENT_EMPTY;
+    responses[0].state = responses[1].state = PEER_AGENT_EMPTY;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
     for (enum peer_agent_state response = PEER_AGENT_UNKNOWN; response <= PEER_AGENT_NO_CLUSTER; response++) {
-        responses[1].word = response;
+        responses[1].state = response;
         assert_int_not_equal(decided(), REASON_BOOTSTRAP);
     }
-    responses[1].word = PEER_AGENT_EMPTY;
+    responses[1].state = PEER_AGENT_EMPTY;
     fake.view.endpoints[1].cluster.value = 0xc9; /* an etcd did respond */
     assert_int_not_equal(decided(), REASON_BOOTSTRAP);
 }
@@ -441,7 +441,7 @@ static void names_are_resolved_only_to_find_our_url_among_other_urls(void **stat
 static void a_waiting_agent_reports_its_position_and_reader_id(void **state)
 {
     (void)state;
-    three_machines(REACH_SILENT);
+    three_machines(REACH_TIMEOUT);
     reader_ids[0] = '\0';
     usher.record_store.readers = register_reader;
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);

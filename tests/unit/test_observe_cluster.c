@@ -160,7 +160,7 @@ static void a_failed_poll_clears_the_previous_state(void **state)
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
     assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
     assert_int_equal(log_bench_count(" warn "), 1);
-    assert_true(usher.counters.looks == 2 && usher.counters.poll_failures == 1);
+    assert_true(usher.counters.polls == 2 && usher.counters.poll_failures == 1);
     log_bench_end();
 }
 
@@ -171,7 +171,7 @@ static bool catches_up(void *self, const struct poll_request *request, struct de
     (void)deadline;
     (void)err;
     *out = fake.view;
-    out->endpoints[1].raft_index = 3 + ++((struct fake_world *)self)->looks;
+    out->endpoints[1].raft_index = 3 + ++((struct fake_world *)self)->polls;
     return true;
 }
 
@@ -184,9 +184,9 @@ static void a_briefly_lagging_cluster_is_polled_again(void **state)
     fake.world.etcd.poll = catches_up;
     bolt_lay_applied(fake.settings.data_dir, 5);
     observe_join(&usher);
-    assert_int_equal(fake.looks, 2);
+    assert_int_equal(fake.polls, 2);
     observe_join(&usher);
-    assert_int_equal(fake.looks, 3);
+    assert_int_equal(fake.polls, 3);
 }
 
 int main(void)

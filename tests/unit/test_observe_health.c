@@ -74,7 +74,7 @@ static void a_member_needs_both_traffic_and_a_connection(void **state)
     fake.shows_connected = false;
     assert_false(is_healthy());
     fake.shows_connected = true;
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     assert_false(is_healthy());
 }
 
@@ -130,7 +130,7 @@ static void traffic_is_checked_only_for_started_voters(void **state)
     last->is_learner = false;
     last->client_urls.count = 0;
     assert_false(is_healthy());
-    assert_int_equal(fake.gauge_reads, 0);
+    assert_int_equal(fake.metric_reads, 0);
 }
 
 /* Followers exchange little traffic. */
@@ -140,7 +140,7 @@ static void only_the_leaders_metrics_count(void **state)
     for (size_t i = 0; i < 3; i++)
         fake.view.endpoints[i].leader.value = 3;
     assert_false(is_healthy());
-    assert_int_equal(fake.gauge_reads, 0);
+    assert_int_equal(fake.metric_reads, 0);
 }
 
 static void traffic_is_sampled_every_50_ms_for_up_to_a_second(void **state)
@@ -149,7 +149,7 @@ static void traffic_is_sampled_every_50_ms_for_up_to_a_second(void **state)
 
     (void)state;
     assert_true(is_healthy());
-    assert_int_equal(fake.gauge_reads, 3);
+    assert_int_equal(fake.metric_reads, 3);
     assert_in_range(fake.world.clock.now_ms(&fake) - began_ms, 0, 100);
     fake.bytes_a_read = 0;
     assert_false(is_healthy());
@@ -179,7 +179,7 @@ static void only_started_members_that_the_poll_missed_are_queried(void **state)
     sidecar.usher.view.endpoints[0].member.value = 0;
     observe_health(&sidecar.usher, &health);
     assert_true(health.is_healthy[0] && !health.is_healthy[2]);
-    assert_true(fake.status_calls == 1 && fake.gauge_reads == 0);
+    assert_true(fake.status_calls == 1 && fake.metric_reads == 0);
 }
 
 int main(void)

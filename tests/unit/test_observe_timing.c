@@ -198,7 +198,7 @@ static void peer_metrics_are_read_for_an_unresponsive_member(void **state)
     fake.view.endpoints[0].member.value = 1; /* it is back */
     observe_join(&usher);
     assert_int_equal(usher.facts.our_connectivity, CONNECTIVITY_UNKNOWN);
-    assert_int_equal(fake.gauge_reads, 2);
+    assert_int_equal(fake.metric_reads, 2);
 }
 
 /* The leader keeps receiving traffic from the member, even though it is unreachable from this pod. */

@@ -125,9 +125,9 @@ static void suggested_flags_follow_the_members_and_the_round_trip(void **state)
     preflight->admin.usher.view.list.count = 2; /* our own member is listed, and its round-trip time is ignored */
     preflight->facts.members[1].round_trip_ms = 1;
     preflight->facts.ours = preflight->admin.usher.view.list.members[1].id;
-    member->settings.ways.count = 1;
-    member->settings.ways.of[0].to = preflight->facts.ours;
-    member->settings.ways.of[0].round_trip_ms = 130;
+    member->settings.round_trips.count = 1;
+    member->settings.round_trips.of[0].to = preflight->facts.ours;
+    member->settings.round_trips.of[0].round_trip_ms = 130;
     fill("{round-trips}", false, out, sizeof out);
     assert_null(strstr(out, " 1 ms"));
     assert_non_null(strstr(out, "has a round-trip time of 120 ms"));

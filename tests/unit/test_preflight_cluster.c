@@ -108,7 +108,7 @@ static void client_port_closed(void) { view->endpoints[SECOND].member.value = 0;
 static void voter_down(void)
 {
     client_port_closed();
-    second_facts->peer = PORT_SILENT;
+    second_facts->peer = PORT_NO_REPLY;
     join->reachability.members[SECOND][0] = REACH_REFUSED;
 }
 static void voter_down_among(unsigned voters, const char *version)

@@ -28,10 +28,10 @@ static void each_probed_url_has_one_finding(void **state)
 {
     static const struct reach_facts probes = {
         .count = 8,
-        .reach = {REACH_ACCEPTS, REACH_NO_NAME, REACH_REFUSED, REACH_SILENT, REACH_ACCEPTS, REACH_ACCEPTS,
+        .reach = {REACH_ACCEPTS, REACH_NO_NAME, REACH_REFUSED, REACH_TIMEOUT, REACH_ACCEPTS, REACH_ACCEPTS,
                   REACH_UNKNOWN, REACH_REFUSED},
-        .word = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_UNKNOWN, PORT_UNKNOWN, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN,
-                 PORT_SILENT},
+        .result = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_UNKNOWN, PORT_UNKNOWN, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN,
+                   PORT_NO_REPLY},
     };
     static const struct {
         const char *name;
@@ -113,7 +113,7 @@ static void any_response_at_a_peer_url_counts(void **state)
     (void)state;
     second_facts->peer = PORT_OTHER;
     assert_true(preflight_peer_url_responds(&facts, SECOND));
-    second_facts->peer = PORT_SILENT;
+    second_facts->peer = PORT_NO_REPLY;
     assert_false(preflight_peer_url_responds(&facts, SECOND));
 }
 

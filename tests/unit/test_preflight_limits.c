@@ -32,14 +32,14 @@ static void another_region_with_timing(void)
 static void very_far(void) { set_round_trip(2600); }
 static void others_are_far_apart(void)
 {
-    facts.members[0].settings.ways.count = 1;
-    facts.members[0].settings.ways.of[0].to = view->list.members[2].id;
-    facts.members[0].settings.ways.of[0].round_trip_ms = 101;
+    facts.members[0].settings.round_trips.count = 1;
+    facts.members[0].settings.round_trips.of[0].to = view->list.members[2].id;
+    facts.members[0].settings.round_trips.of[0].round_trip_ms = 101;
 }
 static void removed_member_was_far(void)
 {
     others_are_far_apart();
-    facts.members[0].settings.ways.of[0].to.value = 0x60e;
+    facts.members[0].settings.round_trips.of[0].to.value = 0x60e;
 }
 static void one_short_election_timeout(void)
 {
@@ -59,7 +59,7 @@ static void not_measured(void) { set_round_trip(0); }
 static void not_measured_behind_a_proxy(void)
 {
     not_measured();
-    second_facts->peer = PORT_SILENT;
+    second_facts->peer = PORT_NO_REPLY;
 }
 static void clock_ahead(void) { second_facts->clock_skew_ms = 1001; }
 static void clock_behind(void) { second_facts->clock_skew_ms = -1001; }
@@ -220,7 +220,7 @@ static void an_assumed_default_only_warns(void **state)
 
 static void the_longest_round_trip_names_its_members(void **state)
 {
-    struct member_round_trips *last = &facts.members[2].settings.ways;
+    struct member_round_trips *last = &facts.members[2].settings.round_trips;
     size_t from = 9, to = 9;
 
     (void)state;
@@ -310,7 +310,7 @@ static void only_a_responding_member_lacks_a_measurement_or_flags(void **state)
     flags_in_a_file();
     view->endpoints[SECOND].member.value = 0;
     assert_non_null(reported("not-measured"));
-    second_facts->peer = PORT_SILENT;
+    second_facts->peer = PORT_NO_REPLY;
     assert_null(reported("not-measured"));
     assert_null(reported("flags-hidden"));
 }

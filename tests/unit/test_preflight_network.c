@@ -4,7 +4,7 @@
 static void typo_in_our_domain(void)
 {
     join->reachability.ours[0] = REACH_NO_NAME;
-    facts.own_port = OWN_PORT_SILENT;
+    facts.own_port = OWN_PORT_NO_REPLY;
 }
 static void our_url_leads_to_a_member(void)
 {
@@ -37,7 +37,7 @@ static void peer_port_closed(void)
 }
 static void member_lookup_times_out(void) { join->reachability.members[SECOND][0] = REACH_UNKNOWN; }
 static void own_lookup_times_out(void) { join->reachability.ours[0] = REACH_UNKNOWN; }
-static void mesh(void) { second_facts->peer = PORT_SILENT; }
+static void mesh(void) { second_facts->peer = PORT_NO_REPLY; }
 static void tls(void)
 {
     bench_set(join->settings.peer_urls.url[0], URL_BYTES, "https://pod-0:2380");

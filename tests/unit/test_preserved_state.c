@@ -68,7 +68,7 @@ static void a_refusal_does_not_restart_the_poll_window(void **state)
     fake.settings.join.lost_data = DATA_POLICY_ACT;
     fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
     fake.answers_status[0] = false;
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     assert_true(join_iteration(&usher, &iteration, &err));
     assert_int_equal(iteration.decision.reason, REASON_LOST_UNPROVEN_WAIT);
     fake.jumped_ms += JOIN_POLL_WINDOW_MS;
@@ -88,7 +88,7 @@ static void a_refusal_is_repeated_once_it_can_name_a_permit(void **state)
     fake.record.slots[0].id.value = 0x99; /* the record does not prove that the member is ours */
     a_refusal_does_not_restart_the_poll_window(state);
     events = fake.events;
-    fake.gauges_unread = fake.shows_connected = false;
+    fake.metrics_unread = fake.shows_connected = false;
     for (int i = 0; i < 5; i++) {
         assert_true(join_iteration(&usher, &iteration, &err) && iteration.decision.reason == REASON_LOST_UNPROVEN);
         fake.jumped_ms += 1000;

@@ -60,7 +60,7 @@ static void accepted_refused_and_timed_out_are_distinguished(void **state)
     assert_int_equal(reach_one(server.url, LONG_MS), REACH_ACCEPTS);
     assert_int_equal(reach_one(slash, LONG_MS), REACH_ACCEPTS);
     assert_int_equal(reach_one(refusing, LONG_MS), REACH_REFUSED);
-    assert_int_equal(reach_one(hole_url, SHORT_MS), REACH_SILENT);
+    assert_int_equal(reach_one(hole_url, SHORT_MS), REACH_TIMEOUT);
     fake_server_stop(&server);
     close(hole);
     for (int i = 0; i < BLACK_HOLE_FILLERS; i++)
@@ -151,7 +151,7 @@ static void urls_are_probed_in_parallel(void **state)
     etcd_reach(urls, REACH_URLS_MAX + 1, deadline_in_ms(SHORT_MS), reach);
     assert_true(monotonic_ms() - began_ms < SOON_MS);
     for (size_t i = 0; i < REACH_URLS_MAX; i++)
-        assert_int_equal(reach[i], i % 2 == 0 ? REACH_REFUSED : REACH_SILENT);
+        assert_int_equal(reach[i], i % 2 == 0 ? REACH_REFUSED : REACH_TIMEOUT);
     assert_int_equal(reach[REACH_URLS_MAX], REACH_UNKNOWN);
     close(hole);
     for (int i = 0; i < BLACK_HOLE_FILLERS; i++)

@@ -99,7 +99,7 @@ static void refused_and_unresponsive_are_distinguished(void **state)
     assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));
     assert_int_equal(view.live, LIVE_UNREACHABLE);
     assert_int_equal(view.endpoints[0].reach, REACH_REFUSED);
-    assert_int_equal(view.endpoints[1].reach, REACH_SILENT);
+    assert_int_equal(view.endpoints[1].reach, REACH_TIMEOUT);
     fake_server_start(&silent, say_and_stay, "");
     request.addresses[0].text = silent.url;
     assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));

@@ -127,7 +127,7 @@ static void the_last_snapshot_survives_a_round_trip(void **state)
                                          .cluster = {0xc1},
                                          .member = {0xa1},
                                          .sha256 = "5ece",
-                                         .place = "s3://backups/etcd/etcd-20261220T211027Z-4711-c1.db"};
+                                         .location = "s3://backups/etcd/etcd-20261220T211027Z-4711-c1.db"};
 
     (void)state;
     record = (struct set_record){.cluster = {0xc1}};
@@ -142,7 +142,7 @@ static void the_last_snapshot_survives_a_round_trip(void **state)
         assert_int_equal(back.snapshot.cluster.value, taken.cluster.value);
         assert_int_equal(back.snapshot.member.value, taken.member.value);
         assert_string_equal(back.snapshot.sha256, taken.sha256);
-        assert_string_equal(back.snapshot.place, taken.place);
+        assert_string_equal(back.snapshot.location, taken.location);
     }
     record.cluster.value = 0xc2;
     assert_false(set_record_note_snapshot(&record, &taken));

@@ -31,9 +31,9 @@ static void record_line(void *self, const char *line)
 /* Invariant I8: there is a poll between any two writes. */
 static void record_write(const char *address)
 {
-    if (fake.looks == polls_at_write)
+    if (fake.polls == polls_at_write)
         fail_msg("a write without a new poll: %s", printed);
-    polls_at_write = fake.looks;
+    polls_at_write = fake.polls;
     snprintf(written_through + strlen(written_through), sizeof written_through - strlen(written_through), "%s",
              address + strlen("http://"));
 }
@@ -141,7 +141,7 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-static void add_argument(const char *argument) { fake.settings.words[fake.settings.word_count++] = argument; }
+static void add_argument(const char *argument) { fake.settings.operands[fake.settings.operand_count++] = argument; }
 
 static void assert_members(const char *ids)
 {
@@ -223,7 +223,7 @@ static bool poll_recording_skips(void *self, const struct poll_request *request,
     }
     if (!request->first_linearizable_read_is_enough)
         snprintf(skipped + strlen(skipped), sizeof skipped - strlen(skipped), "%d", skips);
-    fake.looks++;
+    fake.polls++;
     *out = fake.view;
     return true;
 }

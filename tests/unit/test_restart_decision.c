@@ -109,7 +109,7 @@ static void another_cluster(struct fixture *b)
 
 static void terminates(struct fixture *b, size_t at)
 {
-    b->facts.others[at] = (struct other_pod){.answer = API_FOUND, .is_ending = true, .ordinal = (int64_t)at};
+    b->facts.others[at] = (struct other_pod){.answer = API_FOUND, .is_terminating = true, .ordinal = (int64_t)at};
 }
 static void higher_terminates(struct fixture *b) { terminates(b, 2), b->facts.others_end_for_ms = 60000; }
 static void lower_terminates(struct fixture *b) { terminates(b, 0), b->facts.others_end_for_ms = RESTART_MOMENT_MS; }
@@ -419,7 +419,7 @@ static void assert_quorum_is_preserved(bool is_ordered)
                 b->set.is_ordered = is_ordered;
                 for (size_t i = 0; i < voters; i++)
                     b->facts.others[i] = (struct other_pod){
-                        .answer = API_FOUND, .is_ending = terminating & 1u << i, .ordinal = (int64_t)i};
+                        .answer = API_FOUND, .is_terminating = terminating & 1u << i, .ordinal = (int64_t)i};
                 released += restart_decide(&b->facts).action != RESTART_HOLD ? 1 : 0;
                 free(b);
             }
@@ -438,7 +438,7 @@ static bool is_released(struct fixture *b, size_t us, const int *sets, unsigned 
     b->set.is_ordered = ordered >> sets[us] & 1u;
     for (size_t i = 0; i < 5; i++)
         b->facts.others[i] = (struct other_pod){.answer = API_FOUND,
-                                                .is_ending = terminating & 1u << i,
+                                                .is_terminating = terminating & 1u << i,
                                                 .ordinal = (int64_t)i,
                                                 .set_order = sets[i] - sets[us]};
     return restart_decide(&b->facts).action != RESTART_HOLD;

@@ -124,12 +124,12 @@ static void other_agents_can_prevent_a_restore(void **state)
 {
     (void)state;
     add_peer_machine();
-    peer = (struct peer_agent){.word = PEER_AGENT_HAS_CLUSTER, .cluster.value = 0xc2};
+    peer = (struct peer_agent){.state = PEER_AGENT_HAS_CLUSTER, .cluster.value = 0xc2};
     assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
     write_snapshot();
     assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
     assert_int_equal(fetches, 0);
-    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    peer = (struct peer_agent){.state = PEER_AGENT_EMPTY};
     assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
 
@@ -242,13 +242,13 @@ static void other_agents_are_queried_again_after_a_pod_terminates(void **state)
     write_snapshot();
     add_peer_machine();
     permit_restore();
-    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    peer = (struct peer_agent){.state = PEER_AGENT_EMPTY};
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
     assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
-    peer = (struct peer_agent){.word = PEER_AGENT_UNKNOWN};
+    peer = (struct peer_agent){.state = PEER_AGENT_UNKNOWN};
     fake.other_pod = (struct pod_facts){.answer = API_NOT_FOUND};
     assert_int_equal(iterate(), REASON_RESTORE_HELD_UP);
-    peer = (struct peer_agent){.word = PEER_AGENT_EMPTY};
+    peer = (struct peer_agent){.state = PEER_AGENT_EMPTY};
     assert_int_equal(iterate(), REASON_RESTORE_BEGINS);
 }
 

@@ -102,8 +102,8 @@ static void east_is_only_recorded(void)
 
 static void record_backup(uint64_t cluster, uint64_t revision)
 {
-    bench->record.snapshot =
-        (struct taken_snapshot){.at_s = 1, .revision = revision, .cluster.value = cluster, .place = "file:/b/two.db"};
+    bench->record.snapshot = (struct taken_snapshot){
+        .at_s = 1, .revision = revision, .cluster.value = cluster, .location = "file:/b/two.db"};
 }
 
 static void rescue(void) { facts.mode = RESTORE_FROM_VOLUME; }

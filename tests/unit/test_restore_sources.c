@@ -76,7 +76,8 @@ static void volumes_of_other_sites_are_named_by_their_url(void **state)
 
     (void)state;
     add(false, "from an earlier call", 1);
-    record.snapshot = (struct taken_snapshot){.at_s = 500, .revision = 50, .cluster = {OTHER}, .place = "file:/one.db"};
+    record.snapshot =
+        (struct taken_snapshot){.at_s = 500, .revision = 50, .cluster = {OTHER}, .location = "file:/one.db"};
     restore_sources_gather(&volumes, &record, &sources);
     assert_int_equal(sources.count, 5);
     for (size_t i = 0; i < 5; i++) {

@@ -232,9 +232,9 @@ static void all_members_share_a_schedule_unless_the_record_has_us(void **state)
 static void a_directory_matches_with_any_number_of_slashes(void **state)
 {
     (void)state;
-    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///a/x.db"}, "file:/a/"));
-    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///x.db"}, "file:/"));
-    assert_false(schedule_is_stored_in(&(struct taken_snapshot){.place = "file:///a/x.db"}, "file:/b"));
+    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.location = "file:///a/x.db"}, "file:/a/"));
+    assert_true(schedule_is_stored_in(&(struct taken_snapshot){.location = "file:///x.db"}, "file:/"));
+    assert_false(schedule_is_stored_in(&(struct taken_snapshot){.location = "file:///a/x.db"}, "file:/b"));
 }
 
 int main(void)

@@ -56,7 +56,7 @@ static void a_dead_member_is_removed(void **state)
     assert_int_equal(fake.removed.value, LAST + 1);
     assert_string_equal(fake.last_event, "DeadMemberRemoved");
     assert_non_null(strstr(fake.last_event_text, "member 4 (etcd-3) was removed"));
-    assert_in_range(fake.gauge_reads, 23, 27); /* the local metrics in each round, plus all members' metrics twice */
+    assert_in_range(fake.metric_reads, 23, 27); /* the local metrics in each round, plus all members' metrics twice */
     assert_int_equal(fake.own_pod_reads + fake.set_reads + fake.record_reads, 0);
 }
 
@@ -97,7 +97,7 @@ static void connected_or_unreadable_peer_metrics_block_the_removal(void **state)
     run_for(2000);
     assert_int_equal(fake.removals, 0);
     fake.shows_connected = false;
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     run_for(2000);
     assert_int_equal(fake.removals, 0);
 }
@@ -113,7 +113,7 @@ static void an_already_removed_member_is_not_removed_again(void **state)
 static void a_leader_change_cancels_the_removal(void **state)
 {
     (void)state;
-    while (fake.gauge_reads == 0)
+    while (fake.metric_reads == 0)
         run_for(1);
     sidecar.iteration.own.leader.value = 2;
     for (size_t i = 0; i < fake.view.endpoint_count; i++)
@@ -145,7 +145,7 @@ static void an_ineligible_sidecar_makes_no_requests(void **state)
         sidecar.iteration.is_stopping = cases[i] == STOPPING;
         sidecar.iteration.state.other_cluster_is_recorded = cases[i] == OTHER_CLUSTER;
         run_for(2000);
-        assert_int_equal(fake.status_calls + fake.gauge_reads + fake.removals, 0);
+        assert_int_equal(fake.status_calls + fake.metric_reads + fake.removals, 0);
     }
 }
 

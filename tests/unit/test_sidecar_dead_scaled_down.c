@@ -69,7 +69,7 @@ static void a_dead_scaled_down_member_is_removed(void **state)
     assert_int_equal(fake.removed.value, LAST + 1);
     assert_string_equal(fake.other_pod_name, "etcd-2");
     assert_string_equal(fake.last_event, "GhostRemoved");
-    assert_in_range(fake.gauge_reads, 2, 4);
+    assert_in_range(fake.metric_reads, 2, 4);
     assert_int_equal(fake.record_reads, 1); /* just before the removal */
 }
 
@@ -107,10 +107,10 @@ static void a_member_matched_only_by_name_is_reported_and_kept(void **state)
     }
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.example.com:2380");
     snprintf(fake.settings.pod_name, NAME_BYTES, "etcd-0");
-    fake.gauges_unread = true; /* it is reported only once the peer metrics show it as disconnected */
+    fake.metrics_unread = true; /* it is reported only once the peer metrics show it as disconnected */
     run_for(400);
     assert_int_equal(fake.events, 0);
-    fake.gauges_unread = false;
+    fake.metrics_unread = false;
     log_bench_begin();
     run_for(1000);
     assert_int_equal(log_bench_count("Z warn "), 1);
@@ -161,7 +161,7 @@ static void a_member_is_kept_while_its_pod_exists(void **state)
     scale_down_with_a_dead_node();
     fake.other_pod.answer = API_FOUND;
     run_for(1000);
-    assert_int_equal(fake.removals + fake.gauge_reads, 0);
+    assert_int_equal(fake.removals + fake.metric_reads, 0);
 }
 
 static void a_connected_peer_metric_blocks_the_removal(void **state)
@@ -171,24 +171,24 @@ static void a_connected_peer_metric_blocks_the_removal(void **state)
     fake.shows_connected = true;
     run_for(2000);
     assert_int_equal(fake.removals, 0);
-    assert_in_range(fake.gauge_reads, 1, 24); /* three or four each time that it is due */
+    assert_in_range(fake.metric_reads, 1, 24); /* three or four each time that it is due */
 }
 
 static void unreadable_peer_metrics_block_the_removal(void **state)
 {
     (void)state;
     scale_down_with_a_dead_node();
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     run_for(1000);
     assert_int_equal(fake.removals, 0);
-    assert_true(fake.gauge_reads > 10);
+    assert_true(fake.metric_reads > 10);
 }
 
 static void a_late_scale_up_cancels_the_removal(void **state)
 {
     (void)state;
     scale_down_with_a_dead_node();
-    while (fake.gauge_reads == 0)
+    while (fake.metric_reads == 0)
         run_for(1);
     fake.set.replicas = 3; /* between the two reads of the peer metrics */
     run_for(600);
@@ -199,7 +199,7 @@ static void a_late_record_change_cancels_the_removal(void **state)
 {
     (void)state;
     scale_down_with_a_dead_node();
-    while (fake.gauge_reads == 0)
+    while (fake.metric_reads == 0)
         run_for(1);
     fake.record.slots[LAST].id.value = 77;
     run_for(10);
@@ -378,7 +378,7 @@ static void all_members_are_polled_for_ten_seconds_while_a_removal_is_due(void *
 {
     (void)state;
     scale_down_with_a_dead_node();
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     run_for(310);
     assert_true(polls_all_members());
     run_for(1);

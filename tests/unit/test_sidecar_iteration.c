@@ -222,7 +222,7 @@ static void the_caller_of_a_leave_gets_progress_and_the_result(void **state)
     struct message message;
 
     (void)state;
-    sidecar.channel.say = say;
+    sidecar.channel.progress = say;
     sidecar.channel.done = done;
     iteration->leaving_since_ms = 5;
     message_set(&message, "waiting");

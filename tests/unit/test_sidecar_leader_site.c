@@ -24,7 +24,7 @@ static void read_terminations(void *self, const struct member_list *list, struct
     (void)self, (void)deadline;
     queries++;
     for (size_t i = 0; i < list->count; i++)
-        out[i] = (struct termination_report){.was_heard = i == 0 || !others_are_unresponsive,
+        out[i] = (struct termination_report){.responded = i == 0 || !others_are_unresponsive,
                                              .wants_to_lead = i == 0 || others_want_to_lead};
 }
 

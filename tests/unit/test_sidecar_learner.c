@@ -176,7 +176,7 @@ static void unreadable_peer_metrics_do_not_block_promotion(void **state)
 {
     (void)state;
     become_learner();
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     poll_own(REACHED_UNASKED_MS / POLL_MS + 1);
     assert_int_not_equal(fake.promotions, 0);
 }

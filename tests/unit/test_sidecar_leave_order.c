@@ -61,7 +61,7 @@ static void the_dead_member_is_removed_first(void **state)
     assert_non_null(strstr(fake.written_to, "http")); /* the request went to a live member */
     assert_string_equal(fake.other_pod_name, "etcd-2");
     assert_in_range(
-        fake.gauge_reads, 2,
+        fake.metric_reads, 2,
         7); /* plus one per iteration, to check whether the leader receives traffic from the unreachable member */
     assert_string_equal(fake.last_event, "GhostRemoved");
     assert_non_null(strstr(fake.last_event_text, "member 3 (etcd-2) was removed: "));
@@ -153,7 +153,7 @@ static void migrated_with_a_dead_node(void **state)
 static void a_leave_waits_ten_seconds_for_an_optional_removal(void **state)
 {
     migrated_with_a_dead_node(state);
-    fake.gauges_unread = true;
+    fake.metrics_unread = true;
     run_for(6);
     assert_int_equal(fake.moves + fake.removals, 0);
     assert_int_equal(sidecar.last.reason, REASON_LEAVE_DEAD_FIRST);

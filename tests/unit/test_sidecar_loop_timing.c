@@ -27,7 +27,7 @@ static void publish(void *self, const struct sidecar *source)
     if (published >= 3 && probe_judge(&last, PROBE_READY, monotonic_ms()) != 0)
         unready++;
     if (fake.promotions > 0 && polls_until_promotion == 0)
-        polls_until_promotion = fake.looks;
+        polls_until_promotion = fake.polls;
     publish_fill(source, &last);
     published++;
 }

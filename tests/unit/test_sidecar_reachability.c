@@ -52,7 +52,7 @@ static void reach(void *self, const char *const *urls, size_t count, struct dead
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++)
-        out[i] = strstr(urls[i], "//silent") != NULL    ? REACH_SILENT
+        out[i] = strstr(urls[i], "//silent") != NULL    ? REACH_TIMEOUT
                  : strstr(urls[i], "//refuses") != NULL ? REACH_REFUSED
                                                         : REACH_ACCEPTS;
 }
@@ -103,10 +103,10 @@ static void proven_reachability_is_not_checked_again(void **state)
     (void)state;
     fake.shows_connected = true;
     assert_int_equal(after(1000), TRI_YES);
-    reads = fake.gauge_reads;
+    reads = fake.metric_reads;
     fake.shows_connected = false;
     assert_int_equal(after(1000), TRI_YES);
-    assert_int_equal(fake.gauge_reads, reads);
+    assert_int_equal(fake.metric_reads, reads);
 }
 
 /* If a client URL leads to another member, its metrics describe that member's connections. */
@@ -212,7 +212,7 @@ static void one_address_is_one_voter(void **state)
     fake.world.etcd.read_peer_metrics = all_at_one_address;
     fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
-    fake.reach = REACH_SILENT;
+    fake.reach = REACH_TIMEOUT;
     callers = "1111";
     assert_int_not_equal(after(1000), TRI_YES);
     sidecar.usher.view.list.count = 3; /* one of two other voters is enough */
@@ -283,9 +283,9 @@ static void the_worst_result_of_several_urls_is_reported(void **state)
     static const struct {
         const char *urls[3];
         enum reach from_here;
-    } rows[] = {{{"http://a", "http://b", "http://silent"}, REACH_SILENT},
+    } rows[] = {{{"http://a", "http://b", "http://silent"}, REACH_TIMEOUT},
                 {{"http://a", "http://refuses", "http://b"}, REACH_REFUSED},
-                {{"http://silent", "http://a", "http://b"}, REACH_SILENT},
+                {{"http://silent", "http://a", "http://b"}, REACH_TIMEOUT},
                 {{"http://b", "http://a", "http://c"}, REACH_ACCEPTS}};
     struct url_list *urls = &sidecar.usher.view.list.members[0].peer_urls;
 

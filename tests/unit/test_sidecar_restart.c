@@ -185,7 +185,7 @@ static void the_cause_is_named_and_kept_current(void **state)
     fake.other_pod.is_unscheduled = false;
     peer_port = REACH_NO_NAME;
     assert_held_because("has no DNS record for http");
-    peer_port = REACH_SILENT;
+    peer_port = REACH_TIMEOUT;
     assert_held_because("outdated DNS record) at http");
 }
 
@@ -227,7 +227,7 @@ static void read_terminations(void *self, const struct member_list *list, struct
                               struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
-    assert_true(sidecar.report.end.is_ending); /* our own termination is published before we query the others */
+    assert_true(sidecar.report.end.is_terminating); /* our own termination is published before we query the others */
     assert_string_equal(sidecar.report.end.set_uid, "set-uid");
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_int_equal(list->members[2].id.value, 3);
@@ -238,7 +238,7 @@ static void beside_another_set(const char *set_uid, bool is_terminating)
 {
     fake.record.slot_count = sidecar.usher.record.slot_count = 2;
     fake.world.agents.read_terminations = read_terminations;
-    remote_pod = (struct termination_report){.was_heard = true, .end = {.is_ending = is_terminating}};
+    remote_pod = (struct termination_report){.responded = true, .end = {.is_terminating = is_terminating}};
     snprintf(remote_pod.end.set_uid, sizeof remote_pod.end.set_uid, "%s", set_uid);
 }
 
@@ -268,7 +268,7 @@ static void an_unresponsive_site_is_waited_for_until_the_deadline(void **state)
 {
     (void)state;
     beside_another_set("", false);
-    remote_pod.was_heard = false;
+    remote_pod.responded = false;
     goes_down(2);
     assert_in_range(seconds_until_release(), 50, 60);
 }
@@ -280,7 +280,7 @@ static void a_pod_that_reported_its_termination_is_waited_for(void **state)
     beside_another_set("a-set", true);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    remote_pod.was_heard = false;
+    remote_pod.responded = false;
     goes_down(2);
     assert_in_range(seconds_until_release(), 50, 60);
 }
@@ -378,7 +378,7 @@ static void every_termination_is_published(void **state)
 {
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    assert_true(sidecar.report.end.is_ending);
+    assert_true(sidecar.report.end.is_terminating);
 }
 
 static void leadership_is_transferred_first(void **state)

@@ -168,7 +168,7 @@ static void a_long_outage_names_the_command(void **state)
     (void)state;
     snprintf(fake.settings.set_record, sizeof fake.settings.set_record, "configmap:etcd-usher");
     snprintf(fake.settings.pod_namespace, sizeof fake.settings.pod_namespace, "shop");
-    fake.record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = 7, .place = "file:/it's here/one.db"};
+    fake.record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = 7, .location = "file:/it's here/one.db"};
     sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(fake.world.self);

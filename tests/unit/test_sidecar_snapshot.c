@@ -29,7 +29,7 @@ static struct taken_snapshot taken_at(int64_t at_s)
     struct taken_snapshot taken = {
         .at_s = at_s, .revision = 7, .bytes = 4096, .cluster = {FAKE_CLUSTER}, .member = {1}};
 
-    snprintf(taken.place, sizeof taken.place, "%s/%lld.db", folder, (long long)at_s);
+    snprintf(taken.location, sizeof taken.location, "%s/%lld.db", folder, (long long)at_s);
     return taken;
 }
 

@@ -36,7 +36,7 @@ static bool poll_cluster(void *self, const struct poll_request *request, struct 
                          struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
-    fake.looks++;
+    fake.polls++;
     for (size_t i = 0; i < request->address_count; i++) {
         const char *text = request->addresses[i].text;
         bool is_remote = url_equals(text, remote.address) || strcmp(text, remote_name) == 0;
@@ -107,7 +107,7 @@ static void a_healthy_cluster_costs_one_poll_per_check(void **state)
     assert_false(check());
     assert_false(check_after(1000));
     assert_int_equal(fake.status_calls, 1);
-    assert_int_equal(fake.looks + fake.events, 0);
+    assert_int_equal(fake.polls + fake.events, 0);
 }
 
 static void the_rescued_side_reports_until_the_old_cluster_stops(void **state)
@@ -144,7 +144,7 @@ static void an_unresponsive_cluster_stays_reported_for_a_while(void **state)
     (void)state;
     rescue_here();
     assert_true(check());
-    remote = (struct endpoint_view){.address = "http://10.0.0.9:2379", .reach = REACH_SILENT};
+    remote = (struct endpoint_view){.address = "http://10.0.0.9:2379", .reach = REACH_TIMEOUT};
     assert_true(check_after(4 * MINUTE_MS));
     assert_false(check_after(2 * MINUTE_MS));
 }

@@ -118,7 +118,7 @@ static void run(const struct admin_ops *ops, enum usher_exit exit, const char *e
         fail_msg("%d, asked %s: %s%s", (int)result, queried, printed, err.text);
 }
 
-static void add_argument(const char *argument) { fake.settings.words[fake.settings.word_count++] = argument; }
+static void add_argument(const char *argument) { fake.settings.operands[fake.settings.operand_count++] = argument; }
 
 static void check_file(const char *expected)
 {
@@ -166,10 +166,10 @@ static void missing_or_invalid_arguments_are_usage_errors(void **state)
     add_argument(path);
     add_argument("nobody");
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "no member \"nobody\"");
-    fake.settings.words[1] = "1,2";
+    fake.settings.operands[1] = "1,2";
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "separate several members with spaces");
-    fake.settings.words[0] = "save";
-    fake.settings.words[1] = path;
+    fake.settings.operands[0] = "save";
+    fake.settings.operands[1] = path;
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "run `etcd-usher snapshot /");
     assert_false(scratch_exists(path));
 }
@@ -224,7 +224,7 @@ static void json_output_is_one_line(void **state)
     queried[0] = '\0';
     run(&admin_snapshot_ops, USHER_EXIT_FAILED, "1", "x.db already exists");
     queried[0] = '\0';
-    fake.settings.words[0] = "s3:/bucket";
+    fake.settings.operands[0] = "s3:/bucket";
     run(&admin_snapshot_ops, USHER_EXIT_USAGE, "", "must be followed by two slashes");
 }
 

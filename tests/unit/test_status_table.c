@@ -263,7 +263,7 @@ static void scheduled_snapshots_are_shown(void **state)
                 {5 * 3600, "snapshot  5 h ago"},
                 {72 * 3600, "snapshot  3 days ago"}};
     struct published_status *published = scene_well();
-    struct taken_snapshot last = {.revision = 4711, .bytes = 8123456, .place = "s3://backups/etcd/x.db"};
+    struct taken_snapshot last = {.revision = 4711, .bytes = 8123456, .location = "s3://backups/etcd/x.db"};
 
     (void)state;
     published->schedule.every_ms = 3600 * 1000;

@@ -77,10 +77,10 @@ static void taken_by_an_unresponsive_member(struct fixture *b)
 static void not_probed(struct fixture *b) { b->facts.reach[0] = REACH_UNKNOWN; }
 static void no_name(struct fixture *b) { b->facts.reach[0] = REACH_NO_NAME; }
 static void refused(struct fixture *b) { b->facts.reach[0] = REACH_REFUSED; }
-static void times_out(struct fixture *b) { b->facts.reach[0] = REACH_SILENT; }
+static void times_out(struct fixture *b) { b->facts.reach[0] = REACH_TIMEOUT; }
 static void second_times_out(struct fixture *b)
 {
-    set_url(&b->peer_urls, 1, "http://new:1"), b->facts.reach[1] = REACH_SILENT;
+    set_url(&b->peer_urls, 1, "http://new:1"), b->facts.reach[1] = REACH_TIMEOUT;
 }
 static void one_down(struct fixture *b) { b->facts.health.is_healthy[2] = false; }
 static void both_work(struct fixture *b) { b->facts.former_reach[0] = REACH_ACCEPTS; }

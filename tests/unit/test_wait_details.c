@@ -69,7 +69,7 @@ static void only_lasting_refusals_or_missing_names_show_a_learner_as_gone(void *
         {"refused for two minutes", REACH_REFUSED, 120, true},
         {"no name for two minutes", REACH_NO_NAME, 120, true},
         {"refused for a minute", REACH_REFUSED, 60, false},
-        {"unresponsive behind a network partition", REACH_SILENT, 600, false},
+        {"unresponsive behind a network partition", REACH_TIMEOUT, 600, false},
         {"the probe could not be sent", REACH_UNKNOWN, 600, false},
         {"alive", REACH_ACCEPTS, 600, false},
     };
@@ -122,7 +122,7 @@ static void every_peer_url_must_show_the_learner_as_gone(void **state)
         bool is_gone;
     } rows[] = {{{REACH_REFUSED, REACH_NO_NAME}, true},
                 {{REACH_ACCEPTS, REACH_REFUSED}, false},
-                {{REACH_REFUSED, REACH_SILENT}, false}};
+                {{REACH_REFUSED, REACH_TIMEOUT}, false}};
 
     (void)state;
     usher.view.list.members[3].peer_urls.count = 2;
@@ -273,10 +273,10 @@ static void missing_peer_connections_are_named(void **state)
                          "both *. Next: *certificates*");
     unavailable_voters_line(&usher, "http://0", text, sizeof text);
     assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
-    fake.gauges_unread = true; /* unreadable metrics do not show a broken connection */
+    fake.metrics_unread = true; /* unreadable metrics do not show a broken connection */
     unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");
-    fake.gauges_unread = false;
+    fake.metrics_unread = false;
     fake.shows_connected = true;
     unavailable_voters_line(&usher, "http://1", text, sizeof text);
     assert_matches(text, "all voters respond* 5 s");

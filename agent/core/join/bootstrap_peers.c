@@ -17,7 +17,7 @@ void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_ag
     view->live = LIVE_UNREACHABLE;
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
-        if (agents[i].word == PEER_AGENT_EMPTY) {
+        if (agents[i].state == PEER_AGENT_EMPTY) {
             endpoint->state = ENDPOINT_UNREACHABLE;
             endpoint->reach = REACH_REFUSED;
         }
@@ -38,7 +38,8 @@ static enum tri is_rival(const struct join_facts *facts, const struct record_rea
 {
     const struct join_settings *settings = &facts->settings;
 
-    if ((agent->word != PEER_AGENT_EMPTY && agent->word != PEER_AGENT_NO_CLUSTER) || agent->is_first_endpoint == TRI_NO)
+    if ((agent->state != PEER_AGENT_EMPTY && agent->state != PEER_AGENT_NO_CLUSTER) ||
+        agent->is_first_endpoint == TRI_NO)
         return TRI_NO;
     if (readers != NULL && (!readers->ours_is_published || agent->is_first_endpoint == TRI_UNKNOWN))
         return TRI_UNKNOWN;
@@ -77,9 +78,9 @@ struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, 
         enum tri rival = is_rival(facts, readers_or_null, agent);
         if (rival == TRI_YES)
             memcpy(result.rival, view->endpoints[i].address, sizeof result.rival);
-        if ((view->endpoints[i].reach == REACH_REFUSED && agent->word == PEER_AGENT_UNKNOWN) || rival == TRI_UNKNOWN)
+        if ((view->endpoints[i].reach == REACH_REFUSED && agent->state == PEER_AGENT_UNKNOWN) || rival == TRI_UNKNOWN)
             memcpy(result.unresponsive, view->endpoints[i].address, sizeof result.unresponsive);
-        if (agent->word == PEER_AGENT_HAS_CLUSTER &&
+        if (agent->state == PEER_AGENT_HAS_CLUSTER &&
             (facts->record == NULL || !set_record_forgot(facts->record, agent->cluster)))
             result.remembered = agent->cluster;
     }
@@ -89,7 +90,8 @@ struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, 
 static bool has_reported(const struct join_facts *facts, const struct peer_agent *agents, int64_t ordinal)
 {
     for (size_t i = 0; agents != NULL && i < facts->view->endpoint_count; i++)
-        if (agents[i].word >= PEER_AGENT_NO_CLUSTER && stateful_set_ordinal(facts->set.name, agents[i].slot) == ordinal)
+        if (agents[i].state >= PEER_AGENT_NO_CLUSTER &&
+            stateful_set_ordinal(facts->set.name, agents[i].slot) == ordinal)
             return true;
     return false;
 }

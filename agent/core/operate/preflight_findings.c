@@ -77,7 +77,7 @@ static const struct {
     enum severity severity;
     const char *name;
     enum reach reach;
-    enum port_result word; /* PORT_UNKNOWN matches any response */
+    enum port_result result; /* PORT_UNKNOWN matches any response */
     const char *sentence, *fix;
 } reach_rows[] = {
     {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "the host name does not resolve here",
@@ -86,7 +86,7 @@ static const struct {
      "connection refused: the host responds, but nothing listens on that port",
      "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight "
      "--listen-for=60s"},
-    {SEVERITY_STOP, "silent", REACH_SILENT, PORT_UNKNOWN, "cannot connect: the address does not respond",
+    {SEVERITY_STOP, "silent", REACH_TIMEOUT, PORT_UNKNOWN, "cannot connect: the address does not respond",
      "Allow connections from here to that address and port (check firewalls and routes), or start that host"},
     {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_PREFLIGHT, "reachable: `etcd-usher preflight` responds at that URL",
      "Nothing"},
@@ -109,7 +109,7 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
             reach_rows[k].severity, reach_rows[k].name, reach_rows[k].sentence, "{urls}", reach_rows[k].fix, 0, false};
         for (size_t i = 0; i < facts->count; i++) {
             bool fits = facts->reach[i] == reach_rows[k].reach &&
-                        (reach_rows[k].word == PORT_UNKNOWN || reach_rows[k].word == facts->word[i]);
+                        (reach_rows[k].result == PORT_UNKNOWN || reach_rows[k].result == facts->result[i]);
             if (!fits || is_reported[i])
                 continue;
             is_reported[i] = true;

@@ -29,7 +29,7 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
 static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
     return preflight_member_responds(facts, member) && join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&
-           facts->members[member].peer == PORT_SILENT &&
+           facts->members[member].peer == PORT_NO_REPLY &&
            facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }
 

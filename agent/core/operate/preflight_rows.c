@@ -24,5 +24,5 @@ bool preflight_member_responds(const struct preflight_facts *facts, size_t membe
 
 bool preflight_peer_url_responds(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].peer > PORT_SILENT;
+    return facts->members[member].peer > PORT_NO_REPLY;
 }

@@ -41,7 +41,7 @@ void restore_sources_gather(const struct rescue_facts *volumes, const struct set
         restore_sources_add(out, &source);
     }
     source = (struct restore_source){.cluster = last->cluster, .revision = last->revision, .at_s = last->at_s};
-    memcpy(source.name, last->place, sizeof source.name);
+    memcpy(source.name, last->location, sizeof source.name);
     restore_sources_add(out, &source);
 }
 

@@ -27,7 +27,7 @@ static bool is_better(const struct cluster_facts *facts, const struct member *a,
     return applied(facts, a) > applied(facts, b);
 }
 
-bool snapshot_is_fit(const struct cluster_facts *facts, const struct member *member)
+bool snapshot_is_eligible(const struct cluster_facts *facts, const struct member *member)
 {
     return is_in_sync_voter(facts, member) && !has_corrupt_alarm(facts->view);
 }

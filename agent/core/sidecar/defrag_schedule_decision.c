@@ -40,7 +40,7 @@ bool defrag_schedule_should_start(const struct defrag_schedule_facts *facts)
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
-        if (endpoint == NULL || !snapshot_is_fit(facts->cluster, member))
+        if (endpoint == NULL || !snapshot_is_eligible(facts->cluster, member))
             return false;
         is_any |= is_worthwhile(endpoint, facts->quota_bytes);
     }
@@ -77,7 +77,7 @@ static struct no_space_decision objection(const struct no_space_facts *facts)
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
-        if (endpoint == NULL || !snapshot_is_fit(facts->cluster, member))
+        if (endpoint == NULL || !snapshot_is_eligible(facts->cluster, member))
             return decided(NO_SPACE_WAIT, REASON_ROOM_HELD_UP, member->id);
         if (facts->quota_bytes[i] <= 0 || endpoint->db_size_bytes <= 0 || endpoint->db_in_use_bytes <= 0)
             return decided(NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, member->id);

@@ -6,7 +6,7 @@ static bool is_stable(const struct leader_site_facts *facts)
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (list->members[i].is_learner || !facts->seen->health.is_healthy[i] || facts->reports[i].end.is_ending)
+        if (list->members[i].is_learner || !facts->seen->health.is_healthy[i] || facts->reports[i].end.is_terminating)
             return false;
     return true;
 }
@@ -41,7 +41,7 @@ enum leader_site_verdict leader_site_decide(const struct leader_site_facts *fact
         return LEADER_SITE_KEEP; /* if two sites want the leadership, the current leader keeps it */
     if (!is_stable(facts) || !cluster_is_caught_up(seen, seen->ours))
         return LEADER_SITE_RETRY;
-    if (!facts->reports[leader - view->list.members].was_heard)
+    if (!facts->reports[leader - view->list.members].responded)
         return LEADER_SITE_UNREPORTED;
     return facts->leader_stable_ms >= required_stable_ms(facts) ? LEADER_SITE_TRANSFER : LEADER_SITE_RETRY;
 }

@@ -179,7 +179,7 @@ static struct leave_decision last_voter(const struct leave_facts *facts)
 }
 
 /* The whole cluster is being deleted with its data, so no member remains that would miss our vote. */
-static bool whole_cluster_ends(const struct leave_facts *facts)
+static bool whole_cluster_terminates(const struct leave_facts *facts)
 {
     return facts->asked != LEAVE_ASKED_ADMIN && facts->proof == PROOF_WILL_NOT_RETURN && facts->cluster.set != NULL &&
            stateful_set_wants_no_pods(facts->cluster.set) && facts->cluster.record != NULL &&
@@ -194,7 +194,7 @@ static struct leave_decision without_list(const struct leave_facts *facts)
         return decided(LEAVE_GONE, REASON_LEFT);
     if (facts->was_last_voter)
         return last_voter(facts);
-    if (facts->has_lost_quorum && whole_cluster_ends(facts))
+    if (facts->has_lost_quorum && whole_cluster_terminates(facts))
         return decided(LEAVE_STAY, REASON_LEAVE_NO_QUORUM);
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }

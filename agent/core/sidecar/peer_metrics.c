@@ -22,14 +22,14 @@ enum tri peer_metrics_judge_traffic(struct traffic_watch *watch, struct member_i
     if (!is_continuous) {
         *watch = (struct traffic_watch){.learner = learner, .leader = leader};
     } else if (reading->received_bytes > watch->bytes) {
-        watch->was_heard = true;
-        watch->heard_at_ms = now_ms;
+        watch->has_received = true;
+        watch->received_at_ms = now_ms;
     }
     watch->leader = leader;
     watch->never_ran = false;
     watch->bytes = reading->received_bytes;
     watch->read_at_ms = now_ms;
-    return watch->was_heard && now_ms - watch->heard_at_ms <= TRAFFIC_FRESH_MS ? TRI_YES : TRI_NO;
+    return watch->has_received && now_ms - watch->received_at_ms <= TRAFFIC_FRESH_MS ? TRI_YES : TRI_NO;
 }
 
 bool peer_metrics_had_no_traffic(const struct traffic_counters *before, uint64_t raft_term, struct member_id id,

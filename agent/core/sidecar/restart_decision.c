@@ -49,7 +49,7 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
     if (is_ours(facts, index))
         return false;
     return !facts->health.is_healthy[index] ||
-           ((pod->is_ending || pod->is_unread) &&
+           ((pod->is_terminating || pod->is_unread) &&
             (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
 }
 
@@ -63,8 +63,8 @@ static bool all_our_pods_terminate(const struct restart_facts *facts)
     for (size_t i = 0; leave->cluster.record != NULL && i < list->count; i++) {
         const struct other_pod *pod = &facts->others[i];
         bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
-        if (!is_ours(facts, i) && set_record_has_id(leave->cluster.record, list->members[i].id) && !pod->is_ending &&
-            !is_gone)
+        if (!is_ours(facts, i) && set_record_has_id(leave->cluster.record, list->members[i].id) &&
+            !pod->is_terminating && !is_gone)
             return false;
     }
     return leave->cluster.record != NULL;
@@ -75,7 +75,7 @@ static bool can_return(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
-    if (facts->health.is_healthy[index] || (pod->answer != API_NOT_FOUND && !pod->is_ending))
+    if (facts->health.is_healthy[index] || (pod->answer != API_NOT_FOUND && !pod->is_terminating))
         return true;
     if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
         return false;
@@ -146,7 +146,7 @@ static bool can_lead(const struct restart_facts *facts, size_t index)
     const struct member *member = &members_of(facts)->members[index];
 
     return !member->is_learner && !is_ours(facts, index) && facts->health.is_healthy[index] &&
-           !facts->others[index].is_ending && cluster_is_caught_up(&leave->cluster, member->id);
+           !facts->others[index].is_terminating && cluster_is_caught_up(&leave->cluster, member->id);
 }
 
 static bool is_better(const struct leave_facts *leave, const struct member *a, const struct member *b)

@@ -35,12 +35,12 @@ static bool is_directory(const char *location) { return location[0] == 'f' || lo
 
 bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder)
 {
-    const char *path = after_scheme(snapshot->place), *slash = strrchr(path, '/'), *wanted = after_scheme(folder);
+    const char *path = after_scheme(snapshot->location), *slash = strrchr(path, '/'), *wanted = after_scheme(folder);
     size_t length = strlen(wanted);
 
     if (length > 0 && wanted[length - 1] == '/')
         length--;
-    return is_directory(snapshot->place) == is_directory(folder) &&
+    return is_directory(snapshot->location) == is_directory(folder) &&
            (slash == NULL ? 0 : (size_t)(slash - path)) == length && strncmp(path, wanted, length) == 0;
 }
 
@@ -67,7 +67,7 @@ static int64_t head_start_ms(const struct cluster_facts *cluster, const struct m
 {
     if (!precedes_us(cluster, member))
         return 0;
-    if (snapshot_is_fit(cluster, member))
+    if (snapshot_is_eligible(cluster, member))
         return part_of(every_ms);
     return cluster->health.is_healthy[member - cluster->view->list.members] ? 0 : part_of(every_ms) / SCHEDULE_PARTS;
 }
@@ -97,7 +97,7 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     const struct member *ours = cluster->view->live == LIVE_REACHABLE ? member_list_find(list, cluster->ours) : NULL;
     int64_t begins_ms = 0;
 
-    if (ours == NULL || !snapshot_is_fit(cluster, ours))
+    if (ours == NULL || !snapshot_is_eligible(cluster, ours))
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
         begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], facts->every_ms);

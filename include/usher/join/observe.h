@@ -1,6 +1,6 @@
 /* Collects the facts for the join decision from the disk, the plan directory, the set record and etcd. It decides
- * nothing, and what cannot be read stays unknown. Polling etcd is limited to LOOK_MS, or to POLL_WITH_DATA_MS if there
- * is data without the left mark (I10). */
+ * nothing, and what cannot be read stays unknown. Polling etcd is limited to CLUSTER_POLL_MS, or to POLL_WITH_DATA_MS
+ * if there is data without the left mark (I10). */
 #pragma once
 
 #include "usher/core/sidecar/quorum.h"
@@ -8,7 +8,7 @@
 
 enum {
     POLL_WITH_DATA_MS = 3000,
-    LOOK_MS = 5000,
+    CLUSTER_POLL_MS = 5000,
     AWAITED_POLL_MS = 200, /* long enough to see that an endpoint is up */
     RECORD_READ_MS = 1000,
     PEER_METRICS_READ_MS = 1000,

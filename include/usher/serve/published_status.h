@@ -43,7 +43,7 @@ enum published_membership {
 
 /* Monotonic counters since the start of the process. */
 struct published_counters {
-    uint64_t turns, promotions, removals, adds, url_updates, leader_moves, archives, record_writes, waits, errors;
+    uint64_t iterations, promotions, removals, adds, url_updates, leader_moves, archives, record_writes, waits, errors;
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
 
@@ -87,7 +87,7 @@ struct published_member {
     char client_url[URL_BYTES];    /* the first; "" = never started */
     char peer_url[URL_BYTES];      /* the first */
     /* When it was last queried; -1 = never. The fields above date from then, except those from the member list. */
-    int64_t heard_at_ms;
+    int64_t received_at_ms;
 
     /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;

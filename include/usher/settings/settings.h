@@ -125,8 +125,8 @@ struct settings {
     struct secrets_settings secrets;
     bool enables_auth; /* --enable-auth */
     /* Positional arguments of an admin command (members, a file); `words` borrows them from argv. */
-    size_t word_count;
-    const char *words[ADMIN_ARGUMENTS_MAX];
+    size_t operand_count;
+    const char *operands[ADMIN_ARGUMENTS_MAX];
     struct url_list reach_urls;              /* preflight --reach */
     int64_t listen_for_ms;                   /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */

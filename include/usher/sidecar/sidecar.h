@@ -10,7 +10,7 @@ struct leave_channel {
     void *self;
     /* Returns true if a request is pending, and sets *out_how to the strongest kind. Called before each poll. */
     bool (*is_asked)(void *self, enum leave_asked *out_how);
-    void (*say)(void *self, const char *text);
+    void (*progress)(void *self, const char *text);
     /* Answers all waiting callers. With `is_final` (the member has left), later callers get the same result. */
     void (*done)(void *self, enum usher_exit exit, enum reason reason, const char *text, bool is_final);
 };

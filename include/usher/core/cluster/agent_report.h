@@ -9,14 +9,14 @@
 
 /* The agent's pod is terminating, which the Kubernetes API of other sites does not know. Zeroed = not reported. */
 struct pod_termination {
-    bool is_ending;
+    bool is_terminating;
     char set_uid[UID_BYTES]; /* its StatefulSet's UID, which is globally unique */
     int64_t ordinal;
 };
 
-/* One agent's report. `was_heard` is false if it did not respond. */
+/* One agent's report. `responded` is false if it did not respond. */
 struct termination_report {
-    bool was_heard;
+    bool responded;
     struct pod_termination end;
     bool wants_to_lead; /* --leader-side=ours */
 };

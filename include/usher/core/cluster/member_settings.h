@@ -19,5 +19,5 @@ struct member_settings {
     struct etcd_flags flags;
     /* The executable's path is that of Bitnami's image, so the image's scripts started it, not our launcher. */
     bool is_bitnami;
-    struct member_round_trips ways;
+    struct member_round_trips round_trips;
 };

@@ -10,14 +10,14 @@ enum reach {
     REACH_UNKNOWN = 0, /* not tried, no response from DNS, or a local error */
     REACH_NO_NAME,     /* DNS reports that the name does not exist */
     REACH_REFUSED,     /* the host refused the connection */
-    REACH_SILENT,      /* no response: a network partition, a firewall, or a host that is down */
+    REACH_TIMEOUT,     /* no response: a network partition, a firewall, or a host that is down */
     REACH_ACCEPTS,     /* the connection was accepted */
 };
 
 /* The result of an HTTP probe of etcd's peer or client port, or of a preflight that holds the port of a future etcd. */
 enum port_result {
     PORT_UNKNOWN = 0,      /* not probed, or a local error prevented the probe */
-    PORT_SILENT,           /* no connection, or no response on it */
+    PORT_NO_REPLY,         /* no connection, or no response on it */
     PORT_OTHER,            /* any other response, such as from a proxy, or from a TLS port probed with plain HTTP */
     PORT_ETCD,             /* it reports an etcd version */
     PORT_PREFLIGHT,        /* `etcd-usher preflight`; `text` has its greeting */
@@ -26,7 +26,7 @@ enum port_result {
 };
 
 struct port_answer {
-    enum port_result word;
+    enum port_result result;
     int64_t took_ms; /* the response time; on a reused connection this is the round-trip time */
     /* The remote clock is ahead by at least this much (negative: behind); 0 = no skew detected. */
     int64_t clock_skew_ms;

@@ -13,5 +13,5 @@ struct taken_snapshot {
     struct cluster_id cluster; /* 0 = not reported */
     struct member_id member;   /* the member that it was read from */
     char sha256[SHA256_TEXT_BYTES];
-    char place[LOCATION_TEXT_BYTES];
+    char location[LOCATION_TEXT_BYTES];
 };

@@ -18,7 +18,7 @@ enum peer_agent_state {
 enum { READER_BYTES = 17, READERS_BYTES = 2048 };
 
 struct peer_agent {
-    enum peer_agent_state word;
+    enum peer_agent_state state;
     struct cluster_id cluster;
     char client_url[URL_BYTES];              /* of its etcd */
     char name[NAME_BYTES], slot[NAME_BYTES]; /* as it reports them; "" = not reported */

@@ -51,7 +51,7 @@ enum own_port {
     OWN_PORT_LEADS_HERE,
     OWN_PORT_TAKEN,     /* a process other than our etcd listens on the port */
     OWN_PORT_ELSEWHERE, /* another server responds */
-    OWN_PORT_SILENT,
+    OWN_PORT_NO_REPLY,
 };
 
 /* The certificates of this pod's etcd, as far as its flags are known. */
@@ -89,7 +89,7 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
 struct reach_facts {
     size_t count;
     enum reach reach[PREFLIGHT_URLS_MAX];
-    enum port_result word[PREFLIGHT_URLS_MAX];
+    enum port_result result[PREFLIGHT_URLS_MAX];
 };
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
 

@@ -19,4 +19,4 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
  * from a named member, to a named file or object. */
 bool snapshot_overrides_alarm(const struct snapshot_request *request);
 /* True for a healthy voter that has caught up, while no CORRUPT alarm is active. */
-bool snapshot_is_fit(const struct cluster_facts *facts, const struct member *member);
+bool snapshot_is_eligible(const struct cluster_facts *facts, const struct member *member);

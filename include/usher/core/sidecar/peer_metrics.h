@@ -26,8 +26,8 @@ struct traffic_watch {
     struct member_id learner, leader; /* of the stored read; a change resets the watch */
     bool never_ran;                   /* set by peer_metrics_begin_watch(), until the first read */
     uint64_t bytes;
-    bool was_heard;
-    int64_t read_at_ms, heard_at_ms; /* heard_at_ms is valid if was_heard */
+    bool has_received;
+    int64_t read_at_ms, received_at_ms; /* received_at_ms is valid if has_received */
 };
 
 /* Evaluates one read of the leader's metrics. TRI_YES: it received traffic within TRAFFIC_FRESH_MS. TRI_NO: it did not,

@@ -16,7 +16,7 @@
 /* Another member's pod, as last reported by Kubernetes (our set) or its agent (other sets). Zeroed = no report. */
 struct other_pod {
     enum api_answer answer; /* NOT_FOUND only for a pod of our set */
-    bool is_ending;
+    bool is_terminating;
     bool is_unread; /* a pod of our set that the API has just failed to report on, so it may be terminating */
     int64_t ordinal;
     int64_t gone_for_ms; /* API_NOT_FOUND: time since that was first reported */
