@@ -58,7 +58,6 @@ static bool is_deleting(const struct settings *settings)
     return settings->deletes_replaced || settings->delete_archive[0] != '\0';
 }
 
-/* Reduces the list to the archives that the flags select. */
 static void select_archives(const struct settings *settings, struct archive_list *list)
 {
     size_t count = 0;

@@ -122,8 +122,7 @@ enum usher_exit command_check_auth(int argc, char *argv[])
     return command_run(SETTINGS_FOR_CHECK_AUTH, "check-auth", argc, argv, run_check_auth);
 }
 
-/* `etcd-usher errand`: waits for a signal. It keeps a helper pod running, so that admin commands can be run at a
- * migration site that has no member yet. */
+/* `etcd-usher errand`: idles until a signal, to keep a pod for admin commands at a migration site without members. */
 enum usher_exit command_errand(int argc, char *argv[])
 {
     sigset_t signals;

@@ -48,8 +48,7 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
     leave_request_done(parts->leave, exit, reason, text, is_final);
 }
 
-/* Certificates, snapshots and large responses fragment the heap. glibc keeps the free gaps, so memory use would grow
- * slowly over a pod's lifetime. */
+/* Certificates, snapshots and large responses leave heap gaps that glibc keeps, so memory use would slowly grow. */
 static void trim_heap(struct parts *parts)
 {
     if (monotonic_ms() - parts->trimmed_at_ms < TRIM_EVERY_MS)

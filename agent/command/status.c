@@ -107,9 +107,8 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
     return result;
 }
 
-/* Redraws from the top left corner, clearing the rest of each line and everything below. Prints no more lines than the
- * terminal has, so that nothing enters the scrollback. Changes no terminal mode, so the terminal stays usable if the
- * pod terminates meanwhile. */
+/* Redraws from the top left, clearing the rest of each line and all below. Stops at the terminal's height, so nothing
+ * enters the scrollback. Changes no terminal mode, so the terminal stays usable if the pod terminates. */
 static void paint(const char *text, const struct screen *screen, bool is_first)
 {
     struct bounded_text frame = {.max_bytes = 2 * TABLE_BYTES};

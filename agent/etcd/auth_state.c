@@ -82,8 +82,7 @@ static json_t *credentials(const char *user, const char *password)
 
 static json_t *root_role_for(const char *user) { return json_pack("{s:s, s:s}", "user", user, "role", "root"); }
 
-/* For a user that was created with --no-password, etcd accepts a new password and does not store it. That is visible
- * only in the database. */
+/* etcd accepts but does not store a new password for a --no-password user. Only the database shows that. */
 static bool set_password(struct etcd_client *client, const char *address, const char *password,
                          struct deadline deadline, struct usher_error *err)
 {

@@ -1,7 +1,6 @@
-/* Logs in to etcd, which checks the password with bcrypt. That can take seconds (high cost, throttled pod). etcd
- * rejects a token if it has expired, the users have changed since (JWT), the member got its data from a snapshot, which
- * contains no tokens, or a member of another version issued it. A new token fixes all four; in the last case it must
- * come from the rejecting member. */
+/* Logs in. etcd's bcrypt check can take seconds (high cost, throttled pod). etcd rejects a token if it has expired, the
+ * users have changed since (JWT), the member got its data from a snapshot (which has no tokens), or a member of another
+ * version issued it. A new token fixes all four; in the last case it must come from the rejecting member. */
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>

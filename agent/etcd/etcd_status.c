@@ -70,8 +70,7 @@ static bool learner_status_from_metrics(const struct cached_cluster *cached, con
     return true;
 }
 
-/* Mirrors what a poll records, so that the first poll after a promotion needs only MemberList from the local etcd. A
- * learner rejects that call. */
+/* Records what a poll would, so the first poll after promotion needs only a local MemberList, which learners reject. */
 static void remember_linearizable_list(struct etcd_client *client, const char *address,
                                        const struct etcd_status *status)
 {

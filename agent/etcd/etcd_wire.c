@@ -190,8 +190,7 @@ static void add_alarm(struct alarm_members *alarms, struct member_id member)
         alarms->members[alarms->count++] = member;
 }
 
-/* A status lists each active alarm among its errors, as "memberID:1234 alarm:CORRUPT", with more blanks in some
- * versions. An ID of 0 is omitted. */
+/* A status lists each alarm as an error: "memberID:1234 alarm:CORRUPT". Spacing varies by version; ID 0 is omitted. */
 static void read_alarms(const json_t *root, struct etcd_status *out)
 {
     const json_t *errors = json_object_get(root, "errors");

@@ -92,8 +92,7 @@ static bool read_by(struct etcd_client *client, const char *address, bool is_grp
     return download->is_done;
 }
 
-/* Tries gRPC first, because JSON costs the member five times as much. Falls back to JSON if no data has arrived, as
- * when a proxy does not support gRPC. */
+/* Tries gRPC, as JSON costs the member five times as much; then JSON if no data arrived (a proxy may lack gRPC). */
 static bool read_once(struct etcd_client *client, const char *address, struct download *download,
                       const struct snapshot_limits *limits)
 {
@@ -160,8 +159,7 @@ void etcd_client_hash_keys(void *client, const char *address, uint64_t revision,
 }
 
 /* --- compaction and defragmentation --- */
-/* These calls can take minutes, so the user must be able to interrupt them; the outcome is then unknown. 3.6 and later
- * answer a defragmentation with "{}". */
+/* Interruptible, as these calls can take minutes; the outcome is then unknown. Since 3.6, Defragment returns "{}". */
 static void call_interruptibly(struct etcd_client *client, const char *address, const char *path, const char *body,
                                struct deadline deadline, struct etcd_answer *out)
 {

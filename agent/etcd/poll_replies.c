@@ -87,8 +87,7 @@ void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *
     etcd_batch_add(poll->client, batch, probe->endpoint->address, &requests[request_type], tag);
 }
 
-/* Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
- * The request carries no credentials. */
+/* Swaps http and https, without credentials: a connection closed without a response may be a scheme mismatch. */
 static void try_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct poll_state *poll = probe->poll;

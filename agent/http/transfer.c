@@ -136,8 +136,7 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
     return !is_set(tls->server_name) || use_server_name(transfer, url, tls->server_name);
 }
 
-/* A call that takes minutes has no traffic until its response. Keepalives stop middleboxes from dropping the
- * connection, and detect a dead machine. */
+/* A call may be silent for minutes. Keepalives stop middleboxes from dropping it, and detect a dead machine. */
 static bool keep_alive(CURL *easy, int64_t left_ms)
 {
     return left_ms < LONG_CALL_MS || (curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&

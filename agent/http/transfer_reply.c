@@ -46,8 +46,7 @@ static bool waits_for_name(CURL *easy)
     return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &lookup_us) == CURLE_OK && lookup_us == 0;
 }
 
-/* Does not use the connect time: for https, curl reports it only after the handshake, and a server whose certificate is
- * rejected is still alive. */
+/* Not the connect time: for https, curl sets it after the handshake, yet a server with a rejected certificate is up. */
 static bool is_accepted(const struct transfer *transfer)
 {
     long request_bytes = 0, local_port = 0;

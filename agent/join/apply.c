@@ -199,7 +199,7 @@ static bool clear_member_state(struct usher *usher, struct usher_error *err)
     usher->state_file.join_record.member = (struct member_id){0};
     usher->state_file.was_voter = false;
     usher->state_file.registered = (struct url_list){0};
-    if (usher->facts.volume.is_of_other_slot == TRI_YES) { /* nor may it lead us to the previous owner's cluster */
+    if (usher->facts.volume.is_of_other_slot == TRI_YES) { /* do not return to the previous owner's cluster */
         usher->state_file.cluster = (struct cluster_id){0};
         usher->state_file.endpoint_count = usher->state_file.voter_count = 0;
     }

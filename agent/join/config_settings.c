@@ -44,12 +44,11 @@ static const char booleans[] =
     "experimental-txn-mode-write-with-shared-buffer force-new-cluster initial-election-tick-advance memory-mlock "
     "pre-vote strict-reconfig-check unsafe-no-fsync ";
 static const char durations[] =
-    " backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time "
-    "downgrade-check-time experimental-compact-hash-check-time experimental-compaction-sleep-interval "
-    "experimental-corrupt-check-time experimental-downgrade-check-time experimental-warning-apply-duration "
-    "experimental-warning-unary-request-duration experimental-watch-progress-notify-interval grpc-keepalive-interval "
-    "grpc-keepalive-min-time grpc-keepalive-timeout warning-apply-duration warning-unary-request-duration "
-    "watch-progress-notify-interval ";
+    " backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time downgrade-check-time "
+    "experimental-compact-hash-check-time experimental-compaction-sleep-interval experimental-corrupt-check-time "
+    "experimental-downgrade-check-time experimental-warning-apply-duration experimental-warning-unary-request-duration "
+    "experimental-watch-progress-notify-interval grpc-keepalive-interval grpc-keepalive-min-time "
+    "grpc-keepalive-timeout warning-apply-duration warning-unary-request-duration watch-progress-notify-interval ";
 static const char lists[] = " cipher-suites log-outputs ";
 static const char ours[] =
     " name data-dir wal-dir initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls "

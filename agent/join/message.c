@@ -229,7 +229,7 @@ static bool add_scale_for_missing_voters(struct bounded_text *text, const struct
     return true;
 }
 
-/* The same by the set record: the pods that may have the data were scaled down. */
+/* Advises a scale-up if, according to the set record, the pods that may have the data were scaled down. */
 static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct join_facts *facts)
 {
     int64_t start, replicas;

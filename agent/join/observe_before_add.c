@@ -82,8 +82,7 @@ static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
     return usher->settings->with_init && (usher->observed.has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
 }
 
-/* Polls in short steps, so that the join is delayed no longer than the trial takes. The next iteration reads the
- * result, along with fresh facts. */
+/* Polls in short steps, to delay the join only by the trial. The next iteration reads the result and fresh facts. */
 static void wait_for_verdict(struct usher *usher)
 {
     const struct world *world = usher->world;

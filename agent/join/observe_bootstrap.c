@@ -130,8 +130,8 @@ static void evaluate_other_agents(struct usher *usher, bool is_unclear, const ch
         bootstrap_peers_trust_empty(&usher->view, agents);
     facts->bootstrap = bootstrap_peers_evaluate(facts, agents, register_as_reader(usher, &readers), before_us, count);
     check_older_volumes(usher, agents);
-    usher->observed.is_first_endpoint =
-        facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
+    /* An agent with another name does not count. */
+    usher->observed.is_first_endpoint = facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO;
 }
 
 void observe_bootstrap(struct usher *usher)
@@ -146,8 +146,8 @@ void observe_bootstrap(struct usher *usher)
         !would_bootstrap(facts))
         return;
     count = find_before_us(usher, before_us);
-    usher->observed.is_first_endpoint =
-        count == 0 ? TRI_YES : TRI_NO; /* also during a wait: another bootstrap candidate needs it */
+    /* Also during a wait: another bootstrap candidate needs it. */
+    usher->observed.is_first_endpoint = count == 0 ? TRI_YES : TRI_NO;
     if (is_unclear || would_bootstrap(facts))
         evaluate_other_agents(usher, is_unclear, before_us, count);
     else

@@ -1,6 +1,5 @@
-/* A member's client URL may be unreachable from here: old machines advertise localhost, and other networks use their
- * own names. Such a member may still be healthy. The leader knows, because it receives traffic from every running
- * member many times a second. */
+/* A healthy member's client URL may be unreachable from here: old machines advertise localhost, and other networks use
+ * their own names. The leader knows, because it receives traffic from every running member many times a second. */
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 

@@ -228,8 +228,7 @@ static bool is_same_directory(const char *a, const char *b)
                                  first.st_ino == second.st_ino);
 }
 
-/* True if the existing plan belongs to another member whose etcd is running. We would overwrite its plan, and its
- * `leave` would remove our member. */
+/* True if the plan is another member's whose etcd runs: we would overwrite it, and its `leave` would remove us. */
 static bool belongs_to_other_member(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
     static const char key[] = "\ndata-dir=";

@@ -42,7 +42,7 @@ static void end_command(struct bounded_text *text, const struct settings *settin
     bounded_text_add_c(text, "`");
 }
 
-/* Without --gone: the command itself names the members that it has to be told about, and what that means. */
+/* Omits --gone: the command itself reports which members need that flag, and what it implies. */
 void restore_add_command(struct bounded_text *text, const struct settings *settings,
                          const struct restore_source *source)
 {

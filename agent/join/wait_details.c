@@ -178,8 +178,7 @@ static bool add_unresponsive_voters(const struct usher *usher, const char *addre
     return count > 0;
 }
 
-/* All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
- * other's certificates. */
+/* All voters respond, but the one that refused us is not connected to some: one distrusts the other's certificates. */
 static bool add_disconnected_voters(const struct usher *usher, const char *address, struct message *out)
 {
 

@@ -207,8 +207,7 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
     return true;
 }
 
-/* The server's certificate has no common name: the agent may present it as its client certificate, and etcd would take
- * that name as its user. */
+/* No common name: the agent may use the server's certificate as a client, and etcd would take the name as its user. */
 static bool ensure_certificates(struct run *run, struct usher_error *err)
 {
     const char *const names[LEAVES] = {run->settings->server_secret, run->settings->peer_secret};

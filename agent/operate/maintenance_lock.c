@@ -169,7 +169,7 @@ void maintenance_lock_release(struct maintenance_lock *lock, const struct admin_
     struct etcd_answer ignored;
 
     note_leader(lock, admin);
-    /* Later, the lease may be another run's. */
+    /* Close to the end of the TTL or after it, the lease may belong to another run. */
     if (lock->has_lease && world_now_ms(admin->world) - lock->since_ms < TTL_MS - CALL_MS)
         (void)change(lock, admin, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
     if (lock->role[0] != '\0')

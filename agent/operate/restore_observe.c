@@ -35,7 +35,7 @@ void restore_observe_set(const struct restore_run *run, struct stateful_set_fact
     memcpy(out->name, named.name, sizeof out->name);
 }
 
-/* If the API does not answer, the last answer stays. */
+/* If the API does not respond, the previous result is kept. */
 static void observe_wanted_pods(struct restore_run *run)
 {
     struct wanted_pods *wanted = &run->wanted;

@@ -1,6 +1,5 @@
-/* The flags in --help: their texts, groups and order. Names, defaults and variables come from settings_table.c.
- * The completions read the allowed values from a text that starts with "a | b". The reference reads "(default: ...)" at
- * its end. */
+/* The flags in --help: texts, groups and order. Names, defaults and variables come from settings_table.c. Completions
+ * read the allowed values from a text that starts with "a | b". The reference reads "(default: ...)" at its end. */
 #include <string.h>
 
 #include "settings_parse.h"

@@ -112,8 +112,7 @@ bool url_is_valid(const char *url)
     return host.start[0] != '[' && memchr(host.start, ':', host.length) == NULL;
 }
 
-/* Copies the next entry of a comma-separated list, without surrounding blanks, and advances *list. Skips empty entries,
- * and returns false at the end. */
+/* Copies the next non-empty entry of a comma-separated list, trimmed, and advances *list. False at the end. */
 static bool next_entry(const char **list, char out[ENTRY_BYTES])
 {
     size_t length;

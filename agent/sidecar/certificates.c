@@ -15,7 +15,6 @@ struct memory {
     struct message warning;
 };
 
-/* Keeps the certificate that expires first. */
 static void keep_earliest(struct memory *memory, const struct certificate_times *times, const char *label,
                           const char *where)
 {

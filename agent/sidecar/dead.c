@@ -35,9 +35,8 @@ struct dead_kind {
     enum reason remove;
     int64_t after_ms;
     bool is_urgent; /* a join is waiting, so check at the shortest interval */
-    /* etcd can leak the gauge that shows a member as connected (connectivity_watch.h). If set, a second read overrides
-     * the gauge when the leader has received no traffic from the member. Leave it unset if only the link between the
-     * two may be broken. */
+    /* If set, a second read overrides the connection gauge, which etcd can leak (connectivity_watch.h), when the leader
+     * has received no traffic from the member. Leave it unset if only the link between the two may be broken. */
     bool trusts_traffic_counter;
 };
 
@@ -49,9 +48,8 @@ enum {
     PEER_METRICS_MS = 10 * 1000
 };
 
-/* Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
- * that may belong to our set (member_owner.h). A member that never started has no client URL, and counts as down.
- * Returns true if any member is down. */
+/* Marks the other members that do not respond now, by list index, and returns true if there is one. That includes any
+ * that never started (no client URL). `only_ours` checks only those that may belong to our set (member_owner.h). */
 static bool dead_find_down(const struct iteration *iteration, bool only_ours, bool out_is_down[MEMBERS_MAX])
 {
     const struct stateful_set_facts set = stateful_set_named(iteration->usher->settings->pod_name);
@@ -123,8 +121,7 @@ static void set_due(struct dead_removal *removal, const struct iteration *iterat
     iteration_set_wide_poll(iteration, is_due);
 }
 
-/* Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
- * again right before the removal. */
+/* For a due removal: reads the peer metrics twice, polling all members meanwhile, then rechecks everything. */
 static void read_peer_metrics(struct dead_removal *removal, const struct dead_kind *kind,
                               const struct iteration *iteration, int64_t now_ms)
 {
@@ -159,7 +156,6 @@ static int64_t round_ms(int64_t after_ms)
     return part_ms < ROUND_LEAST_MS ? ROUND_LEAST_MS : part_ms > ROUND_MOST_MS ? ROUND_MOST_MS : part_ms;
 }
 
-/* Runs one iteration of the task. */
 static void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
@@ -238,8 +234,7 @@ static struct member_id ask_api(struct ghost_memory *memory, const struct iterat
     return target;
 }
 
-/* Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's
- * pod. */
+/* Warns once. This can happen if the Kubernetes API was unavailable for the whole life of the member's pod. */
 static struct dead_decision warn_suspect(struct ghost_memory *memory, const struct iteration *iteration,
                                          struct member_id target)
 {

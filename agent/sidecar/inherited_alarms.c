@@ -1,9 +1,7 @@
 /* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
- *
- * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This task runs before
- * reconcile.c. If its work is not finished at that point, it leaves a marker file with the cluster ID, so that it
- * resumes after a restart. It does not wait for a member list from a linearizable read, because etcd can refuse reads
- * while a CORRUPT alarm is active. */
+ * usher.json marks the bootstrap as unconfirmed until reconcile.c, which runs after this task, has recorded the
+ * cluster. If this task is unfinished by then, it leaves a marker file with the cluster ID, to resume after a restart.
+ * It does not wait for a member list from a linearizable read, because etcd can refuse reads during a CORRUPT alarm. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -103,7 +103,7 @@ static void read_plan(struct sidecar *sidecar)
     sidecar->iteration.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
     sidecar->iteration.plan_bootstraps = sidecar->iteration.plan == PLAN_START && is_new;
     if (sidecar->iteration.plan != PLAN_START ||
-        wal_is_being_restored(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
+        wal_is_being_restored(usher->settings->data_dir)) /* etcd waits for its data */
         sidecar->iteration.etcd_expected_since_ms = -1;
     else if (sidecar->iteration.etcd_expected_since_ms < 0)
         sidecar->iteration.etcd_expected_since_ms = world_now_ms(usher->world);
@@ -272,8 +272,7 @@ static enum leave_asked pending_leave_request(struct sidecar *sidecar)
     return how;
 }
 
-/* Waits for the next iteration. While etcd's port is closed, probes only that port, to notice etcd's start immediately
- * without querying other members. */
+/* Waits for the next iteration. Probes etcd's port while closed, to notice a start at once without querying others. */
 static void wait_for_iteration(const struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;

@@ -137,8 +137,7 @@ static void set_unreachable_leader(struct leader_watch *watch, struct member_id 
             .unreachable_leader = leader, .unreachable_since_ms = now_ms, .noop_at_ms = watch->noop_at_ms};
 }
 
-/* Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
- * it. */
+/* Returns where to query the commit index. A linearizable read has just shown that any serving voter knows it. */
 static const char *commit_index_source(const struct iteration *iteration, struct leader_watch *watch,
                                        struct member_id learner, int64_t now_ms)
 {
@@ -241,8 +240,7 @@ void progress_promote(const struct iteration *iteration, const struct leader_wat
 /* --- reachability --- */
 enum { REACH_MS = 1000, FAR_MS = 100 };
 
-/* Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
- * them. */
+/* Several members may share an address, behind NAT or on one machine. Its connection counts for the first of them. */
 static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
     for (size_t i = 1; i < at; i++)
@@ -251,8 +249,7 @@ static bool has_address_of_another(const struct member_poll *member_poll, size_t
     return false;
 }
 
-/* For our own member, the local TCP table shows which peers connect to it. It is not used while there is another
- * learner, which connects too. */
+/* The local TCP table shows which peers connect to our member. Unused while another learner exists: it connects too. */
 static void note_callers(struct reached *reached, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
@@ -315,8 +312,7 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
             reached->denied[reached->denied_count++] = facts->voters[i].id;
 }
 
-/* Returns true if no request is needed: reachability is already proven, there is no other voter, or there is no member
- * list. */
+/* True if no request is needed: reachability is already proven, or there is no other voter or no member list. */
 static bool is_answered(struct reached *reached, const struct iteration *iteration, struct member_id target,
                         enum tri *out_verdict)
 {

@@ -1,6 +1,5 @@
-/* Detects a deadlock after a full outage under OrderedReady: the StatefulSet controller creates the next pod only when
- * ours is ready, and ours needs that pod for a quorum. Calls the Kubernetes API every five seconds, and only while our
- * etcd runs without a quorum. */
+/* Detects an OrderedReady deadlock after a full outage: the controller creates the next pod only when ours is ready,
+ * which needs that pod for a quorum. Calls the Kubernetes API every 5 s, only while our etcd runs without one. */
 #include <stdio.h>
 #include <string.h>
 
@@ -32,8 +31,7 @@ static bool has_to_ask(const struct iteration *iteration, int64_t now_ms)
            (iteration->quorum_read_at_ms < 0 || now_ms - iteration->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 
-/* Counts the voters that are in the set record but have no pod. Reads pods only while the controller has some left to
- * create. */
+/* Counts the voters in the set record that have no pod. Reads pods only while the controller has some to create. */
 static size_t count_voters_without_pod(const struct voters *voters, const struct iteration *iteration,
                                        const struct stateful_set_facts *set)
 {
@@ -115,7 +113,7 @@ static void report_scaled_down_voters(struct memory *memory, const struct iterat
     if (report_lost_quorum(memory, iteration))
         return;
     if (!member_owner_find_missing(&owners, voters->ids, voters->peer_urls, voters->count, &missing)) {
-        /* Otherwise we report ready, and the pods get created. */
+        /* If are_not_created is set, we report ready and the controller creates the pods. */
         if (!memory->are_not_created && stateful_set_waits_for_us(set))
             report_pods_wait(iteration);
         return;

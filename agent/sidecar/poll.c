@@ -96,8 +96,7 @@ static void take_alarm(struct sidecar *sidecar)
     sidecar->iteration.corrupt_member = own->corrupt_member;
 }
 
-/* Rejected credentials are not a lost quorum. They must persist for two iterations, which excludes a token renewal or a
- * certificate rotation. */
+/* Rejected credentials are no quorum loss. Requiring two iterations excludes token renewal and certificate rotation. */
 static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -154,9 +153,8 @@ static void warn_other_member(const struct usher *usher)
     log_message(LOG_LEVEL_WARN, NULL, &message);
 }
 
-/* Our identity comes from the WAL, or from the join record until there is a WAL, and never from the etcd at
- * --local-endpoint. A wrong address there must not make us report another member's readiness, or remove that member
- * when we leave. */
+/* Our identity comes from the WAL, or the join record until there is one, and never from the etcd at --local-endpoint.
+ * A wrong address there must not make us report another member's readiness, or remove that member when we leave. */
 static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -184,8 +182,7 @@ static void read_identity(struct sidecar *sidecar)
         warn_other_member(usher);
 }
 
-/* Warns if etcd is running but does not listen at --local-endpoint. Nothing else would explain why this member never
- * becomes ready. */
+/* Warns if etcd runs but does not listen at --local-endpoint: nothing else would explain why we are never ready. */
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;

@@ -1,6 +1,5 @@
-/* Checks in the Kubernetes API whether our pod was scaled down. Runs only during a leave request, and costs two API
- * calls, or more while the leave waits or the API fails. Each iteration makes at most one attempt; retries back off,
- * and honour Retry-After. */
+/* Checks in the Kubernetes API whether our pod was scaled down, only during a leave request. Costs two calls, more if
+ * the leave waits or the API fails. At most one attempt per iteration; retries back off and honour Retry-After. */
 #include <string.h>
 
 #include "grace.h"
@@ -21,8 +20,8 @@ enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iter
 /* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
 static void update_limit(struct leaving *leaving, const struct iteration *iteration)
 {
-    int64_t asked_for_ms =
-        iteration_now_ms(iteration) - iteration->leaving_since_ms; /* the limit counts from leaving_since_ms */
+    /* The limit counts from leaving_since_ms. */
+    int64_t asked_for_ms = iteration_now_ms(iteration) - iteration->leaving_since_ms;
 
     if (iteration->usher->settings->uses_grace_period && leaving->pod.grace_left_ms >= 0)
         iteration_limit_leave(iteration, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
@@ -67,9 +66,8 @@ static bool read_set(struct leaving *leaving, const struct iteration *iteration,
     return true;
 }
 
-/* A result with a deletionTimestamp is cached briefly. One without says nothing about the next request (a liveness
- * restart runs the hook too). A stop signal repeats its request in every iteration, so any result read since the signal
- * is cached briefly. */
+/* A result is cached briefly if it has a deletionTimestamp, or was read since a stop signal, whose request repeats in
+ * every iteration. Any other says nothing about the next request: a liveness restart runs the hook too. */
 static bool is_cached(const struct leaving *leaving, const struct iteration *iteration)
 {
     bool is_over =

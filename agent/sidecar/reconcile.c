@@ -18,8 +18,7 @@
 #include "usher/util/text_file.h"
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
-/* A removal with an unknown outcome can still take effect until etcd's own request times out (5 s, plus an election or
- * two). */
+/* A removal with an unknown outcome may take effect until etcd's request times out (5 s, plus an election or two). */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
@@ -272,8 +271,7 @@ static void keep_archives(struct memory *memory, const struct iteration *iterati
         log_failure(LOG_LEVEL_WARN, &err, "cannot delete old archives");
 }
 
-/* Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
- * deleted only after it was restored. */
+/* Our member serves, so it needs no snapshot to restore from. An uploaded one is deleted only if it was restored. */
 static void discard_restore(struct memory *memory, const struct iteration *iteration)
 {
     const struct settings *settings = iteration->usher->settings;

@@ -179,7 +179,7 @@ static bool is_related_by_member_list(const struct iteration *iteration, const c
     return is_related;
 }
 
-/* An etcd started without a quorum, or with other credentials, serves us nothing. Its agent still tells its cluster. */
+/* An etcd started without a quorum, or with other credentials, serves us nothing. Its agent reports the cluster. */
 static void inspect(struct memory *memory, const struct iteration *iteration, struct other_cluster candidate)
 {
     const struct usher *usher = iteration->usher;

@@ -191,9 +191,8 @@ static void fill_counters(const struct usher_counters *from, struct published_co
     out->errors = from->poll_failures;
 }
 
-/* The member rows of the published status. An established voter polls only its own etcd in each iteration, so the last
- * responses that any task got from the other members are kept, with their age. Without a quorum the last member list is
- * kept too. */
+/* The member rows of the published status. An established voter polls only its own etcd, so the last responses that any
+ * task got from the other members are kept, with their age. Without a quorum the last member list is kept too. */
 enum { RESPONSE_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
 
 static const struct published_member *find(const struct published_member *members, size_t count, struct member_id id)

@@ -59,7 +59,7 @@ const struct kube_api kube_calls = {
     .set_interruptible = set_interruptible,
 };
 
-/* In these two, `self` is struct kube_record. */
+/* In the next two functions, `self` is struct kube_record. */
 static bool config_map_read(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err)
 {
     return kube_record_read(self, deadline, out, err);

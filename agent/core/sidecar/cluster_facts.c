@@ -36,8 +36,7 @@ static int64_t ordinal_of(const struct member *member)
     return ordinal < 0 ? INT64_MAX : ordinal;
 }
 
-/* True if `a` is the better leader. Compares by preference, then favours members outside our set (which are likely to
- * stay), then low ordinals. */
+/* True if `a` is the better leader: by preference, then outside our set (likely to stay), then by lower ordinal. */
 static bool is_better(const struct cluster_facts *facts, const struct member_owners *owners, const struct member *a,
                       const struct member *b)
 {

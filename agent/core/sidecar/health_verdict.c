@@ -62,9 +62,8 @@ static enum reason unready_reason(const struct health_facts *facts)
     return REASON_READY;
 }
 
-/* The livenessProbe of etcd's container. It fails if etcd should be running, has had a minute to start, and has
- * accepted no connection for a minute. It also fails if etcd runs although the plan forbids it: after the restart, the
- * launcher waits. */
+/* The livenessProbe of etcd's container. Fails if etcd should run, has had a minute to start, and has accepted no
+ * connection for a minute; or if etcd runs although the plan forbids it (after the restart, the launcher waits). */
 static bool etcd_is_live(const struct health_facts *facts)
 {
     if (facts->etcd_expected_since_ms < 0)

@@ -11,8 +11,7 @@ static bool is_stable(const struct leader_site_facts *facts)
     return true;
 }
 
-/* Returns how long we wait. Of several candidates the lowest ID asks first, and each further one a minute later, by
- * when it sees the new leader. */
+/* Returns our delay: the lowest ID asks first, each further candidate a minute later, when it sees the new leader. */
 static int64_t required_stable_ms(const struct leader_site_facts *facts)
 {
     const struct cluster_facts *seen = facts->seen;

@@ -159,9 +159,8 @@ static bool has_learner_of_another_site(const struct cluster_facts *facts)
     return false;
 }
 
-/* The last voter's pod or data will not come back, so the cluster would end with it. It waits if any other pod may
- * still join. Nothing tells whether another site is restarting or was uninstalled, and a wait costs less than the data.
- */
+/* The last voter's pod or data will not return, so the cluster would end with it. It waits if any other pod may still
+ * join. Nothing tells whether another site is restarting or was uninstalled, and a wait costs less than the data. */
 static bool waits_for_joiners(const struct leave_facts *facts)
 {
     if (facts->asked == LEAVE_ASKED_ADMIN || facts->proof != PROOF_WILL_NOT_RETURN ||
@@ -199,7 +198,7 @@ static struct leave_decision without_list(const struct leave_facts *facts)
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }
 
-/* The second half: may the member list change now? */
+/* Decides whether the member list may change now. */
 static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
     const struct cluster_facts *cluster = &facts->cluster;
@@ -313,8 +312,7 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
 }
 
 /* --- a dead peer --- */
-/* Removes a dead peer before our own member leaves, if we cannot leave otherwise, or if no member of our set remains to
- * remove it later. */
+/* Removes a dead peer before we leave, if we cannot leave otherwise or no member of our set remains to remove it. */
 
 /* True if the quorum rule blocks our leave, or if the whole set is stopping and could not remove the peer later. */
 static bool must_remove_dead_first(const struct leave_facts *facts, const struct leave_decision *decision)

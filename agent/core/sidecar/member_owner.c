@@ -95,8 +95,7 @@ static bool names_ordinal(const struct member_owners *owners, int64_t ordinal)
 /* The evidence required in addition to a matching host name, since both sites of a migration may share a DNS zone. */
 enum evidence { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
 
-/* Returns the ordinal in `theirs` if the rest of the URL equals `ours` and the required evidence exists, otherwise
- * -1. */
+/* Returns the ordinal in `theirs` if the rest of the URL equals `ours` and the required evidence exists, else -1. */
 static int64_t matching_ordinal(const struct member_owners *owners, const char *ours, const char *theirs,
                                 enum evidence evidence)
 {
@@ -244,8 +243,7 @@ static void extend_range(const struct stateful_set_facts *set, size_t needed, st
     out->replicas = end - start;
 }
 
-/* Returns the ordinal of the pod that holds a voter, by the record or else by its URL; -1 if none of our set is
- * known. */
+/* Returns the ordinal of the pod that holds a voter, by the record or else its URL; -1 if none of our set is known. */
 static int64_t ordinal_of_voter(const struct member_owners *owners, const struct record_slot *slot,
                                 const char *peer_url, bool *out_is_guess)
 {
@@ -279,8 +277,7 @@ bool member_owner_find_missing(const struct member_owners *owners, const struct 
             continue;
         }
         ordinal = ordinal_of_voter(owners, slot, peer_urls[i], &missing.is_guess);
-        if (ordinal < 0 ||
-            came_up_without(owners, ordinal, voters[i])) /* still a voter, but no scale-up brings it back */
+        if (ordinal < 0 || came_up_without(owners, ordinal, voters[i])) /* a voter that no scale-up brings back */
             continue;
         if (ordinal >= owners->set->start && ordinal - owners->set->start < owners->set->replicas)
             wanted++;

@@ -7,8 +7,7 @@ static bool is_learner_now(const struct missed_publish_facts *facts)
            cluster_id_equals(facts->view->cluster, facts->cluster);
 }
 
-/* The database lists our member only after the leader's snapshot has replaced the empty one, or the log was applied
- * that far. */
+/* The database lists our member only after the leader's snapshot was installed, or the log was applied that far. */
 static bool has_received_its_data(const struct missed_publish_facts *facts)
 {
     bool is_listed = false;

@@ -9,8 +9,7 @@ void peer_connectivity_reset(struct connectivity_watch *watch)
     *watch = (struct connectivity_watch){.first_at_ms = -1};
 }
 
-/* Each etcd must count once, although several members may advertise one client URL, such as localhost or a load
- * balancer. */
+/* Counts each etcd once, though several members may advertise one client URL, such as localhost or a load balancer. */
 static bool is_selected(const struct connectivity_sample *sample, const char *address)
 {
     for (size_t i = 0; i < sample->count; i++)

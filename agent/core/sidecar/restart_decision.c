@@ -70,7 +70,7 @@ static bool all_our_pods_terminate(const struct restart_facts *facts)
     return leave->cluster.record != NULL;
 }
 
-/* Can this voter come back while our pod still exists? The length of its absence alone does not speak against that. */
+/* True if this voter can come back while our pod still exists. A long absence alone does not rule that out. */
 static bool can_return(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
