@@ -17,8 +17,8 @@ enum { UNAVAILABLE_AFTER_MS = 8000, UNAVAILABLE_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
 /* Maps the outcome of a membership call to an apply_result. `err` receives etcd's message. */
-static enum apply_result judge_answer(struct usher *usher, const struct etcd_answer *answer, const char *what,
-                                      int64_t *out_again_in_ms, struct usher_error *err)
+static enum apply_result classify_response(struct usher *usher, const struct etcd_answer *answer, const char *what,
+                                           int64_t *out_again_in_ms, struct usher_error *err)
 {
     enum call_outcome outcome = answer->outcome;
 
@@ -113,7 +113,7 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
         world->etcd.add_voter(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
     else
         world->etcd.add_learner(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
-    result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
+    result = classify_response(usher, &answer, "member add failed", out_again_in_ms, err);
     usher->applied.learners_refused = 0;
     usher->applied.is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
     if (result == APPLY_REFUSED && answer.refusal == REFUSAL_TOO_MANY_LEARNERS)
@@ -184,7 +184,7 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
         usher->applied.our_removal_at_ms = world_now_ms(world);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
         answer.outcome = CALL_OK; /* already removed, as the next poll will show */
-    result = judge_answer(usher, &answer, "member remove failed", out_again_in_ms, err);
+    result = classify_response(usher, &answer, "member remove failed", out_again_in_ms, err);
     if (result == APPLY_DONE)
         usher->counters.removals++;
     return result;

@@ -6,7 +6,7 @@
 enum { AGAIN_MS = 500 };
 
 /* A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a plan that says `existing`. */
-static bool comes_back_by_itself(const struct iteration *iteration)
+static bool restarts_by_itself(const struct iteration *iteration)
 {
     return iteration->usher->facts.wal.state == WAL_IDS && iteration->plan == PLAN_START &&
            !iteration->plan_bootstraps && !iteration->state.was_removed;
@@ -51,7 +51,7 @@ static void run_iteration(void *memory, const struct iteration *iteration)
         iteration->asked != LEAVE_NOT_ASKED)
         return;
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
-    iteration_again_in(iteration, may_join(iteration) && !comes_back_by_itself(iteration) ? join(iteration) : AGAIN_MS);
+    iteration_again_in(iteration, may_join(iteration) && !restarts_by_itself(iteration) ? join(iteration) : AGAIN_MS);
 }
 
 const struct sidecar_task task_join = {run_iteration, NULL, 0};

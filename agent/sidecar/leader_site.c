@@ -31,7 +31,7 @@ static void watch(struct memory *memory, const struct iteration *iteration, int6
     memory->is_settled = memory->is_warned = false;
 }
 
-static enum leader_site_verdict judge(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static enum leader_site_verdict decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     struct cluster_facts seen = iteration_poll_all(iteration);
@@ -88,7 +88,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (memory->is_settled || member_id_equals(memory->leader, iteration->id) ||
         now_ms - memory->since_ms < LEADER_SITE_STABLE_MS || now_ms < memory->again_at_ms)
         return;
-    verdict = judge(memory, iteration, now_ms);
+    verdict = decide(memory, iteration, now_ms);
     memory->is_settled = verdict == LEADER_SITE_KEEP;
     memory->again_at_ms = now_ms + (verdict == LEADER_SITE_TRANSFER ? COOLDOWN_MS : ASK_AGAIN_MS);
     if (verdict == LEADER_SITE_UNREPORTED)

@@ -59,7 +59,7 @@ static enum tri port_accepts(const struct endpoint_view *own)
     return own->reach == REACH_ACCEPTS ? TRI_YES : TRI_UNKNOWN;
 }
 
-static void judge_own(struct sidecar *sidecar)
+static void update_own_etcd(struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
 
@@ -235,7 +235,7 @@ static bool cluster_is_older(struct sidecar *sidecar)
     return true;
 }
 
-static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
+static void update_membership(struct sidecar *sidecar, int64_t began_ms)
 {
     const struct cluster_view *view = &sidecar->usher.view;
     const struct member *ours;
@@ -304,14 +304,14 @@ void sidecar_poll(struct sidecar *sidecar)
     }
     if (!observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
         return;
-    judge_own(sidecar);
+    update_own_etcd(sidecar);
     read_identity(sidecar);
     take_alarm(sidecar);
     take_access(sidecar);
     report_wrong_address(sidecar);
     usher_watch_learner(usher, sidecar->iteration.id);
     note_times(sidecar, began_ms);
-    judge_membership(sidecar, began_ms);
+    update_membership(sidecar, began_ms);
 }
 
 void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }

@@ -105,7 +105,7 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
 }
 
 /* Our etcd learns of the promotion half a round trip after the leader, and until then rejects a voter's poll. */
-static bool wait_until_it_votes(const struct iteration *iteration)
+static bool wait_until_voter(const struct iteration *iteration)
 {
     const char *own = iteration->usher->settings->local_endpoint;
     const struct world *world = iteration->usher->world;
@@ -121,7 +121,7 @@ static bool wait_until_it_votes(const struct iteration *iteration)
 }
 
 /* The member ID is new, so any traffic from it counts, without a baseline. */
-static void note_that_it_never_ran(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void watch_traffic_if_never_started(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct member *ours = member_list_find(&iteration->usher->view.list, iteration->id);
 
@@ -140,7 +140,7 @@ static void promote_now(const struct memory *memory, const struct iteration *ite
         usher->counters.promotions++;
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "this learner was promoted to a voter");
         usher_event_text(usher, false, "Promoted", "this learner was promoted to a voter");
-        if (wait_until_it_votes(iteration))
+        if (wait_until_voter(iteration))
             iteration_poll_local_next(iteration);
     } else {
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE),
@@ -183,7 +183,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
         facts.list_shows_learner = iteration->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
     facts.now_ms = iteration_now_ms(iteration);
     if (facts.list_shows_learner == TRI_YES)
-        note_that_it_never_ran(memory, iteration, facts.now_ms);
+        watch_traffic_if_never_started(memory, iteration, facts.now_ms);
     member_poll_begin(&member_poll, iteration->id, usher->settings->local_endpoint);
     if (facts.list_shows_learner == TRI_YES && needs_peer_metrics(memory, iteration))
         member_poll_add_voters(&member_poll, iteration);

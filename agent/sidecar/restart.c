@@ -239,8 +239,8 @@ static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, con
     return restart_decide(restart);
 }
 
-static struct restart_decision judge(struct leaving *leaving, const struct iteration *iteration,
-                                     struct restart_facts *restart, struct leave_facts *leave)
+static struct restart_decision decide(struct leaving *leaving, const struct iteration *iteration,
+                                      struct restart_facts *restart, struct leave_facts *leave)
 {
     const struct world *world = iteration->usher->world;
     int64_t now_ms = iteration_now_ms(iteration);
@@ -300,7 +300,7 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
     if (publish_termination(leaving, iteration, &leave->cluster.view->list))
         return true;
     begin(&leaving->restart, iteration->leaving_since_ms);
-    decision = judge(leaving, iteration, restart, leave);
+    decision = decide(leaving, iteration, restart, leave);
     switch (decision.action) {
     case RESTART_HOLD:
         if (decision.reason != REASON_UNKNOWN)

@@ -251,7 +251,7 @@ static const struct endpoint_view *endpoint_at(const struct cluster_view *view, 
 }
 
 /* Updates the row from this iteration's poll. */
-static void take_answer(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
+static void update_row(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
 {
     const struct cluster_view *view = &sidecar->usher.view;
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, row->id);
@@ -291,7 +291,7 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
         row->is_leader = member_id_equals(row->id, sidecar->iteration.own.leader);
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
-        take_answer(sidecar, row, now_ms);
+        update_row(sidecar, row, now_ms);
         row->is_corrupt = alarm_list_has(&sidecar->report.alarms, ALARM_CORRUPT, row->id);
         row->has_no_space = alarm_list_has(&sidecar->report.alarms, ALARM_NO_SPACE, row->id);
     }

@@ -95,8 +95,9 @@ static bool was_seen_first(const struct connectivity_watch *watch, struct member
     return false;
 }
 
-static enum peer_connectivity judge(const struct connectivity_watch *watch, const struct connectivity_sample *sample,
-                                    size_t voters, bool is_second, enum tri has_traffic)
+static enum peer_connectivity classify_sample(const struct connectivity_watch *watch,
+                                              const struct connectivity_sample *sample, size_t voters, bool is_second,
+                                              enum tri has_traffic)
 {
     size_t twice_down = 0;
 
@@ -134,7 +135,7 @@ enum peer_connectivity peer_connectivity_judge(struct connectivity_watch *watch,
 {
     bool is_second = peer_connectivity_is_second(watch, target, now_ms);
     enum tri has_traffic = is_second ? leader_received_traffic(watch, sample) : TRI_UNKNOWN;
-    enum peer_connectivity verdict = judge(watch, sample, voters, is_second, has_traffic);
+    enum peer_connectivity verdict = classify_sample(watch, sample, voters, is_second, has_traffic);
 
     if (has_traffic != TRI_UNKNOWN)
         watch->traffic_in_a_row = has_traffic == TRI_YES ? watch->traffic_in_a_row + 1 : 0;

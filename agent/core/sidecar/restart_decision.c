@@ -177,7 +177,7 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
         .action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
 }
 
-static struct restart_decision judge_voters(const struct restart_facts *facts)
+static struct restart_decision decide_by_voters(const struct restart_facts *facts)
 {
     const struct member_list *list = members_of(facts);
     const struct member *ours = member_list_find(list, facts->leave->cluster.ours);
@@ -212,7 +212,7 @@ struct restart_decision restart_decide(const struct restart_facts *facts)
     if (!stops_after_us(facts))
         return (struct restart_decision){0};
     if (cluster_has_member_list(&facts->leave->cluster))
-        return judge_voters(facts);
+        return decide_by_voters(facts);
     if (!facts->has_api || facts->without_quorum_ms < 0 || facts->without_quorum_ms >= RESTART_ELECTION_MS)
         return (struct restart_decision){0};
     return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_RESTART_ELECTION};
