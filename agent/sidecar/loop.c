@@ -103,7 +103,7 @@ static void read_plan(struct sidecar *sidecar)
     sidecar->iteration.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
     sidecar->iteration.plan_bootstraps = sidecar->iteration.plan == PLAN_START && is_new;
     if (sidecar->iteration.plan != PLAN_START ||
-        wal_is_being_restored(usher->settings->data_dir)) /* etcd waits for its data */
+        wal_is_being_restored(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
         sidecar->iteration.etcd_expected_since_ms = -1;
     else if (sidecar->iteration.etcd_expected_since_ms < 0)
         sidecar->iteration.etcd_expected_since_ms = world_now_ms(usher->world);
