@@ -124,7 +124,7 @@ struct settings {
     struct restore_settings restore;
     struct secrets_settings secrets;
     bool enables_auth; /* --enable-auth */
-    /* Positional arguments of an admin command (members, a file); `words` borrows them from argv. */
+    /* Positional arguments of an admin command (members, a file), borrowed from argv. */
     size_t operand_count;
     const char *operands[ADMIN_ARGUMENTS_MAX];
     struct url_list reach_urls;              /* preflight --reach */
