@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "data_dir_parts.h"
+#include "data_paths.h"
 #include "usher/disk/wal_header.h"
 
 enum { STAT_BLOCK_BYTES = 512 };

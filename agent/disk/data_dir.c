@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "data_dir_parts.h"
+#include "data_paths.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/wal_header.h"
 

@@ -83,7 +83,8 @@ bool etcd_wire_has_own_metrics(const char *text, size_t bytes)
     return found != NULL && memmem(found, bytes - (size_t)(found - text), next, sizeof next - 1) != NULL;
 }
 
-bool etcd_wire_counts_peers(const char *text, size_t bytes)
+/* Returns false for etcd 3.3 and earlier, which do not report peer connections; true if no version is reported. */
+static bool etcd_wire_counts_peers(const char *text, size_t bytes)
 {
     char version[VERSION_BYTES];
 

@@ -3,7 +3,7 @@
 #include "usher/core/fnv1a.h"
 #include "usher/core/net/url.h"
 
-uint64_t host_fingerprint(const char *url)
+static uint64_t host_fingerprint(const char *url)
 {
     const char *end = url_split(url).path;
 

@@ -15,7 +15,6 @@ struct host_set {
     uint64_t hosts[HOSTS_MAX];
 };
 
-uint64_t host_fingerprint(const char *url);
 bool host_set_has(const struct host_set *set, const char *url);
 /* Does nothing if the set is full. */
 void host_set_add(struct host_set *set, const char *url);

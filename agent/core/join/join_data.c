@@ -1,7 +1,8 @@
 /* J1 to J4: the data directory holds a WAL that names its cluster and member. */
 #include "join_rows.h"
 
-bool join_would_lead_alone(const struct join_facts *facts)
+/* True if ours is the only member in our data. An etcd that starts on it leads at once, and commits writes alone. */
+static bool join_would_lead_alone(const struct join_facts *facts)
 {
     return facts->wal.state == WAL_IDS && facts->database.member_count == 1 &&
            member_id_equals(facts->database.known[0], facts->wal.member);

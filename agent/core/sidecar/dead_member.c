@@ -16,14 +16,17 @@ struct dead_decision dead_forget(struct dead_watch *watch)
     return decided(DEAD_UNKNOWN, REASON_UNKNOWN);
 }
 
-void dead_watch_set_target(struct dead_watch *watch, struct member_id target)
+/* Makes the watch track `target`. Any state about another member is dropped. */
+static void dead_watch_set_target(struct dead_watch *watch, struct member_id target)
 {
     if (!member_id_equals(watch->target, target))
         *watch = (struct dead_watch){.target = target};
 }
 
-struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
-                                 int64_t after_ms, const struct dead_reasons *reasons)
+/* Records a round in which `target` was down, and returns the next step. Removal is due after `after_ms`. */
+static struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target,
+                                        const struct dead_facts *facts, int64_t after_ms,
+                                        const struct dead_reasons *reasons)
 {
     if (!member_id_is_known(target) || facts->connectivity == CONNECTIVITY_CONNECTED)
         return dead_forget(watch);

@@ -60,8 +60,6 @@ struct etcd_links {
         bool is_up;
     } of[MEMBERS_MAX]; /* a peer that is not listed was never connected */
 };
-/* Returns false for etcd 3.3 and earlier, which do not report peer connections; true if no version is reported. */
-bool etcd_wire_counts_peers(const char *text, size_t bytes);
 /* Returns false if etcd does not report peer connections, a sample cannot be parsed, or there are too many. */
 USHER_MUST_CHECK bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out);
 

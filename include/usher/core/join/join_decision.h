@@ -70,8 +70,6 @@ struct our_entry {
 };
 struct our_entry our_entry_find(const struct join_facts *facts);
 
-/* True if ours is the only member in our data. An etcd that starts on it leads at once, and commits writes alone. */
-bool join_would_lead_alone(const struct join_facts *facts);
 /* Returns true if the responding members have a shorter Raft log than our data. */
 bool join_cluster_is_older(const struct join_facts *facts);
 

@@ -46,13 +46,6 @@ struct dead_decision {
 /* Resets the watch, and returns DEAD_UNKNOWN. */
 struct dead_decision dead_forget(struct dead_watch *watch);
 
-/* Makes the watch track `target`. Any state about another member is dropped. */
-void dead_watch_set_target(struct dead_watch *watch, struct member_id target);
-
-/* Records a round in which `target` was down, and returns the next step. Removal is due after `after_ms`. */
-struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
-                                 int64_t after_ms, const struct dead_reasons *reasons);
-
 /* --- after a scale-down --- */
 /* Decides whether to remove a dead member left by a scale-down, for example because its node failed meanwhile
  * (docs/design.md, Dead members; --ghost-after).
