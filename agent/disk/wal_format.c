@@ -68,18 +68,23 @@ static int by_name(const void *a, const void *b) { return strcmp(a, b); }
 bool wal_segments_list(const char *wal_path, struct wal_segments *out, struct usher_error *err)
 {
     const struct dirent *entry;
+    int error;
 
     out->count = 0;
     out->directory = opendir(wal_path);
     if (out->directory == NULL)
         return usher_error_errno(err, errno, "cannot list %s", wal_path);
+    errno = 0;
     while (out->count < SEGMENTS_MAX && (entry = readdir(out->directory)) != NULL)
         if (wal_is_segment_name(entry->d_name) && strlen(entry->d_name) < SEGMENT_NAME_BYTES)
             memcpy(out->names[out->count++], entry->d_name, strlen(entry->d_name) + 1);
+    error = errno; /* an incomplete list would look like a damaged WAL */
     qsort(out->names, out->count, SEGMENT_NAME_BYTES, by_name);
-    if (out->count > 0 && out->count < SEGMENTS_MAX)
+    if (error == 0 && out->count > 0 && out->count < SEGMENTS_MAX)
         return true;
     wal_segments_done(out);
+    if (error != 0)
+        return usher_error_errno(err, error, "cannot list %s", wal_path);
     if (out->count == 0)
         return usher_error_set(err, "cannot verify the WAL: %s has no segment files", wal_path);
     return usher_error_set(err, "cannot verify the WAL: %s has too many segment files to check (%zu or more)", wal_path,

@@ -41,7 +41,7 @@ struct wal_segments {
     char names[SEGMENTS_MAX][SEGMENT_NAME_BYTES]; /* "SEQUENCE-INDEX.wal" in hex, oldest first */
 };
 
-/* Lists a WAL directory. Fails if it has no segments, or too many. After success, call wal_segments_done(). */
+/* Lists a WAL directory. Fails on an I/O error, no segments or too many. On success, call wal_segments_done(). */
 USHER_MUST_CHECK bool wal_segments_list(const char *wal_path, struct wal_segments *out, struct usher_error *err);
 /* Returns a read-only descriptor, which the caller closes, or -1 with errno. */
 int wal_segments_open(const struct wal_segments *segments, size_t index);

@@ -1,4 +1,6 @@
 /* Detection of v2 requests in the WAL, on which newer versions of etcd exit. */
+#include <dirent.h>
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -173,6 +175,30 @@ static void a_read_error_gives_unknown(void **state)
     assert_int_equal(read_it(), WAL_COMPAT_UNKNOWN);
 }
 
+static bool listing_fails;
+
+/* Replaces the C library's function, so that a listing can end with an I/O error. */
+struct dirent *readdir(DIR *directory)
+{
+    struct dirent64 *entry = readdir64(directory);
+
+    if (entry == NULL && listing_fails)
+        errno = EIO;
+    return (struct dirent *)entry;
+}
+
+static void an_incomplete_listing_gives_unknown(void **state)
+{
+    enum wal_compat compat;
+
+    (void)state;
+    fclose(open_in("wal", "0000000000000000-0000000000000000.wal"));
+    listing_fails = true;
+    compat = read_it();
+    listing_fails = false;
+    assert_int_equal(compat, WAL_COMPAT_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -181,6 +207,7 @@ int main(void)
         TEST(what_a_snapshot_holds_is_not_read_again),
         TEST(without_a_log_nothing_is_known),
         TEST(a_read_error_gives_unknown),
+        TEST(an_incomplete_listing_gives_unknown),
     };
     return cmocka_run_group_tests_name("wal_compat", tests, NULL, NULL);
 }
