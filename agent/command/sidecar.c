@@ -11,7 +11,6 @@
 #include "usher/join/plan.h"
 #include "usher/serve/serve.h"
 #include "usher/sidecar/sidecar.h"
-#include "usher/status/cluster_poll.h"
 #include "usher/status/publish.h"
 #include "usher/world/real_world.h"
 

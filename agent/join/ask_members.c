@@ -1,4 +1,4 @@
-#include "usher/join/ask_members.h"
+#include "usher/join/observe.h"
 
 enum { QUERIES_MAX = 2 * MEMBERS_MAX };
 

@@ -1,8 +1,6 @@
-#include "usher/join/connectivity_watch.h"
+#include "usher/join/observe.h"
 
 #include <stdlib.h>
-
-#include "usher/join/ask_members.h"
 
 enum { FIND_MS = 500 };
 

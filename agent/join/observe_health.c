@@ -1,6 +1,5 @@
 /* A healthy member's client URL may be unreachable from here: old machines advertise localhost, and other networks use
  * their own names. The leader knows, because it receives traffic from every running member many times a second. */
-#include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 
 enum { TRAFFIC_MS = 1000, TRAFFIC_EVERY_MS = 50, INCREASES_MIN = 2 };

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/join/connectivity_watch.h"
 #include "usher/join/observe.h"
 #include "usher/operate/admin.h"
 #include "usher/util/log.h"

@@ -6,7 +6,6 @@
 #include "usher/core/sidecar/dead_member.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/apply.h"
-#include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/iteration.h"
 #include "usher/sidecar/task.h"
@@ -35,7 +34,7 @@ struct dead_kind {
     enum reason remove;
     int64_t after_ms;
     bool is_urgent; /* a join is waiting, so check at the shortest interval */
-    /* If set, a second read overrides the connection gauge, which etcd can leak (connectivity_watch.h), when the leader
+    /* If set, a second read overrides the connection gauge, which etcd can leak (peer_connectivity.h), when the leader
      * has received no traffic from the member. Leave it unset if only the link between the two may be broken. */
     bool trusts_traffic_counter;
 };

@@ -1,4 +1,4 @@
-#include "usher/status/cluster_poll.h"
+#include "usher/status/publish.h"
 
 #include <errno.h>
 #include <jansson.h>

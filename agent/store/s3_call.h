@@ -3,6 +3,8 @@
 #pragma once
 
 #include <curl/curl.h>
+#include <stdbool.h>
+#include <stddef.h>
 
 #include "s3_access.h"
 #include "usher/store/store.h"
@@ -110,3 +112,12 @@ bool s3_may_have_stored(const struct s3_call *call);
  * failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end the wait. */
 bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
                    const struct store_limits *limits);
+
+/* Reads elements from S3's XML responses. Those needed have no attributes, and never contain one of the same name. */
+/* Copies the text of the first element `name`. Entities are decoded, control characters become spaces, and the text is
+ * truncated to fit. Returns false if there is no such element. */
+bool s3_element(const char *xml, const char *name, char *out, size_t out_bytes);
+
+/* Copies the content of the next element `name` unchanged, so that its children can be searched without running into
+ * the following element, and moves *at behind it. Returns false if there is no such element. */
+bool s3_next_element(const char **at, const char *name, char *out, size_t out_bytes);

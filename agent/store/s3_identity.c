@@ -10,7 +10,7 @@
 #include <strings.h>
 #include <time.h>
 
-#include "s3_xml.h"
+#include "s3_call.h"
 #include "store_parts.h"
 
 enum { HOST_BYTES = 256, RENEW_MARGIN_MS = 15 * 60 * 1000 };

@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "s3_call.h"
-#include "s3_xml.h"
 #include "usher/core/net/url.h"
 
 enum { S3_MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };

@@ -4,7 +4,6 @@
 #include <sys/random.h>
 
 #include "s3_call.h"
-#include "s3_xml.h"
 #include "store_parts.h"
 
 enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };

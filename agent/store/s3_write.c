@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "s3.h"
-#include "s3_xml.h"
+#include "s3_call.h"
 
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 

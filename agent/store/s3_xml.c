@@ -1,4 +1,4 @@
-#include "s3_xml.h"
+#include "s3_call.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #include <zlib.h>
 
 #include "../../agent/store/s3_call.h"
-#include "../../agent/store/s3_xml.h"
 #include "../../agent/store/unpack.h"
 #include "targets.h"
 #include "usher/core/join/join_decision.h"

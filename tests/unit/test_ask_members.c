@@ -11,8 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/join/ask_members.h"
-#include "usher/join/connectivity_watch.h"
+#include "usher/join/observe.h"
 
 static struct fake_world fake;
 static char metrics_addresses[MEMBERS_MAX][URL_BYTES];

@@ -13,7 +13,7 @@
 
 #include "cluster_scene.h"
 #include "fake_server.h"
-#include "usher/status/cluster_poll.h"
+#include "usher/status/publish.h"
 #include "usher/util/deadline.h"
 
 enum { ETCDS = 3, GENEROUS_MS = 60 * 1000, METRICS_BYTES_MAX = 2048 };

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/join/connectivity_watch.h"
+#include "usher/join/observe.h"
 
 enum { VOTERS = 3, TARGET = 0xa0 };
 

@@ -12,7 +12,6 @@
 #include <cmocka.h>
 
 #include "../../agent/store/s3_call.h"
-#include "../../agent/store/s3_xml.h"
 #include "scratch.h"
 
 static struct s3_access access;

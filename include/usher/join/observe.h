@@ -3,7 +3,9 @@
  * if there is data without the left mark (I10). */
 #pragma once
 
+#include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/core/sidecar/quorum.h"
+#include "usher/io/world.h"
 #include "usher/join/usher.h"
 
 enum {
@@ -85,3 +87,20 @@ struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *
 /* After each poll: caches the reported versions, and copies the known ones into the view's member list. Only with an
  * empty volume does it send requests: in parallel, to the members that have not reported for VERSIONS_CACHED_MS. */
 void observe_member_versions(struct usher *usher);
+
+/* Indexed like the view's member list. The addresses are borrowed from the view. */
+struct member_answers {
+    const char *address[MEMBERS_MAX]; /* where the member responded with its own ID; NULL = nowhere */
+    struct etcd_status status[MEMBERS_MAX];
+};
+
+/* Queries members for their own status. Of a member's client URLs (an internal and an external one, say), some may be
+ * unreachable or lead to another member. So all are queried in parallel, and only a response with its ID counts. */
+void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
+                 struct deadline deadline, struct member_answers *out);
+
+/* Reads the peer metrics of the view's voters, except `target`, once and in parallel, and returns the verdict so far on
+ * whether `target` is dead. Without a member list or memory, returns UNKNOWN and leaves the watch unchanged. */
+enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch, const struct world *world,
+                                               const struct cluster_view *view, struct member_id target,
+                                               struct deadline deadline);

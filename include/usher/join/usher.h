@@ -3,10 +3,10 @@
 
 #include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/join_decision.h"
+#include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/disk/state_file.h"
 #include "usher/io/record_store.h"
 #include "usher/io/world.h"
-#include "usher/join/connectivity_watch.h"
 #include "usher/settings/settings.h"
 #include "usher/util/error.h"
 
