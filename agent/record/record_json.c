@@ -417,7 +417,7 @@ bool restore_request_read(const json_t *object, struct restore_request *out)
            read_old_endpoints(json_object_get(object, "old-endpoints"), out);
 }
 
-static bool put_lists(json_t *object, const struct restore_request *request)
+static bool put_request_lists(json_t *object, const struct restore_request *request)
 {
     json_t *members = json_object_get(object, "members"), *urls = json_object_get(object, "old-endpoints");
     bool is_put = true;
@@ -444,7 +444,7 @@ json_t *restore_request_new(const struct restore_request *request)
 
     if (!cluster_id_is_known(request->replaces)) /* only min-revision is recorded, and "0" is not a valid ID */
         (void)json_object_del(object, "replaces");
-    if (object != NULL && put_lists(object, request))
+    if (object != NULL && put_request_lists(object, request))
         return object;
     json_decref(object);
     return NULL;

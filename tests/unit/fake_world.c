@@ -260,7 +260,7 @@ static void event(void *self, bool is_warning, const char *reason, const struct 
     fake->last_event_is_warning = is_warning;
     fake->events_before_verdict += fake->verdicts == 0 ? 1 : 0;
     snprintf(fake->last_event, sizeof fake->last_event, "%s", reason);
-    snprintf(fake->last_event_text, sizeof fake->last_event_text, "%s", message->text);
+    message_copy_line(message, fake->last_event_text, sizeof fake->last_event_text);
 }
 
 /* The clock advances only by simulated waits and jumps, so no test depends on the speed of the machine. */
