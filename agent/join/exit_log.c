@@ -37,18 +37,11 @@ static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
     static const char launcher[] = "etcd-usher-exec: ";
     const char *behind_time = strstr(text, " | ");
     struct message message;
-    int headline_bytes, separator_bytes = sizeof ". Seen: " - 1;
 
     text = behind_time != NULL && text[0] >= '0' && text[0] <= '9' ? behind_time + 3 : text;
     text += strncmp(text, launcher, sizeof launcher - 1) == 0 ? sizeof launcher - 1 : 0;
     message_parse_line(&message, text);
-    /* Not message_parts(): it splits a long headline, and the separator would remain in the evidence. */
-    headline_bytes = (int)(strlen(message.text) - message.seen_bytes - message.next_bytes);
-    if (message.seen_bytes > 0)
-        snprintf(out, EXIT_LOG_BYTES, "%.*s: %.*s", headline_bytes, message.text,
-                 (int)message.seen_bytes - separator_bytes, message.text + headline_bytes + separator_bytes);
-    else
-        snprintf(out, EXIT_LOG_BYTES, "%.*s", headline_bytes, message.text);
+    message_quote(&message, out, EXIT_LOG_BYTES);
 }
 
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])

@@ -192,6 +192,15 @@ void message_copy_line(const struct message *message, char *out, size_t out_byte
     (void)copy_line(message->text, layout_of(message), out, out_bytes);
 }
 
+void message_quote(const struct message *message, char *out, size_t out_bytes)
+{
+    struct layout layout = layout_of(message);
+    size_t seen_start = smaller(layout.headline_end + SEPARATOR_BYTES, layout.seen_end);
+
+    snprintf(out, out_bytes, "%.*s%s%.*s", (int)layout.headline_end, message->text, message->seen_bytes > 0 ? ": " : "",
+             (int)(layout.seen_end - seen_start), message->text + seen_start);
+}
+
 void message_parse_line(struct message *message, const char *line)
 {
     const char *end = line + strlen(line), *next = end, *seen = strstr(line, SEEN), *command;

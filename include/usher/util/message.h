@@ -70,6 +70,8 @@ struct message_parts message_parts(const struct message *message);
 
 /* Copies the one-line form into a smaller buffer, for an event or another process. */
 void message_copy_line(const struct message *message, char *out, size_t out_bytes);
+/* Copies "HEADLINE: EVIDENCE", without the next step, so that another message can quote it. */
+void message_quote(const struct message *message, char *out, size_t out_bytes);
 /* Reads the one-line form. Use it only for a line that another process of etcd-usher wrote. */
 void message_parse_line(struct message *message, const char *line);
 
