@@ -318,6 +318,34 @@ void publish_note_status(struct published_status *out, const char *address, cons
     }
 }
 
+/* The order of the calls is the order of the warnings. */
+static void fill_reports(const struct sidecar *sidecar, struct published_status *out)
+{
+    out->other_cluster = sidecar->report.other_cluster;
+    out->former_clusters = former_clusters_of(&sidecar->usher.record);
+    (void)add_warning(out, sidecar->report.other_cluster_warning);
+    fill_alarms(&sidecar->report, out);
+    out->auth_is_enabled = sidecar->report.auth_is_enabled;
+    (void)add_warning(out, sidecar->report.auth_warning);
+    if (sidecar->iteration.access != REASON_UNKNOWN)
+        add_reason_warning(out, sidecar->iteration.access);
+    out->certificate_until_s = sidecar->report.certificate_until_s;
+    (void)add_warning(out, sidecar->report.certificate_warning);
+    fill_schedule(sidecar, out);
+    out->archives = sidecar->report.archives;
+    fill_restore(sidecar, out);
+    out->end = sidecar->report.end;
+    if (sidecar->report.last_data != NULL)
+        out->last_data = *sidecar->report.last_data;
+    if (sidecar->report.may_bootstrap_again)
+        add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
+    if (sidecar->iteration.state.other_cluster_is_recorded) {
+        struct message warning;
+        message_set(&warning, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
+        published_status_add_warning(out, &warning);
+    }
+}
+
 void publish_fill(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
@@ -363,28 +391,6 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->is_leaving = sidecar->iteration.leaving_since_ms >= 0;
     if (out->is_leaving)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
-    out->other_cluster = sidecar->report.other_cluster;
-    out->former_clusters = former_clusters_of(&usher->record);
-    (void)add_warning(out, sidecar->report.other_cluster_warning);
-    fill_alarms(&sidecar->report, out);
-    out->auth_is_enabled = sidecar->report.auth_is_enabled;
-    (void)add_warning(out, sidecar->report.auth_warning);
-    if (sidecar->iteration.access != REASON_UNKNOWN)
-        add_reason_warning(out, sidecar->iteration.access);
-    out->certificate_until_s = sidecar->report.certificate_until_s;
-    (void)add_warning(out, sidecar->report.certificate_warning);
-    fill_schedule(sidecar, out);
-    out->archives = sidecar->report.archives;
-    fill_restore(sidecar, out);
-    out->end = sidecar->report.end;
-    if (sidecar->report.last_data != NULL)
-        out->last_data = *sidecar->report.last_data;
-    if (sidecar->report.may_bootstrap_again)
-        add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
-    if (sidecar->iteration.state.other_cluster_is_recorded) {
-        struct message warning;
-        message_set(&warning, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
-        published_status_add_warning(out, &warning);
-    }
+    fill_reports(sidecar, out);
     fill_counters(&usher->counters, &out->counters);
 }
