@@ -64,3 +64,24 @@ bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct mem
     usher->state_file.left.member = member;
     return apply_state(usher, err);
 }
+
+bool apply_state_members(struct usher *usher, struct member_id ours, bool was_voter, struct usher_error *err)
+{
+    apply_state_set_members(usher, ours);
+    usher->state_file.was_voter = was_voter;
+    return apply_state(usher, err);
+}
+
+bool apply_state_peer_urls(struct usher *usher, const struct url_list *registered, struct usher_error *err)
+{
+    usher->state_file.registered = *registered;
+    return apply_state(usher, err);
+}
+
+bool apply_state_nonce_used(struct usher *usher, struct usher_error *err)
+{
+    if (usher->state_file.nonce[0] == '\0' || usher->state_file.nonce_was_used)
+        return true;
+    usher->state_file.nonce_was_used = true;
+    return apply_state(usher, err);
+}

@@ -114,14 +114,7 @@ void iteration_change_state(const struct iteration *iteration, enum member_state
 
 bool iteration_read_record(const struct iteration *iteration)
 {
-    struct usher *usher = iteration->usher;
-
-    usher->edited = usher->record;
-    observe_record(usher);
-    if (usher->record.state != RECORD_UNREADABLE)
-        return true;
-    usher->record = usher->edited;
-    return false;
+    return observe_record_again(iteration->usher, (struct cluster_id){0});
 }
 
 void iteration_update_record_at(const struct iteration *iteration, int64_t at_ms)

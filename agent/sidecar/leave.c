@@ -223,13 +223,9 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
  * never replaced by one that does not. */
 static void read_record_sometimes(struct leaving *leaving, const struct iteration *iteration)
 {
-    struct usher *usher = iteration->usher;
-    bool names_ours = cluster_id_equals(usher->record.cluster, iteration->cluster);
-
-    if (usher->record_store.read == NULL || iteration_now_ms(iteration) < leaving->record_again_at_ms)
+    if (iteration->usher->record_store.read == NULL || iteration_now_ms(iteration) < leaving->record_again_at_ms)
         return;
-    if (iteration_read_record(iteration) && names_ours && !cluster_id_equals(usher->record.cluster, iteration->cluster))
-        usher->record = usher->edited;
+    (void)observe_record_again(iteration->usher, iteration->cluster);
     leaving->record_again_at_ms = iteration_now_ms(iteration) + RECORD_AGAIN_MS;
 }
 

@@ -161,12 +161,12 @@ static void read_identity(struct sidecar *sidecar)
     const struct wal_facts *wal = &usher->facts.wal;
     bool was_other_member = sidecar->poll.is_other_member;
 
-    usher->facts.etcd_runs_here = TRI_UNKNOWN;
+    observe_expire_wal_lock(usher);
     sidecar->poll.is_other_member = false;
     if (sidecar->iteration.state.start_is_settled && answers_as_us(sidecar))
         return;
     observe_wal(usher);
-    usher->facts.etcd_runs_here = wal_etcd_holds_lock(usher->settings->data_dir);
+    observe_wal_lock(usher);
     if (wal->state == WAL_IDS)
         set_identity(sidecar, wal->cluster, wal->member);
     else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)

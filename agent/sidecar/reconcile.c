@@ -89,14 +89,12 @@ static void settle_start(const struct iteration *iteration)
     struct usher *usher = iteration->usher;
     struct join_decision decision = {
         .action = JOIN_START, .reason = REASON_START_LISTED, .target = iteration->id, .cluster = iteration->cluster};
-    bool marks_nonce = usher->state_file.nonce[0] != '\0' && !usher->state_file.nonce_was_used;
     struct usher_error err = {0};
 
     if (usher->facts.wal.state != WAL_IDS || usher->state_file_status == STATE_FILE_UNREADABLE)
         return;
-    usher->state_file.nonce_was_used |= marks_nonce;
     join_clear_message(usher);
-    if ((marks_nonce && !apply_state(usher, &err)) || !apply_plan(usher, &decision, &err)) {
+    if (!apply_state_nonce_used(usher, &err) || !apply_plan(usher, &decision, &err)) {
         log_failure(LOG_LEVEL_WARN, &err, "cannot update the start plan, will retry");
         return;
     }
@@ -126,15 +124,13 @@ static uint64_t digest_of(const struct member_list *list)
 /* Updates usher.json: the endpoints to query after a restart, the voters, and whether our member was one. */
 static bool update_state_file(const struct iteration *iteration)
 {
-    struct usher *usher = iteration->usher;
-    struct state_file *state_file = &usher->state_file;
+    const struct state_file *state_file = &iteration->usher->state_file;
     struct usher_error err = {0};
-
-    apply_state_set_members(usher, iteration->id);
     /* The bootstrap member must not be ready until its cluster is recorded, even after a restart. */
-    state_file->was_voter = iteration->membership == MEMBERSHIP_VOTER &&
-                            (state_file->was_voter || state_file->nonce[0] == '\0' || iteration->state.is_recorded);
-    if (apply_state(usher, &err))
+    bool was_voter = iteration->membership == MEMBERSHIP_VOTER &&
+                     (state_file->was_voter || state_file->nonce[0] == '\0' || iteration->state.is_recorded);
+
+    if (apply_state_members(iteration->usher, iteration->id, was_voter, &err))
         return true;
     log_failure(LOG_LEVEL_WARN, &err, "cannot update usher.json, will retry");
     return false;

@@ -147,8 +147,7 @@ static void remember_entry(const struct iteration *iteration)
     if (ours == NULL || usher->state_file_status != STATE_FILE_READ || ours->peer_urls.count == 0 ||
         is_same(&ours->peer_urls, &usher->state_file.registered))
         return;
-    usher->state_file.registered = ours->peer_urls;
-    if (!apply_state(usher, &err))
+    if (!apply_state_peer_urls(usher, &ours->peer_urls, &err))
         log_failure(LOG_LEVEL_WARN, &err, "cannot save the registered peer URLs");
 }
 

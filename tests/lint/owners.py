@@ -19,14 +19,15 @@ OWNERS = {
     "other_learner": ["join/usher.c"],
     "advice": ["join/restore_advice.c"],
     "question": ["join/question.c"],
-    "has_seen_other_site": ["sidecar/*"],
-    # Shared fields.
+    "has_seen_other_site": ["sidecar/reconcile.c"],
+    # The last observation. An admin command adjusts its own instance.
     "view": [OBSERVE, "operate/*"],
-    "facts": [OBSERVE, "sidecar/*", "operate/*"],
-    "record": [OBSERVE, "join/apply_record.c", "sidecar/*", "operate/*"],
-    "edited": ["join/apply_record.c", "sidecar/*"],
-    "state_file": [OBSERVE, "join/apply*.c", "sidecar/*"],
+    "facts": [OBSERVE, "operate/preflight.c"],
+    "record": [OBSERVE, "join/apply_record.c", "operate/migrate.c", "operate/restore_watch.c"],
+    "edited": [OBSERVE, "join/apply_record.c"],
+    "state_file": [OBSERVE, "join/apply*.c"],
     "state_file_status": [OBSERVE, "join/apply_state.c"],
+    # Statistics, which no decision reads.
     "counters": ["join/*", "sidecar/*"],
 }
 

@@ -104,10 +104,11 @@ struct usher {
     const struct world *world;
     struct record_store record_store;
 
-    /* -- shared by the join, the sidecar and the admin commands: the last observation, and the counters -- */
+    /* -- the last observation: join/observe*.c fill it, and join/apply*.c update it with what they have written.
+     * An admin command has an instance of its own, and may adjust it. Any module may increment a counter. -- */
     struct cluster_view view;
     struct set_record record, edited; /* as read; as it will be written */
-    struct state_file state_file;     /* usher.json; edit it, then call apply_state() */
+    struct state_file state_file;     /* usher.json */
     enum state_file_result state_file_status;
     struct join_facts facts; /* points into the view and the record */
     struct usher_counters counters;
