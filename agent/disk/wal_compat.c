@@ -75,6 +75,12 @@ static enum wal_compat classify_entry(struct span entry, uint64_t after_index)
 
 static enum wal_compat worse(enum wal_compat a, enum wal_compat b) { return a > b ? a : b; }
 
+/* An incomplete read cannot show that the WAL is compatible, but what it has found still holds. */
+static enum wal_compat incomplete(enum wal_compat found)
+{
+    return found == WAL_COMPAT_ALL ? WAL_COMPAT_UNKNOWN : found;
+}
+
 static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadline deadline)
 {
     enum wal_compat compat = WAL_COMPAT_ALL;
@@ -87,7 +93,7 @@ static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadlin
         struct wal_record record;
 
         if (records % RECORDS_PER_DEADLINE_CHECK == 0 && deadline_is_over(deadline))
-            return WAL_COMPAT_UNKNOWN;
+            return incomplete(compat);
         if (!wal_frame_parse((struct span){bytes, bytes + count}, &frame) || frame.record_bytes == 0 ||
             frame.record_bytes > INT32_MAX)
             break; /* end of the written records */
@@ -95,7 +101,7 @@ static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadlin
             compat = worse(compat, classify_entry(record.data, after_index));
         at += (off_t)(FRAME_WORD_BYTES + frame.padded_bytes);
     }
-    return count < 0 ? WAL_COMPAT_UNKNOWN : compat;
+    return count < 0 ? incomplete(compat) : compat;
 }
 
 /* Returns the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. */
@@ -149,7 +155,7 @@ enum wal_compat wal_compat_read(const char *data_dir, const char *wal_dir, struc
 
         if (fd >= 0)
             close(fd);
-        compat = of_segment == WAL_COMPAT_UNKNOWN ? WAL_COMPAT_UNKNOWN : worse(compat, of_segment);
+        compat = of_segment == WAL_COMPAT_UNKNOWN ? incomplete(compat) : worse(compat, of_segment);
     }
     wal_segments_done(&segments);
     return compat;

@@ -175,6 +175,18 @@ static void a_read_error_gives_unknown(void **state)
     assert_int_equal(read_it(), WAL_COMPAT_UNKNOWN);
 }
 
+static void a_finding_outlasts_a_later_read_error(void **state)
+{
+    struct bytes old = request("PUT", "/0/version", false);
+    FILE *file = open_in("wal", "0000000000000000-0000000000000000.wal");
+
+    (void)state;
+    write_record(file, ENTRY, 5, &old);
+    fclose(file);
+    scratch_mkdir(scratch_path("%s/member/wal/0000000000000001-0000000000000009.wal", data));
+    assert_int_equal(read_it(), WAL_COMPAT_UP_TO_3_6);
+}
+
 static bool listing_fails;
 
 /* Replaces the C library's function, so that a listing can end with an I/O error. */
@@ -207,6 +219,7 @@ int main(void)
         TEST(what_a_snapshot_holds_is_not_read_again),
         TEST(without_a_log_nothing_is_known),
         TEST(a_read_error_gives_unknown),
+        TEST(a_finding_outlasts_a_later_read_error),
         TEST(an_incomplete_listing_gives_unknown),
     };
     return cmocka_run_group_tests_name("wal_compat", tests, NULL, NULL);

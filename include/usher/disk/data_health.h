@@ -50,5 +50,5 @@ enum tri data_file_has_auth(const char *path);
 void data_cluster_version(const char *path, char out[VERSION_BYTES]);
 
 /* Scans the WAL after the last snapshot, as etcd replays it, for v2 API requests, on which newer versions of etcd exit.
- * Returns WAL_COMPAT_UNKNOWN if the entries could not all be read in time. `wal_dir` may be NULL or "". */
+ * Returns WAL_COMPAT_UNKNOWN if it found none, but could not read all entries in time. `wal_dir` may be NULL or "". */
 enum wal_compat wal_compat_read(const char *data_dir, const char *wal_dir, struct deadline deadline);
