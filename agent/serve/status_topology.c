@@ -102,9 +102,10 @@ static void print_line(const struct display *display, members sources, const cha
  * plugin has copied it there. */
 static bool has_cluster_local_name(const json_t *member)
 {
-    const char *url = value_text(member, "peer_url"), *dot = strchr(url, '.');
+    struct url_span host = url_split(value_text(member, "peer_url")).host;
+    const char *dot = memchr(host.start, '.', host.length);
 
-    return dot != NULL && (dot == strrchr(url, '.') || strstr(url, ".svc.") != NULL || strstr(url, ".svc:") != NULL);
+    return dot != NULL && url_domain_is_cluster_local(dot + 1);
 }
 
 static bool names_may_be_stale(const struct display *display, const members denied[MEMBERS_MAX])

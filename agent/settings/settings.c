@@ -296,8 +296,7 @@ static void fill_local_defaults(struct settings *settings, char *const environme
     }
     if (settings->local_endpoint[0] == '\0')
         snprintf(settings->local_endpoint, URL_BYTES, "%s://127.0.0.1:2379",
-                 settings->client_urls.count > 0 && strncmp(settings->client_urls.url[0], "https://", 8) == 0 ? "https"
-                                                                                                              : "http");
+                 settings->client_urls.count > 0 && url_is_https(settings->client_urls.url[0]) ? "https" : "http");
     settings->join.has_set_record = settings->set_record[0] != '\0';
     if (settings->join.lost_data == DATA_POLICY_UNKNOWN)
         settings->join.lost_data = settings->join.has_set_record ? DATA_POLICY_ACT : DATA_POLICY_REFUSE;

@@ -137,8 +137,7 @@ static int check_limits(void *self, curl_off_t to_download, curl_off_t downloade
 static bool set_options(CURL *easy, struct attempt *attempt)
 {
     const struct s3_access *access = attempt->access;
-    bool is_sts = access->identity.kind == S3_IDENTITY_WEB,
-         may_use_proxy = is_sts && strncmp(attempt->url, "https://", 8) == 0;
+    bool is_sts = access->identity.kind == S3_IDENTITY_WEB, may_use_proxy = is_sts && url_is_https(attempt->url);
 
     return s3_set_common_options(easy, access, attempt->problem) &&
            curl_easy_setopt(easy, CURLOPT_URL, attempt->url) == CURLE_OK &&

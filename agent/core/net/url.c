@@ -54,6 +54,16 @@ bool url_host_is_name(const struct url_parts *url)
     return !url->is_bracketed && strspn(url->host.start, "0123456789.") < url->host.length;
 }
 
+bool url_domain_is_cluster_local(const char *domain)
+{
+    size_t length = url_split(domain).host.length;
+    const char *service = strstr(domain, ".svc");
+
+    if (memchr(domain, '.', length) == NULL)
+        return true;
+    return service != NULL && service < domain + length && strchr(".:/", service[4]) != NULL; /* also matches the NUL */
+}
+
 static char to_lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
 
 static bool spans_match(struct url_span a, struct url_span b)

@@ -80,18 +80,16 @@ static bool no_peer_connected(const struct preflight_facts *facts, struct findin
 static bool a_peer_connected(const struct preflight_facts *facts) { return facts->caller_count > 0; }
 
 /* --- certificates ------------------------------------------------------------------------------------------------- */
-static bool is_https(const char *url) { return strncmp(url, "https://", 8) == 0; }
-
 static bool wants_tls(const struct preflight_facts *facts, size_t member)
 {
-    return urls_of(facts, member) > 0 && is_https(facts->join->view->list.members[member].peer_urls.url[0]);
+    return urls_of(facts, member) > 0 && url_is_https(facts->join->view->list.members[member].peer_urls.url[0]);
 }
 
 static bool has_other_scheme(const struct preflight_facts *facts, size_t member)
 {
     const struct url_list *ours = &facts->join->settings.peer_urls;
 
-    return ours->count > 0 && urls_of(facts, member) > 0 && wants_tls(facts, member) != is_https(ours->url[0]);
+    return ours->count > 0 && urls_of(facts, member) > 0 && wants_tls(facts, member) != url_is_https(ours->url[0]);
 }
 
 static bool peer_certificate_is_not_given(const struct preflight_facts *facts)

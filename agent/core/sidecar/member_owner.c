@@ -60,17 +60,6 @@ static bool has_record(const struct member_owners *owners)
     return owners->record != NULL && owners->record->state == RECORD_CLUSTER;
 }
 
-/* True if the domain after the pod name is local to our Kubernetes cluster: "etcd.space.svc:2380" or "etcd:2380". */
-static bool is_cluster_local(const char *domain)
-{
-    size_t length = url_split(domain).host.length;
-    const char *service = strstr(domain, ".svc");
-
-    if (memchr(domain, '.', length) == NULL)
-        return true;
-    return service != NULL && service < domain + length && strchr(".:/", service[4]) != NULL; /* also matches the NUL */
-}
-
 /* Returns "1.peers:2380" for "http://etcd-1.peers:2380", or NULL if the URL is not that of a pod of the set. */
 static const char *after_name(const char *set_name, const char *url)
 {
@@ -111,7 +100,7 @@ static int64_t matching_ordinal(const struct member_owners *owners, const char *
         return -1;
     for (size_t i = 0; i < digits; i++)
         ordinal = ordinal * 10 + (their_rest[i] - '0');
-    return evidence == BY_ANY_NAME || is_cluster_local(our_rest + 1) ||
+    return evidence == BY_ANY_NAME || url_domain_is_cluster_local(our_rest + 1) ||
                    (evidence == BY_RECORD_TOO && names_ordinal(owners, ordinal))
                ? ordinal
                : -1;

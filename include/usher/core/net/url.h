@@ -48,3 +48,5 @@ bool url_is_https(const char *url);
 bool url_equals(const char *a, const char *b);
 /* True if both URLs have a scheme and the same host, as text. False for IPv6 addresses, which have many spellings. */
 bool url_has_host_of(const char *a, const char *b);
+/* True if the domain after a pod's name resolves only in its Kubernetes cluster: "etcd.space.svc:2380" or "etcd". */
+bool url_domain_is_cluster_local(const char *domain);
