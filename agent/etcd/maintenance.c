@@ -109,10 +109,9 @@ bool etcd_client_snapshot(struct etcd_client *client, const char *address, const
     bool is_done = snapshot_stream_init(&download.stream, sink, err);
 
     (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
-    is_done =
-        is_done &&
-        (read_once(client, address, &download, limits) ||
-         (renew_rejected_token(client, address, download.refusal) && read_once(client, address, &download, limits)));
+    if (is_done && !read_once(client, address, &download, limits))
+        is_done =
+            renew_rejected_token(client, address, download.refusal) && read_once(client, address, &download, limits);
     snapshot_stream_done(&download.stream);
     return is_done;
 }

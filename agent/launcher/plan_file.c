@@ -97,7 +97,8 @@ static bool parse(struct launch_plan *plan)
     bool has_end = false;
 
     plan_clear(plan);
-    for (char *line = plan->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) { /* skips a partial line */
+    /* A last line without a newline is truncated, and is ignored. */
+    for (char *line = plan->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
         char *equals = memchr(line, '=', (size_t)(end - line));
         *end = '\0';
         if (equals != NULL) {

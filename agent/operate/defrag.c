@@ -97,11 +97,13 @@ static bool compact(struct admin_command *admin)
     if (!admin->is_retry)
         admin_print(admin, "%s the key history up to revision %" PRIu64,
                     admin->settings->is_dry_run ? "would compact" : "compacting", revision);
-    for (size_t i = 0; i < view->endpoint_count && admin->settings->is_dry_run; i++)
-        admin->usher.view.endpoints[i].db_in_use_bytes = 0; /* the size in use afterwards cannot be predicted */
-    for (size_t i = 0; i < view->endpoint_count && !admin->settings->is_dry_run; i++) {
-        const struct endpoint_view *endpoint = &view->endpoints[i];
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        struct endpoint_view *endpoint = &admin->usher.view.endpoints[i];
         struct etcd_answer answer = {0};
+        if (admin->settings->is_dry_run) {
+            endpoint->db_in_use_bytes = 0; /* the size in use afterwards cannot be predicted */
+            continue;
+        }
         if (endpoint->state != ENDPOINT_SERVING || !cluster_id_equals(endpoint->cluster, view->cluster))
             continue;
         admin->world->maintenance.compact(admin->world->self, endpoint->address, revision,

@@ -90,7 +90,7 @@ static void listen_on_peer_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->admin.settings;
     const struct world *world = preflight->admin.world;
-    const struct reachability_facts *ways = &preflight->admin.usher.facts.reachability;
+    const struct reachability_facts *reach = &preflight->admin.usher.facts.reachability;
     const char *url = settings->join.peer_urls.url[0];
     struct port_answer answer = {0};
     struct usher_error err = {0};
@@ -99,7 +99,7 @@ static void listen_on_peer_port(struct preflight *preflight)
     bool is_taken = false;
 
     if (settings->join.peer_urls.count == 0 || member_id_is_known(preflight->facts.ours) ||
-        ways->ours[0] == REACH_NO_NAME || ways->holder.is_held || is_planned(settings))
+        reach->ours[0] == REACH_NO_NAME || reach->holder.is_held || is_planned(settings))
         return;
     snprintf(preflight->greeting, sizeof preflight->greeting, "%.80s, for %.120s, %llx", settings->join.slot_name, url,
              (unsigned long long)world->clock.random(world->self));

@@ -56,8 +56,9 @@ static bool read_arrays(const json_t *root, struct set_record *out, struct usher
     }
     json_array_foreach(forgotten, i, value)
     {
-        if (!read_id(value, &out->forgotten[out->forgotten_count++].value))
+        if (!read_id(value, &out->forgotten[out->forgotten_count].value))
             return bad(err, "forgotten");
+        out->forgotten_count++;
     }
     return true;
 }

@@ -69,13 +69,13 @@ int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_fr
         if (facts->members[i].round_trip_ms > longest_ms)
             longest_ms = facts->members[i].round_trip_ms;
     for (size_t i = 0; list != NULL && i < list->count; i++) {
-        const struct member_round_trips *ways = &facts->members[i].settings.round_trips;
-        for (size_t k = 0; k < ways->count; k++) {
-            const struct member *to = member_list_find(list, ways->of[k].to);
+        const struct member_round_trips *trips = &facts->members[i].settings.round_trips;
+        for (size_t k = 0; k < trips->count; k++) {
+            const struct member *to = member_list_find(list, trips->of[k].to);
             /* Metrics may remain for a removed member, so only listed members count. */
-            if (ways->of[k].round_trip_ms <= longest_ms || to == NULL)
+            if (trips->of[k].round_trip_ms <= longest_ms || to == NULL)
                 continue;
-            longest_ms = ways->of[k].round_trip_ms;
+            longest_ms = trips->of[k].round_trip_ms;
             *out_from = i;
             *out_to = (size_t)(to - list->members);
         }

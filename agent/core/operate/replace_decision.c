@@ -82,9 +82,9 @@ static struct admin_decision object_to_healthy_voter(const struct cluster_facts 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
         bool answers = cluster_view_find_endpoint(cluster->view, cluster->view->cluster, other->id) != NULL;
-        bool is_fit = !other->is_learner && cluster->health.is_healthy[i] &&
-                      (!answers || cluster_is_caught_up(cluster, other->id));
-        if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_down(cluster, other->id)))
+        bool is_ready = !other->is_learner && cluster->health.is_healthy[i] &&
+                        (!answers || cluster_is_caught_up(cluster, other->id));
+        if (!member_id_equals(other->id, target) && (!is_ready || is_scaled_down(cluster, other->id)))
             return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))

@@ -27,7 +27,7 @@ struct member {
     char name[NAME_BYTES]; /* empty until the member has published; not an identity */
     struct url_list peer_urls;
     struct url_list client_urls; /* empty = never started (etcd publishes them when it first serves) */
-    /* The next two fields come from this and earlier polls, not from etcd's list (join/observe_version.h). */
+    /* The next two fields come from this and earlier polls, not from etcd's list (join/observe_version.c). */
     bool was_asked_version;
     char version[VERSION_BYTES]; /* the etcd version that it last reported; "" = none */
 };
