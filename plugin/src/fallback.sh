@@ -36,7 +36,7 @@ try_to_read() {
         return
     }
     say "Checking that $pod can read $what."
-    keys=$(keys_of_today) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
+    keys=$(current_s3_credentials) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
     for try in 1 2 3; do
         response=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
         status=$?

@@ -65,7 +65,7 @@ ask_for_clients() {
 
 # A pod must not restart after its member is removed, because the scripts of some charts would add the member again. So this waits until the
 # scaled-down pod is terminating or gone. A failed read does not count as either.
-until_it_goes() { # QUORUM
+wait_for_pod_deletion() { # QUORUM
     local number start found name=''
     while :; do
         if number=$(get "$losing" '{.spec.replicas}') && start=$(get "$losing" '{.spec.ordinals.start}') && name=$(set_of "$losing")-$((number + ${start:-0})) &&
@@ -84,7 +84,7 @@ take_step() { # STEP NUMBER MEMBER QUORUM
         scale-target) [ "$gaining" = old ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" ;;
         scale-source) scale_site "$losing" "$2" ;;
         handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 usher_indented handover "$3" ;;
-        retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
+        retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { wait_for_pod_deletion "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
         clients) ask_for_clients; moved='clients-moved' ;;
         *) fail "etcd-usher in the pod $pod requested the step \"$1\", which this plugin does not support. Install the plugin version that matches the agent" 3 ;;
     esac

@@ -27,7 +27,7 @@ show_findings() {
 finding() { printf '    "%s": "%s",\n' name "$1" severity "$2" sentence "$3" fix "$4"; } # NAME SEVERITY SENTENCE FIX
 
 # For a source pod without an agent. Prints a finding unless etcdctl has run and resolved the name; preflight itself sees whether it connected.
-knock_with_etcdctl() { # POD URL
+probe_with_etcdctl() { # POD URL
     local severity=stop
     case ,$ignored_checks, in *,name-unknown,*) severity=warn ;; esac
     case $(old exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
@@ -42,7 +42,7 @@ knock_with_etcdctl() { # POD URL
 }
 
 # Each source pod tries the peer port that preflight holds open. A new member that the source cannot reach would stay a learner.
-knock() { # URL
+probe_url() { # URL
     local name response
     for name in $(pods_of old); do
         response=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
@@ -50,7 +50,7 @@ knock() { # URL
         case $?/$response in
             0/*'"ignored": true'*) ;;
             0/*) response='' ;;
-            1/*) response=$(knock_with_etcdctl "$name" "$1") ;;
+            1/*) response=$(probe_with_etcdctl "$name" "$1") ;;
         esac
         [ -z "$response" ] || printf 'From the source pod %s:\n%s\n' "$name" "$response"
     done
@@ -61,9 +61,9 @@ relay() {
     local line url
     while IFS= read -r line; do
         case $line in
-            '{"reach":"'*'"}') line=${line#*:\"}; knock "${line%\"\}}" ;;
+            '{"reach":"'*'"}') line=${line#*:\"}; probe_url "${line%\"\}}" ;;
             'command terminated with exit code'*) ;;
-            [A-Z]*) if url=$(released_reach_url "$line"); then knock "$url"; else say "$line"; fi ;;
+            [A-Z]*) if url=$(released_reach_url "$line"); then probe_url "$url"; else say "$line"; fi ;;
             *) say "$line" ;;
         esac
     done

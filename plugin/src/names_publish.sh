@@ -91,7 +91,7 @@ apply_names() { # SITE NAMESPACE SERVICE SET ADDRESSES
 
 # Prints the owner of a Service: "ours" if it is absent or this plugin created it; "same" if it is the pods' own
 # Service, because both contexts refer to one cluster; otherwise "foreign".
-whose() { # SITE NAMESPACE SERVICE OTHER-SITE OTHER-NAMESPACE
+service_owner() { # SITE NAMESPACE SERVICE OTHER-SITE OTHER-NAMESPACE
     local found
     found=$(at "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
     case $found in
@@ -106,7 +106,7 @@ whose() { # SITE NAMESPACE SERVICE OTHER-SITE OTHER-NAMESPACE
 publish_names() { # SITE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
     local site=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
     for space in "$far" $([ "$here" = "$far" ] || say "$here"); do
-        case $(whose "$site" "$space" "$service" "$other" "$far") in
+        case $(service_owner "$site" "$space" "$service" "$other" "$far") in
             ours)
                 apply_names "$site" "$space" "$service" "$set" "$6" || return
                 [ "$command" != names ] || say "Published $(grep -c . <<<"$6") addresses of $set in $(context_of "$site"), as the Service $space/$service."

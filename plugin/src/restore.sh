@@ -8,7 +8,7 @@ field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer
 
 
 # Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
-keys_of_today() {
+current_s3_credentials() {
     local name secret key value where variables=''
     for where in initContainers containers; do
         variables="$variables{range .spec.template.spec.${where}[?(@.name==\"usher\")].env[*]}{.name} {.valueFrom.secretKeyRef.name} {.valueFrom.secretKeyRef.key}{\"\\n\"}{end}"
@@ -60,7 +60,7 @@ ask_with_source() { # FLAGS...
     progress "waiting for the checks of etcd-usher in $pod"
     case $what in
         '') call_restore "$@" "${action:---from-volume}" </dev/null ;;
-        s3://*) keys=$(keys_of_today) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
+        s3://*) keys=$(current_s3_credentials) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
         file:/*) call_restore "$@" "$what" </dev/null ;;
         *) say "uploading $what to $pod"; call_restore "$@" - <"$what" ;;
     esac
@@ -85,7 +85,7 @@ ask_agent() { # FLAGS...
 }
 
 # Exits unless the agent's answer lets the restore go on.
-heed_answer() {
+handle_answer() {
     case $(field_of step) in
         confirm | wait | pause | done) ;;
         fail) exit 1 ;;
@@ -119,7 +119,7 @@ follow() {
         request=${request:-$(field_of request)}
         case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one. To follow it: $(own_set_command restore --wait)" ;; esac
     done
-    heed_answer
+    handle_answer
     [ "$(field_of step)" != "done" ] || [ -n "$dry" ] || say "Done."
 }
 
@@ -180,12 +180,12 @@ restore_command() {
     ! is_first_release || { restore_old_pods; return; }
     case $action in
         --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
-        --cancel) [ -n "$dry" ] || state="The restore may have been cancelled. To make sure, run: $(same_command)"; ask_agent ${dry:+--dry-run}; heed_answer; return ;;
+        --cancel) [ -n "$dry" ] || state="The restore may have been cancelled. To make sure, run: $(same_command)"; ask_agent ${dry:+--dry-run}; handle_answer; return ;;
     esac
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         ask_agent ${dry:+--dry-run}
         [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
-        heed_answer
+        handle_answer
         [ "$(field_of step)" = confirm ] || { follow; return; }
         [ -z "$dry" ] || return 0
         plan=$(field_of plan)
@@ -195,7 +195,7 @@ restore_command() {
     [ -z "$again" ] || state="The restore may have been requested already, and --again could repeat it. To find out: $(own_set_command restore --wait)"
     ask_agent --yes ${plan:+--expect-plan="$plan"}
     [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
-    heed_answer
+    handle_answer
     follow
 }
 

@@ -108,7 +108,7 @@ enter_for_location() {
 # Uses the credentials that are in the Secret now, as a restore does: those that the pod started with may be write-only.
 read_location() { # FLAG
     local keys=''
-    case $location in s3://*) keys=$(keys_of_today) || keys='' ;; esac
+    case $location in s3://*) keys=$(current_s3_credentials) || keys='' ;; esac
     call_agent snapshot "$location" "$1" ${keys:+--s3-credentials=-} < <(say "$keys") || agent_failed "$state"
     result=$answer
 }
