@@ -101,7 +101,8 @@ static const struct check_case cases[] = {
     {"a volume with space only for the WAL", small_volume, {"volume-too-small"}, SEVERITY_STOP},
     {"no volume here", no_volume, {"free-space-unknown"}, SEVERITY_NOTE},
     {"a quota as large as the database", small_quota, {"quota-below-database"}, SEVERITY_STOP},
-    {"a small quota during a NOSPACE alarm", small_quota_during_alarm, {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},
+    {"a small quota during a NOSPACE alarm", small_quota_during_alarm,
+     {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},
     {"a quota smaller than theirs", smaller_quota, {"quota-below-theirs"}, SEVERITY_WARN},
     {"no quota at all", no_quota, {NULL}, SEVERITY_UNKNOWN},
     {"the default quota beside a larger one", larger_quota_there, {"quota-below-theirs"}, SEVERITY_WARN},
@@ -124,9 +125,12 @@ static const struct check_case cases[] = {
     {"our flags are not given", flags_not_given, {"flags-not-told"}, SEVERITY_NOTE},
     {"their flags are in a file", flags_in_a_file, {"flags-hidden"}, SEVERITY_NOTE},
     {"their timing may be in variables", timing_in_variables, {"timing-unknown", "flags-hidden"}, SEVERITY_WARN},
-    {"a large database, and our quota is unknown", large_database_unknown_quota, {"quota-below-database", "flags-not-told"}, SEVERITY_WARN},
-    {"very far, and our timing is unknown", very_far_with_unknown_timing, {"round-trip-over-election", "flags-not-told"}, SEVERITY_WARN},
-    {"very far, and their timing is too short", very_far_with_their_defaults, {"round-trip-over-election", "flags-not-told"}, SEVERITY_STOP},
+    {"a large database, and our quota is unknown", large_database_unknown_quota,
+     {"quota-below-database", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and our timing is unknown", very_far_with_unknown_timing,
+     {"round-trip-over-election", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and their timing is too short", very_far_with_their_defaults,
+     {"round-trip-over-election", "flags-not-told"}, SEVERITY_STOP},
 };
 /* clang-format on */
 enum { CASES = sizeof cases / sizeof cases[0] };

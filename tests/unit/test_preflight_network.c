@@ -135,14 +135,16 @@ static const struct check_case cases[] = {
     {"a member rejects our certificate", they_distrust_us, {"peer-distrusts-us"}, SEVERITY_STOP},
     {"we reject a member's certificate", we_distrust_them, {"peer-not-trusted"}, SEVERITY_STOP},
     {"rejected, but our certificate cannot be read", rejected_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
-    {"unverified, but our certificate cannot be read", unverified_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
+    {"unverified, but our certificate cannot be read", unverified_without_files,
+     {"certificate-unreadable"}, SEVERITY_NOTE},
     {"our certificate has expired", expired, {"certificate-ended"}, SEVERITY_STOP},
     {"our certificate expires tomorrow", expires_tomorrow, {"certificate-ends-soon"}, SEVERITY_WARN},
     {"our certificate lacks our host", without_our_host, {"certificate-lacks-host"}, SEVERITY_STOP},
     {"our certificate is only for clients", for_clients, {"certificate-for-clients"}, SEVERITY_STOP},
     {"a certificate cannot be read", unreadable, {"certificate-unreadable"}, SEVERITY_NOTE},
     {"a peer port that was not probed", peer_not_probed, {NULL}, SEVERITY_UNKNOWN},
-    {"a silent peer port, but our certificate cannot be read", silent_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
+    {"a silent peer port, but our certificate cannot be read", silent_without_files,
+     {"certificate-unreadable"}, SEVERITY_NOTE},
 };
 /* clang-format on */
 enum { CASES = sizeof cases / sizeof cases[0] };
