@@ -51,8 +51,7 @@ static bool read_urls(const json_t *root, const char *key, size_t max, char (*ou
 
     if (!is_array_or_absent(urls))
         return false;
-    json_array_foreach(urls, i, value)
-    {
+    json_array_foreach (urls, i, value) {
         if (i >= max || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
             return false;
         memcpy(out_urls[i], json_string_value(value), json_string_length(value) + 1);
@@ -70,8 +69,7 @@ static bool read_lists(const json_t *root, struct state_file *out)
         !read_urls(root, "endpoints", REMEMBERED_MAX, out->endpoints, &out->endpoint_count) ||
         !read_urls(root, "peer-urls", MEMBER_URLS_MAX, out->registered.url, &out->registered.count))
         return false;
-    json_array_foreach(voters, i, value)
-    {
+    json_array_foreach (voters, i, value) {
         if (i >= MEMBERS_MAX || !json_is_string(value) || !id_from_hex(json_string_value(value), &out->voters[i].value))
             return false;
         out->voter_count = i + 1;

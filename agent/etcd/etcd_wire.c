@@ -103,8 +103,7 @@ static bool read_urls(const json_t *object, const char *key, struct url_list *ou
         return true;
     if (!json_is_array(array) || json_array_size(array) > MEMBER_URLS_MAX)
         return false;
-    json_array_foreach(array, i, value)
-    {
+    json_array_foreach (array, i, value) {
         if (!json_is_string(value) || json_string_length(value) == 0 || json_string_length(value) >= URL_BYTES ||
             has_blank_or_control(json_string_value(value)))
             return false;
@@ -140,8 +139,7 @@ static struct member *read_members(const json_t *root, size_t *out_count)
 
     if (members == NULL)
         return NULL;
-    json_array_foreach(array, i, value)
-    {
+    json_array_foreach (array, i, value) {
         if (!read_member(value, &members[i]) || is_among(members, i, members[i].id)) {
             free(members);
             return NULL;
@@ -316,8 +314,7 @@ enum tri etcd_wire_has_role(const char *text, size_t bytes, const char *role)
     const json_t *value;
     size_t i;
 
-    json_array_foreach(json_object_get(root, "roles"), i, value)
-    {
+    json_array_foreach (json_object_get(root, "roles"), i, value) {
         if (has_role == TRI_NO && json_is_string(value) && strcmp(json_string_value(value), role) == 0)
             has_role = TRI_YES;
     }

@@ -222,8 +222,7 @@ static void on_members_reply(void *self, size_t index, const struct http_reply *
     size_t i;
 
     (void)index;
-    json_array_foreach(members, i, member)
-    {
+    json_array_foreach (members, i, member) {
         double id = json_real_value(json_object_get(member, "id"));
         for (size_t k = 0; id > 0 && k < search->list->count; k++)
             search->is_known |= id == (double)search->list->members[k].id.value;

@@ -149,8 +149,7 @@ static bool read_part(struct encoder *encoder, const struct part *part)
     const char *name;
     const json_t *value;
 
-    json_object_foreach((json_t *)part->object, name, value)
-    {
+    json_object_foreach ((json_t *)part->object, name, value) {
         const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(part->kind, name);
         if (field == NULL ||
             !(field->label == PROTOBUF_C_LABEL_REPEATED ? read_list(encoder, value, field, message)

@@ -375,8 +375,7 @@ static void read_record(struct field_reader *reader, const json_t *object, struc
         field_reject(reader, "record", "within the limit on the number of slots");
         return;
     }
-    json_object_foreach(slots, name, value)
-    {
+    json_object_foreach (slots, name, value) {
         if (strlen(name) >= NAME_BYTES) { /* truncation could merge two slots */
             field_reject(reader, "slots", "an object whose keys are within the length limit");
             return;

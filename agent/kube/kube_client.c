@@ -146,8 +146,7 @@ static bool has_cause(const json_t *status, const char *wanted)
     const json_t *cause;
     size_t i;
 
-    json_array_foreach(json_object_get(json_object_get(status, "details"), "causes"), i, cause)
-    {
+    json_array_foreach (json_object_get(json_object_get(status, "details"), "causes"), i, cause) {
         const char *reason = json_get_text(cause, "reason");
         if (reason != NULL && strcmp(reason, wanted) == 0)
             return true;

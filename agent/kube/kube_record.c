@@ -42,8 +42,7 @@ static bool is_valid_config_map(const json_t *config_map, struct usher_error *er
                                kind != NULL ? kind : "(none)");
     if (data != NULL && !json_is_object(data))
         return usher_error_set(err, "its data field is not an object");
-    json_object_foreach(data, key, value)
-    {
+    json_object_foreach (data, key, value) {
         if (!json_is_string(value))
             return usher_error_set(err, "the value of key %.60s is not a string", key);
     }
@@ -60,8 +59,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
     if (!is_valid_config_map(config_map, err))
         return NULL;
     document = json_object();
-    json_object_foreach(data, key, value)
-    {
+    json_object_foreach (data, key, value) {
         const char *text = json_string_value(value);
         json_t *part;
         if (text[0] == '\0')
@@ -137,8 +135,7 @@ static bool put_data(json_t *config_map, json_t *document)
     for (size_t i = 0; i < sizeof optional / sizeof optional[0]; i++)
         if (json_object_get(document, optional[i]) == NULL)
             json_object_del(data, optional[i]);
-    json_object_foreach(document, key, value)
-    {
+    json_object_foreach (document, key, value) {
         if (json_is_string(value)) {
             is_put &= json_object_set_new(data, key, json_string(json_string_value(value))) == 0;
         } else {

@@ -27,8 +27,7 @@ static bool read_slots(json_t *slots, struct set_record *out, struct usher_error
 
     if (slots != NULL && !json_is_object(slots))
         return bad(err, "slots");
-    json_object_foreach(slots, name, value)
-    {
+    json_object_foreach (slots, name, value) {
         struct record_slot *slot = &out->slots[out->slot_count];
         if (out->slot_count >= SLOTS_MAX || strlen(name) >= NAME_BYTES || !read_id(value, &slot->id.value))
             return bad(err, "slots");
@@ -48,14 +47,12 @@ static bool read_arrays(const json_t *root, struct set_record *out, struct usher
         return bad(err, "endpoints");
     if ((forgotten != NULL && !json_is_array(forgotten)) || json_array_size(forgotten) > FORGOTTEN_MAX)
         return bad(err, "forgotten");
-    json_array_foreach(endpoints, i, value)
-    {
+    json_array_foreach (endpoints, i, value) {
         if (!json_is_string(value) || json_string_length(value) >= URL_BYTES)
             return bad(err, "endpoints");
         memcpy(out->endpoints[out->endpoint_count++], json_string_value(value), json_string_length(value) + 1);
     }
-    json_array_foreach(forgotten, i, value)
-    {
+    json_array_foreach (forgotten, i, value) {
         if (!read_id(value, &out->forgotten[out->forgotten_count].value))
             return bad(err, "forgotten");
         out->forgotten_count++;
@@ -374,8 +371,7 @@ static bool read_members(json_t *members, struct restore_request *out)
     const char *slot;
     json_t *value;
 
-    json_object_foreach(members, slot, value)
-    {
+    json_object_foreach (members, slot, value) {
         struct restore_member *member = restore_request_add(out, slot);
         if (member == NULL || !json_is_object(value) || !json_read_count(value, "revision", &member->revision))
             return false;
@@ -390,8 +386,7 @@ static bool read_old_endpoints(const json_t *urls, struct restore_request *out)
     const json_t *value;
     size_t i;
 
-    json_array_foreach(urls, i, value)
-    {
+    json_array_foreach (urls, i, value) {
         if (i >= REMEMBERED_MAX || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
             return false;
         memcpy(out->old_endpoints[out->old_endpoint_count++], json_string_value(value), json_string_length(value) + 1);

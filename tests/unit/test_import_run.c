@@ -175,11 +175,13 @@ static json_t *transaction(const json_t *request)
     bool is_done = true;
     size_t i;
 
-    json_array_foreach(json_object_get(request, "compare"), i, part) is_done &= holds(part);
+    json_array_foreach (json_object_get(request, "compare"), i, part)
+        is_done &= holds(part);
     assert_true(i <= 128 && json_array_size(steps) <= 128); /* etcd's --max-txn-ops */
     v3.revision += is_done && json_array_size(steps) > 0 ? 1 : 0;
     if (is_done)
-        json_array_foreach(steps, i, part) json_array_append_new(responses, take_step(part));
+        json_array_foreach (steps, i, part)
+            json_array_append_new(responses, take_step(part));
     return json_pack("{s:{s:o}, s:b, s:o}", "header", "revision", json_sprintf("%" PRIu64, v3.revision), "succeeded",
                      is_done, "responses", responses);
 }
