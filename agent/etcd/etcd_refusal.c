@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "client_parts.h"
-#include "usher/etcd/etcd_wire.h"
 #include "usher/util/json_fields.h"
 
 /* etcd's error messages. A longer text must precede any text that it contains. */

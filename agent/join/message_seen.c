@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "usher/core/cluster/cluster_view.h"
-#include "usher/util/bounded_text.h"
 
 void message_add_hex(struct bounded_text *text, const char *before, uint64_t id)
 {

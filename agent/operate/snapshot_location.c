@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "usher/disk/snapshot_file.h"
-#include "usher/store/store.h"
 #include "usher/util/json_fields.h"
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)

@@ -5,7 +5,6 @@
 #include "http_parts.h"
 #include "usher/serve/status_formats.h"
 #include "usher/util/deadline.h"
-#include "usher/util/net_clients.h"
 
 enum { ANSWER_MAX_BYTES = 256 * 1024, SHORT_ANSWER_BYTES = 2 * LEAVE_TEXT_BYTES };
 

@@ -1,7 +1,6 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include "usher/core/cluster/known_bad.h"
 #include "usher/disk/data_health.h"
-#include "usher/disk/wal_header.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"

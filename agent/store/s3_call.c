@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "store_parts.h"
-#include "usher/store/store.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
 

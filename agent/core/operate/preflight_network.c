@@ -1,5 +1,4 @@
 /* Preflight checks of names, addresses and certificates: whether the two sites can reach and trust each other. */
-#include <string.h>
 
 #include "preflight_rows.h"
 
