@@ -11,11 +11,11 @@
 enum {
     POLL_WITH_DATA_MS = 3000,
     CLUSTER_POLL_MS = 5000,
-    AWAITED_POLL_MS = 200, /* long enough to see that an endpoint is up */
+    AWAITED_POLL_MS = 200, /* while the quorum waits for this new second voter; enough to see that an endpoint is up */
     RECORD_READ_MS = 1000,
     PEER_METRICS_READ_MS = 1000,
     API_READ_MS = 1000,
-    CLAIMS_READ_MS = 10 * 1000, /* one sequential call for each pod of the set, once in a cluster's lifetime */
+    CLAIMS_READ_MS = 10 * 1000, /* one call for each PersistentVolumeClaim, once in a cluster's lifetime */
     HEALTH_POLL_MS = 1000,
     REACHABILITY_MS = 1000,
     VERSIONS_POLL_MS = 1000,

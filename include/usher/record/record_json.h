@@ -10,8 +10,8 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/error.h"
 
-/* Parses a record into *out, with its state derived and its version empty. Returns false and sets err, with *out
- * untouched, for invalid JSON or a value of the wrong type. */
+/* Parses a record into *out. The state follows from its cluster ID and claim; `version`, for compare-and-swap, is
+ * empty. Returns false and sets err, with *out untouched, for invalid JSON or a value of the wrong type. */
 USHER_MUST_CHECK bool record_json_read(const char *text, size_t length_bytes, struct set_record *out,
                                        struct usher_error *err);
 

@@ -24,10 +24,10 @@ struct child {
 };
 
 /* Starts `path` at low priority, searching PATH if it has no slash. The argument and environment arrays end with NULL.
- * At the deadline the child gets SIGTERM. `child` must be zeroed, or its previous process must have exited. */
+ * After the deadline, child_has_exited() sends SIGTERM. `child` is zeroed, or its previous process has exited. */
 USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
                                   struct deadline deadline, struct usher_error *err);
-/* The caller's descriptors for standard input, and for standard output instead of `child->output`; -1 = none. */
+/* The caller's descriptors for standard input (-1 = /dev/null) and standard output (-1 = `child->output`). */
 struct child_files {
     int input_fd, output_fd;
 };

@@ -12,7 +12,7 @@ struct secret_facts {
     bool is_listed;        /* password, CA: the inventory ConfigMap lists it, so it was in use before */
     bool is_complete;      /* password: it has the key `password`; CA: its ca.crt contains its own certificate */
     bool has_certificates; /* CA: the server's or the peer's Secret exists */
-    /* CA, certificate: the signing CA is in the ca.crt that running members may have read, or there is none */
+    /* CA, certificate: the signing CA is in the ca.crt that running members may have read, or no ca.crt exists */
     bool is_signer_trusted;
     bool needs_renewal;  /* certificate: pki_renewal_cause() gives a cause */
     bool has_current_ca; /* certificate: its ca.crt equals that of the CA's Secret */

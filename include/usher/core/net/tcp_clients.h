@@ -32,7 +32,7 @@ size_t tcp_clients_parse(struct tcp_clients *clients, const struct tcp_ports *po
 /* Call after the last chunk. Removes the members, and sorts the clients by descending number of connections. */
 void tcp_clients_finish(struct tcp_clients *clients);
 
-/* Tracks the connections to one local port, and their age, from the same files. Only accepted ones count. */
+/* Tracks the connections that accept() has returned on one local port, and their age, from the same files. */
 enum { TCP_CALLERS_MAX = 128 };
 
 struct tcp_caller {
