@@ -28,7 +28,7 @@ BUILD = ROOT / "build" / os.environ.get("FLAVOUR", "release")
 WHERE = ["agent/core/*/*.c", "agent/join/observe*.c", "agent/join/connectivity_watch.c", "agent/join/wait_details.c", "agent/join/apply_record.c",
          "agent/sidecar/poll.c", "agent/sidecar/dead.c", "agent/sidecar/peers.c", "agent/sidecar/proof.c",
          "agent/sidecar/member_poll.c", "agent/sidecar/iteration.c", "agent/sidecar/voters.c"]
-SAFE_SHARE = 0.65  # of 20; where 85 of 100 are caught, chance alone leads below it once in 170 draws, and where 95 are, as in the last large one, once in 350,000
+SAFE_SHARE = 0.8  # of 20; if 95 of 100 are caught, chance alone gives less once in 390 draws, and if 98 are, once in 26,000
 CPU_SECONDS = {"unit": 20, "wire": 20, "model": 120, "sim": 240}  # many times what they need: who takes longer does not end
 WALL_SECONDS = 600
 NEAREST = 15  # tests, for --file: the others reach it only by way of much else
