@@ -194,6 +194,7 @@ static void several_machines_may_have_the_bootstrap_name(void **state)
     assert_string_equal(usher.facts.bootstrap.bootstrapper, "http://b:2379"); /* a reported a different name */
     snprintf(responses[1].name, NAME_BYTES, "b");
     assert_int_equal(decided(), REASON_BOOTSTRAP);
+    assert_int_equal(usher.observed.is_first_endpoint, TRI_YES); /* the agents before ours are no candidates */
 }
 
 /* Both machines have the bootstrap member's name and list themselves first, so both would bootstrap. An agent that does
