@@ -93,17 +93,17 @@ static void ignore_reply(void *self, size_t index, const struct http_reply *repl
     (void)self, (void)index, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
-void etcd_read_certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
+void etcd_read_certificates(void *client, const char *const *urls, size_t count, struct deadline deadline,
                             struct certificate_times *out)
 {
-    struct etcd_client *client = self;
+    const struct http_client *http = ((struct etcd_client *)client)->http;
     /* is_write forces a new connection: a reused one may predate the certificate file. */
     const struct etcd_request request = {
         .path = "/version", .is_anonymous = true, .is_write = true, .can_be_interrupted = true};
 
     etcd_send_all(client, urls, count, &request, deadline, ignore_reply, NULL);
     for (size_t i = 0; i < count; i++)
-        out[i] = http_client_certificate_times(client->http, urls[i]);
+        out[i] = http_client_certificate_times(http, urls[i]);
 }
 
 /* --- etcd flags --- */

@@ -72,9 +72,9 @@ bool apply_state_members(struct usher *usher, struct member_id ours, bool was_vo
     return apply_state(usher, err);
 }
 
-bool apply_state_peer_urls(struct usher *usher, const struct url_list *registered, struct usher_error *err)
+bool apply_state_peer_urls(struct usher *usher, const struct url_list *urls, struct usher_error *err)
 {
-    usher->state_file.registered = *registered;
+    usher->state_file.registered = *urls;
     return apply_state(usher, err);
 }
 

@@ -35,8 +35,9 @@ struct field {
 #define AT(type, member) .offset = offsetof(struct type, member), .bytes = sizeof(((struct type *)0)->member)
 #define ONLY_IF(type, flag) .is_optional = true, .flag_offset = offsetof(struct type, flag)
 #define LIST(type, array, count, of)                                                                                   \
-    AT(type, array[0]), .list_of = (of), .count_offset = offsetof(struct type, count),                                 \
-                        .count_max = sizeof(((struct type *)0)->array) / sizeof(((struct type *)0)->array[0])
+    .offset = offsetof(struct type, array), .bytes = sizeof(((struct type *)0)->array[0]), .list_of = (of),            \
+    .count_offset = offsetof(struct type, count),                                                                      \
+    .count_max = sizeof(((struct type *)0)->array) / sizeof(((struct type *)0)->array[0])
 
 /* These return new values, or NULL without memory. */
 json_t *fields_write(const struct field *fields, const void *source);

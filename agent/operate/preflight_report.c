@@ -40,10 +40,11 @@ void preflight_fill(const struct preflight *preflight, const struct finding *fin
 
 static void fill(const struct preflight *preflight, const struct finding *finding, struct texts *out)
 {
+    const struct bounded_text empty = {.max_bytes = FINDING_TEXT_BYTES};
     const char *end = strchr(finding->fix, '\n');
     char todo[FINDING_TEXT_BYTES];
 
-    out->seen = out->todo = out->line = (struct bounded_text){.max_bytes = FINDING_TEXT_BYTES};
+    *out = (struct texts){empty, empty, empty};
     snprintf(todo, sizeof todo, "%.*s", (int)strcspn(finding->fix, "\n"), finding->fix);
     preflight_fill(preflight, finding, finding->seen, false, &out->seen);
     preflight_fill(preflight, finding, todo, false, &out->todo);

@@ -117,6 +117,7 @@ static inline const struct known_pod *other_pods_find(const struct other_pods *o
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
  * call them in every iteration. */
 void restart_describe(const struct iteration *iteration, const struct restart_hold *hold,
-                      const struct restart_facts *facts, const struct restart_decision *decision, struct message *out);
+                      const struct restart_facts *facts, const struct restart_decision *decision,
+                      struct message *message);
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
-                    struct message *out);
+                    struct message *message);

@@ -131,14 +131,14 @@ static enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error
     int result;
 
     do {
-        size_t unread = unpack->end - unpack->at;
+        size_t available = unpack->end - unpack->at;
         stream->next_in = unpack->window + unpack->at;
-        stream->avail_in = (uInt)unread;
+        stream->avail_in = (uInt)available;
         stream->next_out = unpack->output;
         stream->avail_out = sizeof unpack->output;
         result = inflate(stream, Z_NO_FLUSH);
-        unpack->at += unread - stream->avail_in;
-        unpack->member.packed_bytes += unread - stream->avail_in;
+        unpack->at += available - stream->avail_in;
+        unpack->member.packed_bytes += available - stream->avail_in;
         if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
             unpack_corrupt(unpack, stream->msg != NULL ? stream->msg : zError(result), err);
             return STEP_FAILED;

@@ -31,8 +31,9 @@ USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
 USHER_MUST_CHECK bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct member_id member,
                                        struct usher_error *err);
 /* These save in usher.json the last poll's members, our registered peer URLs, or that a bootstrap nonce was used. */
-USHER_MUST_CHECK bool apply_state_members(struct usher *, struct member_id ours, bool was_voter, struct usher_error *);
-USHER_MUST_CHECK bool apply_state_peer_urls(struct usher *, const struct url_list *registered, struct usher_error *);
+USHER_MUST_CHECK bool apply_state_members(struct usher *usher, struct member_id ours, bool was_voter,
+                                          struct usher_error *err);
+USHER_MUST_CHECK bool apply_state_peer_urls(struct usher *usher, const struct url_list *urls, struct usher_error *err);
 USHER_MUST_CHECK bool apply_state_nonce_used(struct usher *usher, struct usher_error *err);
 
 /* Puts the last poll's voters, and the client URLs of all members but `ours`, in usher->state_file; writes nothing. */
