@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/join/join_decision.h"
+#include "usher/core/sidecar/quorum.h"
 
 static const struct lost_row {
     const char *name, *empty_slot;

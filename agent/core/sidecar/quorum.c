@@ -1,5 +1,7 @@
 #include "usher/core/sidecar/quorum.h"
 
+#include <string.h>
+
 size_t quorum_size(size_t voters) { return voters / 2 + 1; }
 
 void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out)
@@ -44,4 +46,19 @@ enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const 
         return QUORUM_LAST_VOTER;
     return quorum_healthy_voters(&view->list, health, target) >= quorum_size(voters - 1) ? QUORUM_ALLOWED
                                                                                          : QUORUM_TOO_FEW_LEFT;
+}
+
+bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
+                    size_t voter_count, size_t *out_lost)
+{
+    size_t lost = 0;
+
+    if (record == NULL || record->state != RECORD_CLUSTER)
+        return false;
+    for (size_t i = 0; i < voter_count; i++) {
+        const struct record_slot *slot = set_record_find(record, voters[i]);
+        lost += slot != NULL && (slot->is_empty || (empty_slot != NULL && strcmp(slot->name, empty_slot) == 0)) ? 1 : 0;
+    }
+    *out_lost = lost;
+    return voter_count > 0 && voter_count - lost < quorum_size(voter_count);
 }

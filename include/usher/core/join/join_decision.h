@@ -131,10 +131,3 @@ enum {
  * our member and the others have a quorum without it; the join table then continues as for a lost volume. JOIN_WAIT
  * and JOIN_REFUSE change nothing, and etcd may keep retrying. JOIN_UNKNOWN means that there is nothing to report. */
 struct join_decision damage_decide(const struct join_facts *facts, enum data_health health);
-
-/* Detects a permanent quorum loss: the voters that may still have data are no quorum, because the others' pods have
- * marked their slots as `empty` in the set record. `voters` comes from the last list that one of them has. `empty_slot`
- * is our slot if our own volume is empty, else NULL. Returns false if the record names no cluster; otherwise *out_lost
- * receives the number of lost voters. */
-bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
-                    size_t voter_count, size_t *out_lost);

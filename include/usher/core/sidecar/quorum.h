@@ -10,6 +10,7 @@
 #pragma once
 
 #include "usher/core/cluster/cluster_view.h"
+#include "usher/core/cluster/set_record.h"
 
 size_t quorum_size(size_t voters); /* voters / 2 + 1; for 0 voters that is 1, which can never be met */
 
@@ -36,3 +37,10 @@ enum quorum_verdict {
 
 enum quorum_verdict quorum_judge_removal(const struct cluster_view *view, const struct quorum_health *health,
                                          struct member_id target);
+
+/* Detects a permanent quorum loss: the voters that may still have data are no quorum, because the others' pods have
+ * marked their slots as `empty` in the set record. `voters` comes from the last list that one of them has. `empty_slot`
+ * is our slot if our own volume is empty, else NULL. Returns false if the record names no cluster; otherwise *out_lost
+ * receives the number of lost voters. */
+bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
+                    size_t voter_count, size_t *out_lost);
