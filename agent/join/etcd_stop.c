@@ -1,4 +1,4 @@
-#include "usher/join/etcd_stop.h"
+#include "usher/join/launcher_link.h"
 
 #include <stdio.h>
 #include <sys/socket.h>

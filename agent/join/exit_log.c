@@ -1,4 +1,4 @@
-#include "usher/join/exit_log.h"
+#include "usher/join/launcher_link.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/join/trial_protocol.h"
-#include "usher/join/exit_log.h"
+#include "usher/join/launcher_link.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 

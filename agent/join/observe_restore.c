@@ -9,7 +9,7 @@
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/password.h"
 #include "usher/disk/snapshot_file.h"
-#include "usher/join/exit_log.h"
+#include "usher/join/launcher_link.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/join/restore.h"

@@ -5,7 +5,7 @@
 
 #include "usher/core/join/join_decision.h"
 #include "usher/join/apply.h"
-#include "usher/join/exit_log.h"
+#include "usher/join/launcher_link.h"
 #include "usher/join/observe.h"
 #include "usher/join/question.h"
 #include "usher/sidecar/task.h"

@@ -2,7 +2,7 @@
 #include "usher/core/sidecar/missed_publish_decision.h"
 #include "usher/disk/data_dir.h"
 #include "usher/disk/data_health.h"
-#include "usher/join/etcd_stop.h"
+#include "usher/join/launcher_link.h"
 #include "usher/sidecar/task.h"
 
 enum { ANSWER_MS = 200, WATCH_MS = 2000 };

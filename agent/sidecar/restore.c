@@ -8,7 +8,7 @@
 #include "usher/core/cluster/record_restore.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/apply.h"
-#include "usher/join/etcd_stop.h"
+#include "usher/join/launcher_link.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/text_file.h"
 
