@@ -181,7 +181,6 @@ static bool add_unresponsive_voters(const struct usher *usher, const char *addre
 /* All voters respond, but the one that refused us is not connected to some: one distrusts the other's certificates. */
 static bool add_disconnected_voters(const struct usher *usher, const char *address, struct message *out)
 {
-
     const struct member_list *list = &usher->view.list;
     const struct member *asked = NULL;
     char one[MEMBER_TEXT_BYTES], other[MEMBER_TEXT_BYTES];

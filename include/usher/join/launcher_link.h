@@ -5,8 +5,7 @@
 
 #include "usher/settings/settings.h"
 
-/* Stops or restarts the etcd that the launcher started, from another container (agent/launcher/stop_socket.c has the
- * other end). */
+/* -- stopping or restarting etcd, from another container (agent/launcher/stop_socket.c has the other end) -- */
 /* True if an etcd, or a launcher about to become one, holds the stop socket in `plan_dir`. Does not disturb it. */
 bool etcd_stop_is_possible(const char *plan_dir);
 
