@@ -209,6 +209,7 @@ static const struct choice s3_encryptions[] = {{"AES256", S3_ENCRYPTION_AES256},
 
 /* The position of a field in struct settings. It does not compile unless the field has the given type. */
 #define FIELD_OF(name) (((struct settings *)NULL)->name)
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): a type name cannot be in parentheses here */
 #define FIELD(name, type) _Generic(FIELD_OF(name), type : offsetof(struct settings, name)), sizeof FIELD_OF(name)
 
 /* clang-format off */
