@@ -15,10 +15,11 @@ COPY include /src/include
 COPY packaging/image-root packaging/sbom /src/packaging/
 # The timestamp of the files and the SBOM. Nothing else differs between two builds of one commit from the same packages.
 ARG SOURCE_DATE_EPOCH
-RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' all && /src/packaging/image-root /src/build/static /image
+ARG REVISION=unknown
+RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' COMMIT="$REVISION" all && /src/packaging/image-root /src/build/static /image
 
 FROM scratch
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="etcd-usher" \
       org.opencontainers.image.description="Joins, promotes and removes etcd members beside their pods" \

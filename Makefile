@@ -110,6 +110,11 @@ all: $(PROGRAMS) ## build both programs into build/release
 remember = @mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(1))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(1))' > $@
 $(BUILD)/flags: FORCE
 	$(call remember,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) | $(ALL_LDFLAGS) | $(LAUNCHER_CC) $(LAUNCHER_CFLAGS))
+COMMIT ?= $(shell git rev-parse --short=7 HEAD 2>/dev/null)
+$(BUILD)/commit: FORCE
+	$(call remember,$(COMMIT))
+$(BUILD)/agent/main.o: $(BUILD)/commit
+$(BUILD)/agent/main.o: private ALL_CPPFLAGS += -DUSHER_COMMIT='"$(filter-out unknown,$(COMMIT))"'
 $(BUILD)/objects: FORCE
 	$(call remember,$(OBJECTS))
 

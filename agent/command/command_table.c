@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "usher/command/commands.h"
+#include "usher/util/build_commit.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",
@@ -366,6 +367,7 @@ enum usher_exit command_version(int argc, char *argv[])
     (void)argv;
     if (argc > 1)
         return help_usage_error("version");
-    puts("etcd-usher " USHER_VERSION);
+    /* As SemVer build metadata, so that the version remains the second and last word, where scripts read it. */
+    printf("etcd-usher " USHER_VERSION "%s%s\n", build_commit()[0] != '\0' ? "+" : "", build_commit());
     return USHER_EXIT_DONE;
 }

@@ -218,7 +218,7 @@ int main(int argc, char *argv[])
         return EXIT_FAILED;
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {
-        print_message("0.1.0", END);
+        print_message("0.2.0", END);
         return EXIT_DONE;
     }
     if (argc == 2 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 || strcmp(argv[1], "help") == 0))

@@ -7,6 +7,7 @@
 #include "usher/core/sidecar/quorum.h"
 #include "usher/record/record_json.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/util/build_commit.h"
 #include "usher/util/json_fields.h"
 
 /* Checking every allocation would obscure the document's structure. Instead, a failure makes the container NULL, which
@@ -385,6 +386,8 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     const struct former_clusters *former = &published->former_clusters;
     json_t *root = json_object();
     put(&root, "version", json_string(version));
+    put(&root, "commit", text_or_null(build_commit()));
+    put(&root, "capabilities", json_pack("[s]", CAPABILITY_RESTORE_REQUEST));
     put(&root, "name", text_or_null(published->name));
     put(&root, "slot", text_or_null(published->slot));
     put(&root, "member_id", id_or_null(published->member.value));

@@ -43,7 +43,7 @@ usher:
     # Image of the agent. The default name is not published: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
     # Version of etcd-usher
-    tag: 0.1.0
+    tag: 0.2.0
     # Image digest; overrides the tag
     digest: ""
     # Always, IfNotPresent or Never

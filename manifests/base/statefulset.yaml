@@ -41,7 +41,7 @@ spec:
       initContainers:
         # Copies the launcher to a volume that is shared with the etcd container.
         - name: usher-install
-          image: ghcr.io/etcd-usher/etcd-usher:0.1.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.2.0
           imagePullPolicy: IfNotPresent
           command: [etcd-usher]
           args: [install, /run/etcd-usher]
@@ -60,7 +60,7 @@ spec:
         # The agent decides how etcd starts, then monitors it. The startup probe delays etcd until the start plan is written.
         - name: usher
           restartPolicy: Always
-          image: ghcr.io/etcd-usher/etcd-usher:0.1.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.2.0
           imagePullPolicy: IfNotPresent
           command: [etcd-usher]
           args: [sidecar, --with-init]

@@ -73,6 +73,9 @@ def test_metrics_and_status(bed):
     assert checked.returncode == 0, checked.stdout + checked.stderr
     status, text = pods[0].probe("/status")
     assert status == 200 and json.loads(text)["name"] == "etcd-0"
+    version = subprocess.run([pods[0].usher, "version"], capture_output=True, text=True, check=True).stdout.split()[-1]
+    assert version == "+".join(filter(None, (json.loads(text)["version"], json.loads(text)["commit"])))
+    assert "restore-request" in json.loads(text)["capabilities"]
     assert pods[0].probe("/version")[0] == 200 and pods[0].probe("/healthz")[0] == 200
     assert "[+]" in pods[0].probe("/readyz?verbose")[1]
     bed.check(pods)

@@ -6,7 +6,7 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.1.0
+    helm.sh/chart: etcd-0.2.0
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
@@ -27,7 +27,7 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.1.0
+    helm.sh/chart: etcd-0.2.0
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
@@ -113,7 +113,7 @@ metadata:
   name: etcd-headless
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.1.0
+    helm.sh/chart: etcd-0.2.0
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
@@ -139,7 +139,7 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.1.0
+    helm.sh/chart: etcd-0.2.0
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
@@ -164,7 +164,7 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.1.0
+    helm.sh/chart: etcd-0.2.0
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
@@ -228,7 +228,7 @@ spec:
         - name: usher-install
           command: [etcd-usher]
           args: [install, "/run/etcd-usher"]
-          image: "ghcr.io/etcd-usher/etcd-usher:0.1.0"
+          image: "ghcr.io/etcd-usher/etcd-usher:0.2.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
@@ -253,7 +253,7 @@ spec:
           restartPolicy: Always
           command: [etcd-usher]
           args: [sidecar, --with-init]
-          image: "ghcr.io/etcd-usher/etcd-usher:0.1.0"
+          image: "ghcr.io/etcd-usher/etcd-usher:0.2.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -7,6 +7,10 @@
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/member_list.h"
 
+/* The entries of `capabilities`. Agents are told apart by these, never by their version. An agent without that field
+ * supports restore requests if it reports `restore`, and none of the others. */
+#define CAPABILITY_RESTORE_REQUEST "restore-request" /* it follows a restore request in the set record */
+
 /* The agent's pod is terminating, which the Kubernetes API of other sites does not know. Zeroed = not reported. */
 struct pod_termination {
     bool is_terminating;

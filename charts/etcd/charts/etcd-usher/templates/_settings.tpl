@@ -8,7 +8,7 @@ Strings may contain templates ({{ .Release.Name }}) and variables of the pod: $(
 */}}
 
 {{- define "etcd-usher.defaults" -}}
-image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.1.0, digest: "", pullPolicy: IfNotPresent}
+image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.2.0, digest: "", pullPolicy: IfNotPresent}
 # auto = native sidecar where Kubernetes has it (1.29 and later), else plain.
 mode: auto
 # The name of the StatefulSet. The names of the set record and the Role are derived from it.
