@@ -172,7 +172,7 @@ const struct command command_table[] = {
                  "# After a loss of quorum, in the pod that `etcd-usher rescue` names\n"
                  "etcd-usher restore --from-volume",
      .settings = SETTINGS_FOR_RESTORE,
-     .flags = "from-volume gone allow-older again join cancel yes expect-plan dry-run output"},
+     .flags = "from-volume gone allow-older reset-root-password again join cancel yes expect-plan dry-run output"},
     {.name = "rescue",
      .group = backup,
      .summary = "find the volume with the newest data after a permanent loss of quorum",

@@ -121,20 +121,57 @@ static bool read_entry(const struct database *database, const struct node *leaf,
     return read_at(database, element.position, out->key, element.key_bytes);
 }
 
-/* Searches a bucket of one page. TRI_NO: there is no such key. */
-static enum tri find_entry(const struct database *database, enum bucket bucket, const char *key, struct entry *out)
+/* *out_order is negative, 0 or positive as the element's key sorts before `key`, equals it, or sorts after it. */
+static bool compare_key(const struct database *database, const struct bolt_element *element, const char *key,
+                        int *out_order)
 {
-    const struct node *leaf = &database->buckets[bucket];
+    char stored[NAME_BYTES];
+    size_t length = strlen(key), common = element->key_bytes < length ? element->key_bytes : length;
 
-    if (leaf->is_branch || (leaf->at == 0 && !database->has_all_buckets))
-        return TRI_UNKNOWN;
-    for (uint64_t i = 0; i < leaf->count; i++) {
-        if (!read_entry(database, leaf, i, out))
+    if (length > sizeof stored || !read_at(database, element->position, stored, common))
+        return false;
+    *out_order = memcmp(stored, key, common);
+    if (*out_order == 0)
+        *out_order = (element->key_bytes > length) - (element->key_bytes < length);
+    return true;
+}
+
+/* Finds the node's last element that does not sort after `key`. TRI_NO: there is none. */
+static enum tri find_element(const struct database *database, const struct node *node, const char *key,
+                             struct bolt_element *out, bool *out_is_equal)
+{
+    for (uint64_t i = node->count; i > 0; i--) {
+        int order;
+        if (!read_element(database, node, i - 1, out) || !compare_key(database, out, key, &order))
             return TRI_UNKNOWN;
-        if (strcmp(out->key, key) == 0)
+        *out_is_equal = order == 0;
+        if (order <= 0)
             return TRI_YES;
     }
     return TRI_NO;
+}
+
+/* Searches a bucket of any size, whose other keys may have any length. Leaves out->key empty. TRI_NO: no such key. */
+static enum tri find_entry(const struct database *database, enum bucket bucket, const char *key, struct entry *out)
+{
+    struct node node = database->buckets[bucket];
+
+    if (node.at == 0 && !database->has_all_buckets)
+        return TRI_UNKNOWN;
+    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
+        struct bolt_element element;
+        bool is_equal = false;
+        enum tri is_found = find_element(database, &node, key, &element, &is_equal);
+        if (is_found != TRI_YES)
+            return is_found;
+        if (!node.is_branch) {
+            *out = (struct entry){.value_at = element.position + element.key_bytes, .value_bytes = element.value_bytes};
+            return is_equal ? TRI_YES : TRI_NO;
+        }
+        if (!read_node(database, element.child * database->page_bytes, &node))
+            break;
+    }
+    return TRI_UNKNOWN;
 }
 
 /* Like find_entry(), and reads the first `bytes` of the value. */
@@ -409,26 +446,59 @@ enum tri data_file_has_auth(const char *path)
     return exists == TRI_YES && value != 1 ? TRI_NO : exists;
 }
 
-/* The value is the protobuf message authpb.User: field 1 is the name, field 2 the bcrypt hash. */
-enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES])
+/* Reads the header of the protobuf field at *at, and advances *at to the field's payload. */
+static bool read_field(const struct database *database, uint64_t *at, uint64_t end, struct protobuf_field *out)
 {
-    enum { NAME_TAG = 0x0a, HASH_TAG = 0x12, NAME_MAX_BYTES = 30, HASH_BYTES = PASSWORD_HASH_BYTES - 1 };
-    uint8_t value[2 + NAME_MAX_BYTES + 2 + HASH_BYTES];
-    size_t length = strlen(user);
-    struct database database;
-    enum tri exists = TRI_UNKNOWN;
+    uint8_t bytes[2 * VARINT_BYTES_MAX];
+    struct span span = span_prefix((struct span){bytes, bytes + sizeof bytes}, end - *at);
 
-    out[0] = '\0';
-    if (length > NAME_MAX_BYTES || !open_database(path, &database))
+    if (!read_at(database, *at, bytes, span_bytes(span)) || !protobuf_read_field(&span, out))
+        return false;
+    *at += (uint64_t)(span.at - bytes);
+    return out->wire != WIRE_BYTES || out->value <= end - *at;
+}
+
+/* The value is the protobuf message authpb.User. Its options are empty unless no_password is set, and etcd then
+ * refuses every password, even if one was stored later. */
+static enum tri read_password(const struct database *database, const struct entry *user, struct stored_password *out)
+{
+    enum { USER_PASSWORD = 2, USER_OPTIONS = 4 };
+    uint64_t at = user->value_at, end = at + user->value_bytes, hash_bytes = 0;
+    struct stored_password stored = {0};
+
+    while (at < end) {
+        struct protobuf_field field;
+        if (!read_field(database, &at, end, &field))
+            return TRI_UNKNOWN;
+        if (field.wire != WIRE_BYTES)
+            continue;
+        if (field.number == USER_OPTIONS && field.value > 0)
+            return TRI_NO;
+        if (field.number == USER_PASSWORD) {
+            stored.at = at;
+            hash_bytes = field.value;
+        }
+        at += field.value;
+    }
+    if (hash_bytes == 0)
+        return TRI_NO;
+    if (hash_bytes != sizeof stored.hash - 1 || !read_at(database, stored.at, stored.hash, hash_bytes))
         return TRI_UNKNOWN;
-    if (database.buckets[BUCKET_AUTH_USERS].at != 0)
-        exists = read_value(&database, BUCKET_AUTH_USERS, user, value, 2 + length + 2 + HASH_BYTES);
-    close(database.fd);
-    if (exists != TRI_YES)
-        return exists;
-    if (value[0] != NAME_TAG || value[1] != length || value[2 + length] != HASH_TAG || value[3 + length] != HASH_BYTES)
-        return TRI_UNKNOWN;
-    memcpy(out, value + 4 + length, HASH_BYTES);
-    out[HASH_BYTES] = '\0';
+    *out = stored;
     return TRI_YES;
+}
+
+enum tri data_file_password(const char *path, const char *user, struct stored_password *out)
+{
+    struct database database;
+    struct entry entry;
+    enum tri exists;
+
+    if (!open_database(path, &database))
+        return TRI_UNKNOWN;
+    exists = find_entry(&database, BUCKET_AUTH_USERS, user, &entry);
+    if (exists == TRI_YES)
+        exists = read_password(&database, &entry, out);
+    close(database.fd);
+    return exists;
 }

@@ -391,7 +391,8 @@ static bool is_restore_interrupted(const char *data_dir, const char *restored_wa
 
 bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err)
 {
-    static const char *const names[] = {RESTORE_DONE, RESTORE_FOLDER, RESTORE_SNAPSHOT};
+    static const char *const names[] = {RESTORE_DONE, RESTORE_FOLDER, RESTORE_SNAPSHOT,
+                                        RESTORE_SNAPSHOT RESTORE_UNFINISHED};
     char path[PATH_TEXT_BYTES + 32], restored_wal[PATH_TEXT_BYTES + 32] = "";
 
     if (data_dir_has_separate_wal(data_dir, wal_dir)) {

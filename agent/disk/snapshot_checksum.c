@@ -1,6 +1,10 @@
 #include "usher/disk/snapshot_checksum.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
+
+enum { CHUNK_BYTES = 32 * 1024 };
 
 bool snapshot_checksum_init(struct snapshot_checksum *sum, struct usher_error *err)
 {
@@ -38,4 +42,35 @@ void snapshot_checksum_done(struct snapshot_checksum *sum)
 {
     EVP_MD_CTX_free(sum->sum);
     sum->sum = NULL;
+}
+
+static bool add_file(struct snapshot_checksum *sum, int fd, struct usher_error *err)
+{
+    unsigned char chunk[CHUNK_BYTES];
+    ssize_t bytes;
+
+    while ((bytes = pread(fd, chunk, sizeof chunk, (off_t)sum->bytes)) > 0)
+        if (!snapshot_checksum_add(sum, chunk, (size_t)bytes, err))
+            return false;
+    return bytes == 0 || usher_error_errno(err, errno, "cannot read the snapshot");
+}
+
+static bool write_checksum(struct snapshot_checksum *sum, int fd, struct usher_error *err)
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    off_t at = (off_t)(sum->bytes - sum->last_bytes);
+
+    if (EVP_DigestFinal_ex(sum->sum, digest, NULL) != 1)
+        return usher_error_set(err, "cannot compute the SHA-256 checksum");
+    return (pwrite(fd, digest, SNAPSHOT_CHECKSUM_BYTES, at) == SNAPSHOT_CHECKSUM_BYTES && fsync(fd) == 0) ||
+           usher_error_errno(err, errno, "cannot write the snapshot's checksum");
+}
+
+bool snapshot_checksum_renew(int fd, struct usher_error *err)
+{
+    struct snapshot_checksum sum;
+    bool is_done = snapshot_checksum_init(&sum, err) && add_file(&sum, fd, err) && write_checksum(&sum, fd, err);
+
+    snapshot_checksum_done(&sum);
+    return is_done;
 }

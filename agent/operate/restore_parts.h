@@ -4,6 +4,7 @@
 #pragma once
 
 #include "usher/core/operate/restore_decision.h"
+#include "usher/disk/password.h"
 #include "usher/join/restore.h"
 #include "usher/operate/admin.h"
 #include "usher/store/store.h"
@@ -16,6 +17,7 @@ struct restore_run {
     char id[NONCE_BYTES]; /* of the request that this run would make; names its staged file */
     struct store *store;  /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];
+    char reset_users[PASSWORD_USERS_BYTES]; /* whose password --reset-root-password changed in the staged file */
     struct asked_volumes asked;
     struct wanted_pods wanted;
     struct restore_facts facts;

@@ -103,6 +103,13 @@ void restore_report_plan(const struct restore_run *run)
                     ". All later writes will be lost. Clients are not served until the new cluster is up.",
                     settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
+    if (run->reset_users[0] != '\0')
+        admin_print(run->admin,
+                    "In the restored data, the password of %s will be the agent's current one (--reset-root-password). "
+                    "Other users keep the passwords of the snapshot.",
+                    run->reset_users);
+    else if (settings->resets_root_password)
+        admin_print(run->admin, "--reset-root-password changes nothing: this snapshot has no other password for root.");
     admin_print(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");
     if (cluster_id_is_known(settings->join.expected_cluster))
         admin_print(run->admin, "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a "

@@ -161,6 +161,8 @@ bool restore_stage(struct restore_run *run, struct usher_error *err)
     snapshot_file_staged_path(settings->data_dir, run->id, path);
     if (!fetch(run, &limits, path, err))
         return false;
+    if (settings->resets_root_password && !password_reset_in_snapshot(&settings->tls, path, run->reset_users, err))
+        return false;
     run->facts.is_staged = true;
     restore_list_backups(run);
     return true;

@@ -350,6 +350,9 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
             continue;
         value = find_value(i, values, environment, source, &problems);
         settings->uses_grace_period &= value == NULL || !row_is(i, "leave-timeout");
+        /* In a pod, `restore` inherits the variable that was meant for the first bootstrap. */
+        if (command == SETTINGS_FOR_RESTORE && row_is(i, "reset-root-password"))
+            value = values[i];
         if (value == NULL)
             value = settings_table[i].fallback;
         if (value != NULL)

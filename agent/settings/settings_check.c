@@ -91,6 +91,10 @@ static void check_restore(const struct settings *settings, struct usher_error *p
 {
     if (settings->operand_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
         settings_problem(problems, "give only one of: a snapshot, --from-volume, --join, --cancel");
+    if (settings->resets_root_password && (settings->restore.joins || settings->restore.cancels))
+        settings_problem(problems, "--reset-root-password needs a snapshot or --from-volume");
+    if (settings->resets_root_password && settings->tls.user[0] == '\0')
+        settings_problem(problems, "--reset-root-password needs --user and --password-file (chart: auth.enabled)");
     if (settings->set_record[0] == '\0')
         settings_problem(problems,
                          "--set-record is missing: run this with the agent's settings. Without a set record, follow "

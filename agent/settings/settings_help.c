@@ -69,6 +69,8 @@ static const struct flag_help {
      "bootstrap from a snapshot: the newest in s3://BUCKET/PREFIX or file:DIR, or one given by its full name"},
     {"restore-bump",
      "raise the revision of a restored snapshot by N, so that watchers list their keys again; 0 keeps the revision"},
+    {"reset-root-password",
+     "in the restored data, give root and --user the agent's current password; `restore` ignores the variable"},
     {"expect-cluster-id", "refuse to join a cluster with any other ID"},
     {"rejoin",
      "at-start | always | never: when a removed member joins again: at the pod's next start, immediately, or never"},

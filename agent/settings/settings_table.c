@@ -253,6 +253,7 @@ const struct setting settings_table[] = {
     {"bootstrap", {NULL}, CUSTOM(set_bootstrap), "never", "POLICY", FOR_AGENT},
     {"restore-from", {NULL}, CUSTOM(set_restore_from), NULL, "SNAPSHOT", FOR_AGENT},
     {"restore-bump", {NULL}, NUMBER(restore_bump, 4000000000U), "1000000000", "N", FOR_AGENT},
+    {"reset-root-password", {NULL}, SWITCH(resets_root_password), "false", NULL, FOR_AGENT},
     {"set-record", {NULL}, TEXT(set_record), NULL, "RECORD", FOR_SET | FOR_SNAPSHOT},
     {"expect-cluster-id", {NULL}, CUSTOM(set_expected_cluster), NULL, "HEX", FOR_AGENT},
     {"leave", {NULL}, ENUM(leave, leave_policies), NULL, "POLICY", FOR_AGENT},

@@ -1,6 +1,7 @@
 /* Downloads the snapshot to bootstrap from. That may take minutes, so it has its own thread, one per process. */
 #include "calls.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -8,7 +9,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "usher/disk/data_dir.h"
+#include "usher/disk/password.h"
 #include "usher/store/store.h"
+#include "usher/util/log.h"
 
 /* Retry delay: a missing snapshot or permission may appear later. */
 enum { AGAIN_MS = 15 * 1000 };
@@ -32,14 +36,34 @@ static bool is_stopped(void *self)
     return atomic_load(&fetch->is_stopped);
 }
 
+/* The file gets its name last, so that the loop never reads one whose password is half reset. */
+static bool download(struct fetch *fetch, struct store *store)
+{
+    const struct store_limits limits = {.deadline = deadline_never(), .is_over = is_stopped, .self = fetch};
+    char unfinished[sizeof fetch->path + sizeof RESTORE_UNFINISHED], users[PASSWORD_USERS_BYTES] = "";
+    struct usher_error *err = &fetch->err;
+    bool is_done;
+
+    snprintf(unfinished, sizeof unfinished, "%s" RESTORE_UNFINISHED, fetch->path);
+    is_done = store_fetch(store, &limits, unfinished, err) &&
+              (!fetch->settings->resets_root_password ||
+               password_reset_in_snapshot(&fetch->settings->tls, unfinished, users, err)) &&
+              (rename(unfinished, fetch->path) == 0 || usher_error_errno(err, errno, "cannot rename %s", unfinished));
+    if (!is_done)
+        (void)unlink(unfinished);
+    else if (users[0] != '\0')
+        log_info("set the password of %s to the agent's current one in the copy of %s (--reset-root-password)", users,
+                 store_fetched(store));
+    return is_done;
+}
+
 static void *run(void *self)
 {
     struct fetch *fetch = self;
-    const struct store_limits limits = {.deadline = deadline_never(), .is_over = is_stopped, .self = fetch};
     struct store *store = NULL;
 
     fetch->is_good = store_open(fetch->settings->restore_from, fetch->settings, environ, &store, &fetch->err) &&
-                     store_fetch(store, &limits, fetch->path, &fetch->err);
+                     download(fetch, store);
     store_close(store);
     atomic_store(&fetch->has_ended, true);
     return NULL;

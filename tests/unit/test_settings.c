@@ -224,14 +224,51 @@ static void shrink_at_is_an_alias_of_defrag_at(void **state)
     assert_true(settings_is_typo("USHER_SHRNK_AT=off", meant));
 }
 
+#define LOGIN "--set-record=file:/record --user=root:secret "
+
+static void restore_resets_the_password_only_by_its_flag(void **state)
+{
+    static const char *const refused[] = {REQUIRED "--set-record=file:/record --reset-root-password a.db",
+                                          REQUIRED LOGIN "--reset-root-password --join",
+                                          REQUIRED LOGIN "--reset-root-password --cancel"};
+    struct usher_error err;
+
+    (void)state;
+    must_read(SETTINGS_FOR_SIDECAR, "", "");
+    assert_false(settings.resets_root_password);
+    must_read(SETTINGS_FOR_SIDECAR, "", "USHER_RESET_ROOT_PASSWORD=true"); /* without a user, the agent still starts */
+    assert_true(settings.resets_root_password);
+    must_read(SETTINGS_FOR_RESTORE, LOGIN "a.db", "USHER_RESET_ROOT_PASSWORD=true");
+    assert_false(settings.resets_root_password);
+    must_read(SETTINGS_FOR_RESTORE, LOGIN "--from-volume --reset-root-password", "");
+    assert_true(settings.resets_root_password);
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+        if (read_arguments(SETTINGS_FOR_RESTORE, refused[i], "", &err) ||
+            strstr(err.text, "--reset-root-password needs") == NULL)
+            fail_msg("%s: %s", refused[i], err.text);
+}
+
 /* The table above has every flag that --help shows, except those with their own tests. */
 static void help_shows_every_flag(void **state)
 {
-    static const char *const others[] = {
-        "cert",          "key",         "user",           "password-file",        "remote-cert",
-        "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
-        "render-config", "with-init",   "snapshot-every", "snapshot-to",          "defrag-at",
-        "shrink-at",     "enable-auth"};
+    static const char *const others[] = {"cert",
+                                         "key",
+                                         "user",
+                                         "password-file",
+                                         "remote-cert",
+                                         "remote-key",
+                                         "remote-user",
+                                         "janitor-after",
+                                         "remote-password-file",
+                                         "promote-orphans",
+                                         "render-config",
+                                         "with-init",
+                                         "snapshot-every",
+                                         "snapshot-to",
+                                         "defrag-at",
+                                         "shrink-at",
+                                         "enable-auth",
+                                         "reset-root-password"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
     FILE *memory = open_memstream(&text, &length);
@@ -403,6 +440,7 @@ int main(void)
         cmocka_unit_test(every_flag_has_its_variables),
         cmocka_unit_test(the_defrag_window_is_parsed),
         cmocka_unit_test(shrink_at_is_an_alias_of_defrag_at),
+        cmocka_unit_test(restore_resets_the_password_only_by_its_flag),
         cmocka_unit_test(help_shows_every_flag),
         cmocka_unit_test(defaults_are_as_documented),
         cmocka_unit_test(a_flag_beats_a_variable_and_the_last_flag_counts),

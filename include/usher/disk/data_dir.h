@@ -38,6 +38,9 @@ USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *w
 USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep,
                                               struct usher_error *err);
 
+/* The suffix of a fetched snapshot until it is ready for the launcher. */
+#define RESTORE_UNFINISHED ".new"
+
 /* Deletes the temporary files of a bootstrap from a snapshot (core/join/trial_protocol.h). Must not be called while the
  * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
  * without member/, that WAL is deleted too, so the volume is empty again. */

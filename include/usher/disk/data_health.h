@@ -33,9 +33,14 @@ uint64_t data_file_revision(const char *path);
 
 enum { PASSWORD_HASH_BYTES = 61 };
 
-/* Reads the bcrypt hash of this user's password from the database. Returns TRI_NO if the user does not exist, and
- * TRI_UNKNOWN if the user has no password or the entry cannot be read. */
-enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES]);
+struct stored_password {
+    char hash[PASSWORD_HASH_BYTES]; /* bcrypt */
+    uint64_t at;                    /* its offset in the file */
+};
+
+/* Finds this user's password in the database. Returns TRI_NO if the user does not exist or cannot log in with a
+ * password, and TRI_UNKNOWN if the entry cannot be read. Sets *out only with TRI_YES. */
+enum tri data_file_password(const char *path, const char *user, struct stored_password *out);
 
 /* Returns the revision of the newest key, ignoring compactions; 0 if there is none, or it cannot be read. */
 uint64_t data_file_key_revision(const char *path);

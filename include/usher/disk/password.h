@@ -2,6 +2,7 @@
 #pragma once
 
 #include "usher/settings/settings.h"
+#include "usher/util/error.h"
 
 /* Reads the first line of --password-file, or else the environment's password; false if none. Cleanse `out` later. */
 USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, char out[NAME_BYTES]);
@@ -9,3 +10,15 @@ USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, char ou
 /* Checks whether an etcd restored from the snapshot at `path` would accept the agent's user and password. Returns
  * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt hash, about 60 ms. */
 enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path);
+
+enum { PASSWORD_USERS_BYTES = NAME_BYTES + 16 };
+
+/* Implements --reset-root-password: gives root and the agent's user the agent's password in the snapshot at `path`, as
+ * --enable-auth does in a new cluster. A user that is missing or has no password is skipped, and an agent without a
+ * user changes nothing. The same snapshot and password always give the same file. `out_users` names those whose
+ * password changed, such as "root and usher"; "" if none did.
+ *
+ * The file is changed in place, and is invalid after a failure or a kill. So it must be a verified copy that nothing
+ * else uses yet. Reads the whole file if it changes. */
+USHER_MUST_CHECK bool password_reset_in_snapshot(const struct tls_settings *settings, const char *path,
+                                                 char out_users[PASSWORD_USERS_BYTES], struct usher_error *err);

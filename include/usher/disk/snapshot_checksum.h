@@ -1,4 +1,4 @@
-/* Verifies an etcd snapshot's checksum incrementally. The last 32 bytes are the SHA-256 of all bytes before them. */
+/* Verifies and renews an etcd snapshot's checksum. The last 32 bytes are the SHA-256 of all bytes before them. */
 #pragma once
 
 #include <openssl/evp.h>
@@ -21,3 +21,7 @@ USHER_MUST_CHECK bool snapshot_checksum_add(struct snapshot_checksum *sum, const
 /* Call once, after the last chunk. Returns true if the checksum matches. */
 USHER_MUST_CHECK bool snapshot_checksum_matches(struct snapshot_checksum *sum);
 void snapshot_checksum_done(struct snapshot_checksum *sum);
+
+/* Rewrites the checksum of a snapshot whose database was changed, and syncs the file. `fd` is open for reading and
+ * writing. */
+USHER_MUST_CHECK bool snapshot_checksum_renew(int fd, struct usher_error *err);

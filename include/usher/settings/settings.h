@@ -75,6 +75,7 @@ struct settings {
     char plan_dir[PATH_BYTES];      /* /run/etcd-usher */
     char set_record[PATH_BYTES];    /* "", "file:PATH" or "configmap:NAME" */
     char restore_from[PATH_BYTES];  /* the snapshot to bootstrap the cluster from; "" = none */
+    bool resets_root_password;      /* in the data that is restored */
     unsigned restore_bump;          /* added to the restored revision; 0 = unchanged */
     char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
     enum leave_policy leave;        /* default: proven in Kubernetes, else asked */
