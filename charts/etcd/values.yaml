@@ -116,6 +116,8 @@ restore:
   # Bootstrap the cluster from a snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one. Ignored once the
   # cluster exists
   from: ""
+  # With `from`: in the restored data, give root (and `auth.user`) the password of the current Secret. Needed if the snapshot's password is lost
+  resetRootPassword: false
 
 join:
   # Client URLs of an existing cluster to join, as the target of a migration does. The pods then never bootstrap a cluster

@@ -17,7 +17,7 @@ service:
   perPod: {enabled: true, type: ClusterIP, labels: {of: "{{ .podName }}"}}
 podDisruptionBudget: {minAvailable: 51%, unhealthyPodEvictionPolicy: IfHealthyBudget}
 networkPolicy: {enabled: true}
-restore: {from: "s3://backups/etcd"}
+restore: {from: "s3://backups/etcd", resetRootPassword: true}
 snapshots:
   every: 24h
   to: file:/snapshots

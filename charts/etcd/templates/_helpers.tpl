@@ -340,6 +340,7 @@ snapshotTo: {{ .Values.snapshots.to | quote }}
 snapshotKeep: {{ .Values.snapshots.keep | toJson }}
 env: {{- include "etcd.s3Env" . | nindent 2 }}
 restoreFrom: {{ .Values.restore.from | quote }}
+resetRootPassword: {{ .Values.restore.resetRootPassword | default false }}
 volumeMounts:
   {{- include "etcd.clientTlsMounts" . | nindent 2 }}
   {{- include "etcd.snapshotMounts" . | nindent 2 }}

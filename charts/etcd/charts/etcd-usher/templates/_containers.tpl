@@ -44,6 +44,7 @@ defaults apply. */}}
     (list "LISTEN" (printf ":%d" (int $s.port)))
     (list "BOOTSTRAP" $s.bootstrap)
     (list "RESTORE_FROM" $s.restoreFrom)
+    (list "RESET_ROOT_PASSWORD" (ternary "true" "" $s.resetRootPassword))
     (list "EXPECT_CLUSTER_ID" $s.expectClusterId)
     (list "SET_RECORD" (ternary (printf "configmap:%s" (include "etcd-usher.setRecordName" .)) "" $s.api))
     (list "CACERT" $s.tls.cacert)

@@ -29,6 +29,8 @@ token: ""
 bootstrap: record
 # Bootstrap from this snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one.
 restoreFrom: ""
+# In that snapshot's data, give root and `user` the agent's current password.
+resetRootPassword: false
 expectClusterId: ""
 dataVolume: data
 dataDir: /var/lib/etcd
