@@ -82,8 +82,9 @@ static struct entry key_bucket(uint8_t **space, struct sim_data data, enum snaps
 {
     uint8_t revision[REVISION_BYTES] = {[8] = '_'};
     char value[64] = "\x0a"; /* field 1 of mvccpb.KeyValue */
-    int length = snprintf(value + 2, sizeof value - 2, DATA_MARK "%d %" PRId64 ".",
-                          flaw == FLAW_NONE ? (int)(data.cluster - first_cluster) : -1, data.index);
+    int length = snprintf(value + 2, sizeof value - 2, DATA_MARK "%d %" PRId64 "%s",
+                          flaw == FLAW_NONE || flaw == FLAW_CRASHES_ETCD ? (int)(data.cluster - first_cluster) : -1,
+                          data.index, flaw == FLAW_CRASHES_ETCD ? "!" : ".");
 
     value[1] = (char)length;
     put_big(revision, etcd_revision(data));
@@ -116,7 +117,7 @@ static void build(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[DAT
     struct entry buckets[5];
     char version[16];
 
-    snprintf(version, sizeof version, "3.%u.0", flaw == FLAW_TOO_NEW ? NEWER_MINOR : sim_pods.sets[WEST].minor);
+    snprintf(version, sizeof version, "3.%u.0", flaw == FLAW_TOO_NEW ? NEWER_MINOR : cluster->minor);
     put_big(index, (uint64_t)data.index);
     for (size_t i = 0; i < cluster->count; i++)
         ids[i] = cluster->members[i].id;
@@ -150,8 +151,9 @@ void database_build_snapshot(struct sim_data data, enum snapshot_flaw flaw, uint
     out[DATABASE_BYTES] ^= flaw == FLAW_CHECKSUM ? 1 : 0;
 }
 
-struct sim_data database_read(const char *path)
+static struct sim_data read_mark(const char *path, bool *out_crashes_etcd)
 {
+    struct sim_data data = {0};
     char bytes[DATABASE_BYTES + 1] = "", *mark = NULL;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     long number = -1;
@@ -163,7 +165,25 @@ struct sim_data database_read(const char *path)
     close(fd);
     if (mark != NULL)
         number = strtol(mark + strlen(DATA_MARK), &mark, 10);
-    return number < 0 ? (struct sim_data){0} : (struct sim_data){&sim_etcd.clusters[number], strtoll(mark, NULL, 10)};
+    if (number >= 0)
+        data = (struct sim_data){&sim_etcd.clusters[number], strtoll(mark, &mark, 10)};
+    *out_crashes_etcd = number >= 0 && *mark == '!';
+    return data;
+}
+
+struct sim_data database_read(const char *path)
+{
+    bool crashes_etcd;
+
+    return read_mark(path, &crashes_etcd);
+}
+
+bool database_crashes_etcd(const char *path)
+{
+    bool crashes_etcd = false;
+
+    (void)read_mark(path, &crashes_etcd);
+    return crashes_etcd;
 }
 
 void database_flush(int slot)

@@ -2,7 +2,7 @@
  * quorum. */
 #include <string.h>
 
-#include "restore.h"
+#include "defects.h"
 
 static int some_wanted_slot(void)
 {
@@ -173,7 +173,9 @@ void disaster_add_fault(void)
     int slot = some_wanted_slot(), other = some_wanted_slot();
     struct sim_set *site = pod_set(slot);
 
-    switch (rng_between(0, 12)) {
+    switch (rng_between(0, schedule_is_on(SCHEDULE_DRILL) ? 14 : 12)) {
+    case 13:
+    case 14: defect_strike(slot, defect_draw()); break;
     case 0:
     case 1:
         rules_fault("the API has trouble");
@@ -198,6 +200,7 @@ void disaster_add_fault(void)
 void disaster_end_faults(void)
 {
     rules_fault("the network and the API recover");
+    defects_repair();
     memset(sim_pods.cut, 0, sizeof sim_pods.cut);
     memset(sim_pods.cut_off, 0, sizeof sim_pods.cut_off);
     for (int i = 0; i < SETS; i++)

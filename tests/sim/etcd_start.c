@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "restore.h"
+#include "defects.h"
 #include "usher/join/plan.h"
 #include "usher/util/text_file.h"
 
@@ -137,7 +137,7 @@ static struct sim_cluster *cluster_to_join(int slot, const char *initial_cluster
         if (cluster == NULL && of >= 0 && of != slot && etcd_answers(of) && pods_are_linked(slot, of))
             cluster = sim_etcd.processes[of].cluster;
     }
-    if (cluster == NULL)
+    if (cluster == NULL || (sim_has_restores && sim_pods.of[slot].minor < cluster->minor))
         return NULL;
     for (int of = 0; of < SLOTS; of++)
         matched += is_named[of] && etcd_member_at(cluster, of) != NULL ? 1 : 0;
@@ -155,6 +155,7 @@ struct sim_cluster *etcd_create_cluster(int slot, const char *data_dir, struct s
     cluster->id.value = rng_next() | 1;
     id.value = rng_next() | 1;
     cluster->origin = origin;
+    cluster->minor = sim_pods.of[slot].minor;
     cluster->count = 1;
     cluster->members[0] = (struct sim_member){.id = id, .slot = slot, .is_started = true};
     cluster->voter_slots = 1u << slot;
@@ -194,6 +195,8 @@ bool etcd_start(int slot)
     struct wal_facts wal = {0};
     char path[PATH_BYTES + 64];
 
+    if (!defects_let_etcd_start(slot, NULL))
+        return false;
     if (!pod_reads_wal(slot, &wal)) {
         rules_broken("etcd of slot %d was to start on data that is not whole", slot);
         return false;

@@ -27,7 +27,7 @@ static struct {
     bool is_told_to_return, is_told_to_add_endpoints;
     char permit[64]; /* requested by a pod whose volume is lost; "" = none */
 } advice[SETS];
-static bool wants_rollback, is_busy;
+static bool wants_rollback, tries_once, starts_with_crashing_snapshot, is_busy;
 
 static bool is_reason(const struct plugin_answer *answer, enum reason reason)
 {
@@ -226,13 +226,12 @@ static void choose_backup(struct plugin_call *call)
                  backups[rng_between(0, (int64_t)count - 1)]->name);
 }
 
-static void choose_flawed_file(struct plugin_call *call)
+static void choose_flawed_file(struct plugin_call *call, enum snapshot_flaw flaw)
 {
     uint8_t snapshot[SNAPSHOT_BYTES];
     struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.bootstrapped - 1];
 
-    database_build_snapshot((struct sim_data){newest, newest->commit},
-                            (enum snapshot_flaw)rng_between(FLAW_NONE + 1, FLAWS - 1), snapshot);
+    database_build_snapshot((struct sim_data){newest, newest->commit}, flaw, snapshot);
     call->action = ACTION_RESTORE;
     snprintf(call->from, sizeof call->from, "file:%s/flawed.db", sim_folder);
     if (!text_file_write(call->from + strlen("file:"), (const char *)snapshot, sizeof snapshot, 0600, false, NULL))
@@ -367,7 +366,9 @@ static bool follow_advice(struct plugin_call *call, const struct plugin_answer *
                is_reason(answer, REASON_RESTORE_TOO_LATE)) {
         return false;
     } else if (is_reason(answer, REASON_RESTORE_WITHDRAWN)) {
-        return call->action != ACTION_WAIT;
+        if (call->action == ACTION_RESTORE && database_crashes_etcd(call->from + strlen("file:")))
+            choose_backup(call);
+        return call->action != ACTION_WAIT && (!tries_once || rng_percent(50));
     } else if (is_reason(answer, REASON_RESTORE_REPEATED)) {
         call->is_again = true;
         return call->action != ACTION_JOIN;
@@ -415,13 +416,15 @@ static void roll_back(void)
 
     for (int i = 0; i < SETS && (!is_visible(call.site) || site_is_outdated(call.site)); i++)
         call.site = &sim_pods.sets[i];
-    if (rng_percent(25))
-        choose_flawed_file(&call);
+    if (starts_with_crashing_snapshot)
+        choose_flawed_file(&call, FLAW_CRASHES_ETCD);
+    else if (rng_percent(25))
+        choose_flawed_file(&call, (enum snapshot_flaw)rng_between(FLAW_NONE + 1, FLAWS - 1));
     else
         choose_backup(&call);
     before = call.site->record.cluster;
-    if (recover(&call) || cluster_id_differs(before, call.site->record.cluster))
-        wants_rollback = false;
+    if (recover(&call) || cluster_id_differs(before, call.site->record.cluster) || tries_once)
+        wants_rollback = tries_once = starts_with_crashing_snapshot = false;
 }
 
 static bool waits_to_join(const struct sim_set *site)
@@ -496,5 +499,11 @@ void operator_run(void *argument)
 }
 
 void operator_wants_rollback(void) { wants_rollback = true; }
+
+void operator_tries_rollback(bool has_crashing_snapshot)
+{
+    wants_rollback = tries_once = true;
+    starts_with_crashing_snapshot = has_crashing_snapshot;
+}
 
 bool operator_is_idle(void) { return !wants_rollback && !is_busy && !commands_are_restoring(); }

@@ -14,7 +14,14 @@
 /* -- database.c: the smallest bbolt file that has all that the agent reads -- */
 enum { DATABASE_PAGE_BYTES = 2048, DATABASE_BYTES = 3 * DATABASE_PAGE_BYTES, SNAPSHOT_BYTES = DATABASE_BYTES + 32 };
 
-enum snapshot_flaw { FLAW_NONE = 0, FLAW_CHECKSUM, FLAW_PAGE, FLAW_TOO_NEW, FLAWS };
+enum snapshot_flaw {
+    FLAW_NONE = 0,
+    FLAW_CHECKSUM,
+    FLAW_PAGE,
+    FLAW_TOO_NEW,
+    FLAWS,
+    FLAW_CRASHES_ETCD /* no check can find it */
+};
 
 /* Compares by the order in which the clusters were created, then by index. */
 bool data_is_newer(struct sim_data data, struct sim_data than);
@@ -22,6 +29,7 @@ void database_build(struct sim_data data, uint8_t out[DATABASE_BYTES]);
 void database_build_snapshot(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[SNAPSHOT_BYTES]);
 /* What the database or snapshot at `path` holds. Zeroed if it cannot be read, or has a flaw. */
 struct sim_data database_read(const char *path);
+bool database_crashes_etcd(const char *path);
 /* Writes what the etcd in `slot` has applied to its member/snap/db. */
 void database_flush(int slot);
 
@@ -94,6 +102,8 @@ int plugin_slot_named(const struct sim_set *site, const char *word); /* a pod na
 void operator_run(void *argument); /* a task that never ends */
 void operator_reads(int slot, const char *text);
 void operator_wants_rollback(void);
+/* The same, but gives up after one series of attempts. The first uses a snapshot that crashes etcd, if that is set. */
+void operator_tries_rollback(bool has_crashing_snapshot);
 bool operator_is_idle(void);
 bool site_is_outdated(const struct sim_set *site); /* another site has replaced the cluster that this one still has */
 

@@ -9,7 +9,9 @@
  *   R4  A refused restore and a dry run change nothing. A flawed snapshot is refused.
  *   R5  Once a restored cluster serves, an earlier one accepts no write, unless a member that it needs for that was
  *       declared gone.
- *   R6  A reported success is true. */
+ *   R6  A reported success is true, and no agent is reported as old.
+ *   R8  The old cluster is abandoned only for data on which etcd starts. drills.c has the rest of R8, and
+ *       backup_rules.c has R9. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,7 +30,7 @@ struct request {
     struct sim_data source;
     struct sim_cluster *replaces;
     const struct sim_cluster *created; /* most recently */
-    bool gives_up_newer_data;
+    bool gives_up_newer_data, crashes_etcd;
 };
 
 static struct request requests[REQUESTS_MAX];
@@ -176,6 +178,7 @@ static void note_request(const struct pod_command *command, const struct set_rec
     request->source = database_read(path);
     if (request->source.cluster == NULL)
         rules_broken("R4: a restore was requested from a snapshot that cannot be restored");
+    request->crashes_etcd = database_crashes_etcd(path);
     request->gives_up_newer_data |= inherits_consent(request, before);
     check_backups(request, command);
 }
@@ -200,6 +203,8 @@ void restore_rules_record_written(const struct caller *caller, const struct set_
     sim_counts.verified += written->state == REQUEST_VERIFIED ? 1 : 0;
     if (written->state != REQUEST_STARTED)
         return;
+    if (before->state == RECORD_CLUSTER && find_request(written->id)->crashes_etcd)
+        rules_broken("R8: the old cluster was abandoned for a snapshot on which etcd cannot start");
     if (restore_request_joins(written))
         sim_counts.sites_joined++;
     else
@@ -358,6 +363,8 @@ void restore_rules_command_exited(const struct pod_command *command)
     sim_counts.refused += is_refused ? 1 : 0;
     if (is_refused || strcmp(answer.step, "confirm") == 0 || command->settings.is_dry_run)
         check_unchanged(command);
+    if (strcmp(answer.reason, reason_name(REASON_RESTORE_OLD_AGENT)) == 0)
+        rules_broken("R6: the agent of %s is reported as old", answer.pod);
     if (strcmp(answer.reason, reason_name(REASON_RESTORE_COMPLETE)) == 0)
         check_success(command, &answer);
 }

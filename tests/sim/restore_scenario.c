@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "restore.h"
+#include "defects.h"
 
 enum { STEP_MS = 500, RECOVERY_LIMIT_MS = 900 * 1000, SETTLED_MS = 1000, STORM_MS = 70 * 1000 };
 enum { NODE_GRACE_MS = 40 * 1000, RESTORE_BUMP = 1000 * 1000 * 1000 };
@@ -52,7 +52,7 @@ static void lay_out_sites(enum layout layout)
 static void configure_pods(const struct sim_set *first_site)
 {
     bool has_native_sidecars = rng_percent(60), shares_backups = rng_percent(60), knows_all_sites = rng_percent(30);
-    int64_t every_ms = rng_between(10, 30) * 1000;
+    int64_t every_ms = (schedule_is_on(SCHEDULE_OWN_BACKUP) && rng_percent(20) ? 3600 : rng_between(10, 30)) * 1000;
     unsigned keep = (unsigned)rng_between(0, 3);
 
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -80,7 +80,10 @@ static void configure_pods(const struct sim_set *first_site)
 void restore_scenario_tick(void)
 {
     commands_tick();
+    defects_tick();
+    versions_tick();
     restore_rules_tick();
+    backup_rules_tick();
     for (int slot = 0; slot < SLOTS && sim_now_ms() % STEP_MS == 0; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         if (!pod->is_dead && !sim_pods.cut_off[slot])
@@ -169,6 +172,10 @@ static void install(void)
         sim_pods.of[slot].settings.join.expected_cluster = first_cluster->id;
     must_reach(has_backup, "backed up");
     sim_pods.attaches_slowly = rng_percent(30);
+    if (schedule_is_on(SCHEDULE_MIXED_VERSIONS) && rng_percent(25)) {
+        versions_mix();
+        must_reach(is_complete, "complete");
+    }
 }
 
 static void storm(void)
@@ -190,13 +197,18 @@ static void storm(void)
 void restore_scenario(void *argument)
 {
     bool was_complete = true;
+    struct task *operator_task;
 
     (void)argument;
     install();
-    task_start(operator_run, NULL, BY_USER);
+    operator_task = task_start(operator_run, NULL, BY_USER);
     for (int64_t left = rng_between(1, 3); left-- > 0;) {
-        disaster_strike(was_complete);
-        storm();
+        if (was_complete && schedule_is_on(SCHEDULE_DRILL) && rng_percent(35)) {
+            drill_restore(operator_task);
+        } else {
+            disaster_strike(was_complete);
+            storm();
+        }
         was_complete = left == 0 || rng_percent(70);
         if (!was_complete)
             continue;
@@ -206,6 +218,7 @@ void restore_scenario(void *argument)
         disaster_repair();
         must_reach(is_complete, "complete");
         restore_rules_volumes();
+        backup_rules_await();
         faults_pass_ms(left > 0 ? rng_between(0, 15000) : 0);
     }
 }

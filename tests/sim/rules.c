@@ -1,4 +1,4 @@
-/* The externally observable invariants of I1 to I12, checked at the step that would violate them. The checks use the
+/* The externally observable invariants of I1 to I14, checked at the step that would violate them. The checks use the
  * true state: which volume holds which member's data, which pods are desired, and which members run. */
 #include <stdarg.h>
 #include <stdio.h>
@@ -61,7 +61,10 @@ void rules_bootstrapped(int slot)
 
 static int slot_with_data_of(struct member_id id)
 {
-    for (int slot = 0; slot < SLOTS; slot++) {
+    int likeliest = etcd_member(id) != NULL ? etcd_member(id)->slot : 0;
+
+    for (int i = 0; i < SLOTS; i++) {
+        int slot = (likeliest + i) % SLOTS;
         struct wal_facts wal = {0};
         if (pod_reads_wal(slot, &wal) && wal.state == WAL_IDS && member_id_equals(wal.member, id))
             return slot;
@@ -96,6 +99,8 @@ void rules_removed(const struct sim_member *removed, int asked_by)
     const struct pod *pod = &sim_pods.of[removed->slot];
     int data = slot_with_data_of(removed->id);
 
+    if (asked_by >= 0 && pod_set(asked_by)->is_foreign && pod_set(asked_by) != pod_set(removed->slot))
+        rules_broken("I14: slot %d removed the member of slot %d, which has another owner", asked_by, removed->slot);
     if (was_scaled_down(removed->slot) || asked_by == BY_USER)
         return;
     /* I2 allows an agent to remove a learner of its own StatefulSet that never starts. */

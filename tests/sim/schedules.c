@@ -22,6 +22,15 @@ static struct {
     [SCHEDULE_MACHINES] = {"machines", true},
     [SCHEDULE_ONE_NAME] = {"one-name", true},
     [SCHEDULE_COPIED_NAME] = {"copied-name", true},
+    [SCHEDULE_COPIED_NAMESPACE] = {"copied-namespace", false},
+    [SCHEDULE_SILENT_SIDECAR] = {"silent-sidecar", false},
+    [SCHEDULE_BAD_VOLUME] = {"bad-volume", false},
+    [SCHEDULE_ETCD_CANNOT_START] = {"etcd-cannot-start", false},
+    [SCHEDULE_MIXED_VERSIONS] = {"mixed-versions", false},
+    [SCHEDULE_SCALED_IN_RESTORE] = {"scaled-in-restore", false},
+    [SCHEDULE_TWO_RESCUES] = {"two-rescues", false},
+    [SCHEDULE_OWN_BACKUP] = {"own-backup", false},
+    [SCHEDULE_DRILL] = {"drill", false},
 };
 
 bool schedule_is_on(enum schedule schedule) { return schedules[schedule].is_on; }

@@ -15,7 +15,7 @@ struct task {
     void (*run)(void *);
     void *argument;
     int owner;
-    bool is_used, has_ended;
+    bool is_used, has_ended, is_paused;
     int64_t wake_at_ms;
     uint64_t order; /* tasks that are due at the same time run in the order in which they slept */
 };
@@ -63,7 +63,7 @@ struct task *task_start(void (*run)(void *), void *argument, int owner)
     task->argument = argument;
     task->owner = owner;
     task->is_used = true;
-    task->has_ended = false;
+    task->has_ended = task->is_paused = false;
     task->wake_at_ms = now_ms;
     task->order = orders++;
     makecontext(&task->context, begin, 0);
@@ -88,7 +88,7 @@ static struct task *next_task(void)
 
     for (size_t i = 0; i < task_count; i++) {
         struct task *task = &tasks[i];
-        if (!task->is_used || task->has_ended)
+        if (!task->is_used || task->has_ended || task->is_paused)
             continue;
         if (next == NULL || task->wake_at_ms < next->wake_at_ms ||
             (task->wake_at_ms == next->wake_at_ms && task->order < next->order))
@@ -101,10 +101,13 @@ static struct task *next_task(void)
 
 void task_sleep_until(int64_t at_ms)
 {
+    struct task *sleeper = running;
+
     running->wake_at_ms = at_ms > now_ms ? at_ms : now_ms;
     running->order = orders++;
-    if (next_task() != running)
-        swapcontext(&running->context, &scheduler);
+    running = next_task();
+    if (running != sleeper)
+        swapcontext(&sleeper->context, &running->context);
 }
 
 void task_wake(struct task *task)
@@ -112,6 +115,14 @@ void task_wake(struct task *task)
     if (task != NULL)
         task->wake_at_ms = now_ms;
 }
+
+void task_pause(struct task *task, bool is_paused)
+{
+    if (task != NULL)
+        task->is_paused = is_paused;
+}
+
+bool task_is_paused(const struct task *task) { return task != NULL && task->is_paused; }
 
 struct task *task_running(void) { return running; }
 

@@ -1,0 +1,39 @@
+/* Lasting defects of single pods, mixed etcd versions, and the drills that test a restore under them. */
+#pragma once
+
+#include "restore.h"
+
+/* -- defects.c -- */
+enum defect {
+    DEFECT_NONE = 0,
+    DEFECT_PORT_BLOCKED,        /* the sidecar works, but connections to its port time out */
+    DEFECT_SIDECAR_FROZEN,      /* for up to two minutes; then it continues where it stopped */
+    DEFECT_SIDECAR_CRASHES,     /* its container is in CrashLoopBackOff, next to a running etcd */
+    DEFECT_VOLUME_READ_ONLY,    /* etcd exits, and the agent keeps responding */
+    DEFECT_VOLUME_FULL,         /* etcd keeps running on its preallocated files */
+    DEFECT_ETCD_CRASHES,        /* etcd exits at every start */
+    DEFECT_ETCD_CANNOT_RESTART, /* the same, but the running process is not affected */
+    DEFECTS
+};
+
+enum defect defect_of(int slot);
+enum defect defect_draw(void); /* DEFECT_NONE if the drawn kind is disabled */
+bool defect_stops_etcd(enum defect defect);
+void defect_strike(int slot, enum defect defect);
+void defects_repair(void);
+void defects_tick(void);
+bool defects_silence_sidecar(int slot);
+/* Whether etcd starts in this slot: on the data restored from that snapshot, or else on its own data or none. */
+bool defects_let_etcd_start(int slot, const char *snapshot_or_null);
+
+/* -- versions.c -- */
+void versions_mix(void); /* a rollout stalls, and leaves some pods one minor version ahead */
+void versions_tick(void);
+
+/* -- drills.c -- */
+void drill_restore(struct task *operator_task);
+bool drill_is_running(void);
+
+/* -- backup_rules.c: R9 -- */
+void backup_rules_tick(void);
+void backup_rules_await(void); /* passes time until every site has shown that it backs up the serving cluster */
