@@ -25,10 +25,12 @@ struct row {
 };
 
 static struct set_record record;
+static bool is_space_short; /* initially true, which leaves only the hold of the last snapshot */
 
 static int set_up(void **state)
 {
     (void)state;
+    is_space_short = true;
     record =
         (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
     return 0;
@@ -36,8 +38,10 @@ static int set_up(void **state)
 
 static void check_at(const struct row *row, uint64_t verified_time)
 {
-    struct snapshot_retention retention = {
-        .keep = row->keep, .verified = {FIRST_TIME + 90000, 1000, {'c'}}, .record = &record};
+    struct snapshot_retention retention = {.keep = row->keep,
+                                           .verified = {FIRST_TIME + 90000, 1000, {'c'}},
+                                           .record = &record,
+                                           .is_space_short = is_space_short};
     struct snapshot_name names[NAMES_MAX] = {0};
     size_t count = strlen(row->series);
     char actual[NAMES_MAX + 1] = "";
@@ -102,6 +106,30 @@ static void the_last_snapshot_of_a_replaced_cluster_is_held(void **state)
         check(&rows[i]);
 }
 
+static void all_snapshots_from_before_a_restore_stay_for_a_day(void **state)
+{
+    static const struct row rows[] = {
+        {"the first snapshot deletes none", "bbbC", {0}, 3, "...."},
+        {"nor with keep 1", "bC", {0}, 1, ".."},
+        {"the new cluster has its own count", "bbcccC", {0}, 2, "..xx.."},
+        {"two restores in a row", "aabbcC", {0}, 1, "....x."},
+    };
+    const struct row kept = {"within the day", "bbC", {0}, 1, "..."}, aged = {"after the day", "bbC", {0}, 1, "x.."};
+
+    (void)state;
+    is_space_short = false;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        check(&rows[i]);
+    check_at(&aged, 20280229120000);
+    record.restore.at_s = FIRST_S + 3 * RETENTION_GRACE_S; /* the cluster was down for days */
+    check_at(&kept, 20280303115959);
+    check_at(&aged, 20280303120000);
+    record.restore.at_s = 0; /* a restore by configuration */
+    snprintf(record.claim.time, sizeof record.claim.time, "2028-03-09T10:00:00Z");
+    check_at(&kept, 20280310095959);
+    check_at(&aged, 20280310100000);
+}
+
 static void the_hold_expires_after_seven_days(void **state)
 {
     const struct row held = {"held", "bC", {0}, 1, ".."}, expired = {"expired", "bC", {0}, 1, "x."};
@@ -158,7 +186,8 @@ static void cluster_ids_are_compared_in_full(void **state)
     const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}}, {FIRST_TIME + 1, 20, {'c'}}};
     const struct snapshot_name without_verified[] = {
         {FIRST_TIME, 10, {'c'}}, {FIRST_TIME + 1, 20, {'z'}}, {FIRST_TIME + 2, 30, {'c'}}};
-    const struct snapshot_retention retention = {.keep = 1, .verified = names[1], .record = &record};
+    const struct snapshot_retention retention = {
+        .keep = 1, .verified = names[1], .record = &record, .is_space_short = true};
     bool deletes[3];
 
     (void)state;
@@ -190,6 +219,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_newest_snapshots_of_a_cluster_are_kept, set_up),
         cmocka_unit_test_setup(the_last_snapshot_of_a_replaced_cluster_is_held, set_up),
+        cmocka_unit_test_setup(all_snapshots_from_before_a_restore_stay_for_a_day, set_up),
         cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(only_our_own_record_counts, set_up),

@@ -134,9 +134,9 @@ static void only_this_clusters_snapshots_are_pruned(void **state)
     scratch_write(scratch_path("%s/before.db", (char *)*state), "x", 1);
     for (uint64_t i = 1; i <= 5; i++)
         assert_true(write_one(store, 20261231000000 + i, i == 2 ? 2 : 1, "keys", true));
-    assert_true(store_prune(store, &(struct snapshot_retention){0, {20261231000005, 7, {1}}, NULL}, &err));
+    assert_true(store_prune(store, &(struct snapshot_retention){0, {20261231000005, 7, {1}}, NULL, false}, &err));
     assert_int_equal(scratch_count(*state, ""), 6);
-    assert_true(store_prune(store, &(struct snapshot_retention){2, {20261231000005, 7, {1}}, NULL}, &err));
+    assert_true(store_prune(store, &(struct snapshot_retention){2, {20261231000005, 7, {1}}, NULL, false}, &err));
     assert_int_equal(scratch_count(*state, ""), 4);
     assert_true(scratch_exists(scratch_path("%s/before.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000002Z-7-0000000000000002.db", (char *)*state)));

@@ -90,13 +90,37 @@ static bool was_restored(const struct restore_request *restore, const struct sna
            (strncmp(restore->location, "volume:", strlen("volume:")) == 0 || strstr(restore->location, suffix) != NULL);
 }
 
-/* The hold starts with the last restore if the record has its time: the cluster may have been down for days before. */
+/* Returns the digits of a time in RFC 3339, as a snapshot's name has them; 0 if `text` is empty. */
+static uint64_t digits_of(const char *text)
+{
+    uint64_t digits = 0;
+
+    for (const char *at = text; *at != '\0'; at++)
+        if (*at >= '0' && *at <= '9')
+            digits = digits * 10 + (uint64_t)(*at - '0');
+    return digits;
+}
+
+/* Returns how long ago the last restore was. A restore by configuration has no request, but a dated bootstrap claim.
+ * It was no earlier than `before`, a snapshot of a replaced cluster, which stands in if the record has neither. */
+static int64_t since_restore_s(const struct snapshot_retention *retention, const struct snapshot_name *before)
+{
+    const struct set_record *record = retention->record;
+    uint64_t claimed = digits_of(record->claim.time);
+    int64_t at_s = seconds_of(claimed > before->time ? claimed : before->time);
+
+    return seconds_of(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
+}
+
 static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last)
 {
-    const struct restore_request *restore = &retention->record->restore;
-    int64_t taken_s = seconds_of(last->time), since_s = restore->at_s > taken_s ? restore->at_s : taken_s;
+    return !was_restored(&retention->record->restore, last) && since_restore_s(retention, last) < RETENTION_HOLD_S;
+}
 
-    return !was_restored(restore, last) && seconds_of(retention->verified.time) - since_s < RETENTION_HOLD_S;
+static bool is_in_grace(const struct snapshot_retention *retention, const struct snapshot_name *name)
+{
+    return !retention->is_space_short && was_replaced(retention, name->cluster) &&
+           since_restore_s(retention, name) < RETENTION_GRACE_S;
 }
 
 /* Returns the index of the cluster's snapshot with the highest revision; `count` if it has none. */
@@ -143,12 +167,12 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
 
     /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
     if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
-        !supersedes(retention, &retention->verified, &names[at]))
+        !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]))
         return false;
     for (size_t i = 0; i < held->count; i++) {
         if (held->at[i] == at)
             return false;
-        ahead += held->at[i] < at ? 1 : 0;
+        ahead += held->at[i] < at && !is_in_grace(retention, &names[held->at[i]]) ? 1 : 0;
     }
     for (size_t i = at + 1; i < count && ahead < retention->keep; i++)
         ahead += supersedes(retention, &names[i], &names[at]) ? 1 : 0;

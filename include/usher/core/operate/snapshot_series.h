@@ -30,13 +30,14 @@ int snapshot_name_compare(const void *a, const void *b);
 enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
                                             size_t *out_other);
 
-enum { RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
+enum { RETENTION_GRACE_S = 24 * 60 * 60, RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 
 struct snapshot_retention {
     unsigned keep;                 /* 0 = all */
     struct snapshot_name verified; /* the snapshot that was just written and verified; its time is "now" */
     /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
     const struct set_record *record;
+    bool is_space_short; /* the next snapshot does not fit unless one is deleted */
 };
 
 /* Sets out_deletes[i] for each of `names`, which are sorted by snapshot_name_compare().
@@ -45,6 +46,8 @@ struct snapshot_retention {
  * These always stay:
  *  - `verified` itself. If it is not among `names`, nothing is deleted;
  *  - snapshots of any other cluster;
+ *  - all snapshots of the replaced clusters, for RETENTION_GRACE_S after the last restore, so that another one can be
+ *    chosen. They stay in addition to `keep`, unless that would stop the backups (is_space_short);
  *  - the last snapshot of a replaced cluster, for RETENTION_HOLD_S, unless the restore is known to have included its
  * writes. It counts toward `keep`, so that a volume sized for `keep` snapshots does not fill up. */
 void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
