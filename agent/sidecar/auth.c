@@ -6,7 +6,6 @@
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
 struct memory {
-    struct cluster_id cluster; /* the cluster that was checked last */
     int64_t check_at_ms;
     enum tri is_enabled; /* the last known state */
     struct message warning;
@@ -77,13 +76,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
     };
     enum tri is_enabled;
 
-    if (!auth_is_monitored(&facts))
-        return;
-    if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, iteration->cluster))
+    if (!auth_is_monitored(&facts) || now_ms < memory->check_at_ms)
         return;
     facts.is_enabled = check(usher);
     is_enabled = decide_and_act(iteration, &facts, &problem);
-    memory->cluster = iteration->cluster;
     memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
     if (is_enabled == TRI_UNKNOWN || is_enabled == memory->is_enabled)
         return;

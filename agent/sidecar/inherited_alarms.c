@@ -15,8 +15,7 @@
 enum { CALL_MS = 1000, CONFIRM_MS = 10, MARKER_PATH_BYTES = PATH_BYTES + 32 };
 
 struct memory {
-    struct cluster_id cluster; /* the cluster that the fields below refer to */
-    bool has_marker, is_pending, is_done, has_warned;
+    bool marker_was_read, has_marker, is_pending, is_done, has_warned;
 };
 
 static const char *marker_path(const struct iteration *iteration, char out[MARKER_PATH_BYTES])
@@ -123,8 +122,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     if (!iteration->own.answered)
         return;
-    if (!cluster_id_equals(memory->cluster, iteration->cluster))
-        *memory = (struct memory){.cluster = iteration->cluster, .has_marker = marker_names_our_cluster(iteration)};
+    if (!memory->marker_was_read)
+        memory->has_marker = marker_names_our_cluster(iteration);
+    memory->marker_was_read = true;
     memory->is_pending |=
         !memory->is_done &&
         (memory->has_marker || bootstrap_is_unconfirmed(usher->state_file.nonce, usher->state_file.was_voter));

@@ -2,6 +2,7 @@
 #include "usher/sidecar/sidecar.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "grace.h"
 #include "usher/disk/wal_header.h"
@@ -60,6 +61,11 @@ static const struct {
 enum { TASKS = sizeof tasks / sizeof tasks[0] };
 _Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "SIDECAR_TASKS_MAX is too small");
 
+/* The tasks whose state outlives a cluster, because it describes the pod or a request that is in progress. The state
+ * of every other task is zeroed when the cluster ID changes. */
+static const struct sidecar_task *const pod_tasks[] = {&task_restore, &task_certificates, &task_archives, &task_grace,
+                                                       &task_leave};
+
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_channel *channel,
                   struct usher_error *err)
@@ -91,6 +97,53 @@ void sidecar_done(struct sidecar *sidecar)
     for (size_t i = 0; i < TASKS; i++) {
         free(sidecar->memory[i]);
         sidecar->memory[i] = NULL;
+    }
+}
+
+static bool is_pod_task(const struct sidecar_task *task)
+{
+    for (size_t i = 0; i < sizeof pod_tasks / sizeof pod_tasks[0]; i++)
+        if (pod_tasks[i] == task)
+            return true;
+    return false;
+}
+
+/* Not reset: the times of the local etcd's port and reads, which measure an outage across a restore; the member state
+ * and usher->applied, which the join that causes the change has just written; and the counters. */
+void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster)
+{
+    struct iteration *iteration = &sidecar->iteration;
+    struct usher *usher = &sidecar->usher;
+
+    if (iteration->cluster.value == cluster.value)
+        return;
+    iteration->cluster = cluster;
+    iteration->membership = MEMBERSHIP_UNKNOWN;
+    iteration->is_last_voter = iteration->is_corrupt = false;
+    iteration->corrupt_member = (struct member_id){0};
+    iteration->list_read_at_ms = iteration->three_voters_at_ms = -1;
+    member_state_change(&iteration->state, MEMBER_STATE_REMOVAL_OVER);
+    member_state_change(&iteration->state, MEMBER_STATE_OTHER_GONE);
+    sidecar->poll.older_cluster_polls = 0;
+    usher->has_seen_other_site = false;
+    usher->other_learner = (struct learner_watch){0};
+    sidecar->tasks_are_stale = true;
+}
+
+/* The second half of sidecar_set_cluster(). It runs between tasks, because a task may poll while it uses its state. */
+static void reset_stale_tasks(struct sidecar *sidecar)
+{
+    const struct world *world = sidecar->usher.world;
+
+    if (!sidecar->tasks_are_stale)
+        return;
+    sidecar->tasks_are_stale = false;
+    world->host.abandon_commands(world->self);
+    for (size_t i = 0; i < TASKS; i++) {
+        if (is_pod_task(tasks[i].task) || sidecar->memory[i] == NULL)
+            continue;
+        memset(sidecar->memory[i], 0, tasks[i].task->memory_bytes);
+        sidecar->polls_all[i] = false;
     }
 }
 
@@ -127,6 +180,7 @@ static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
 
 static void run_task(struct sidecar *sidecar, size_t task_index)
 {
+    reset_stale_tasks(sidecar);
     sidecar->task_index = task_index;
     tasks[task_index].task->run_iteration(sidecar->memory[task_index], &sidecar->iteration);
 }
@@ -152,6 +206,7 @@ static void run_time_boxed_tasks(struct sidecar *sidecar)
 
 static void publish(struct sidecar *sidecar)
 {
+    reset_stale_tasks(sidecar);
     for (size_t i = 0; i < TASKS; i++)
         if (tasks[i].task->report != NULL)
             tasks[i].task->report(sidecar->memory[i], &sidecar->report);

@@ -125,7 +125,7 @@ static bool answers_as_us(const struct sidecar *sidecar)
 
 static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, struct member_id id)
 {
-    sidecar->iteration.cluster = cluster;
+    sidecar_set_cluster(sidecar, cluster);
     sidecar->iteration.id = id;
 }
 
@@ -172,7 +172,7 @@ static void read_identity(struct sidecar *sidecar)
         set_identity(sidecar, usher->state_file.join_record.cluster, usher->state_file.join_record.member);
     else if (!cluster_id_is_known(sidecar->iteration.cluster))
         /* An unreadable WAL changes nothing; usher.json has its cluster ID. */
-        sidecar->iteration.cluster = usher->state_file.cluster;
+        sidecar_set_cluster(sidecar, usher->state_file.cluster);
     if (!sidecar->iteration.own.answered || answers_as_us(sidecar))
         return;
     sidecar->poll.is_other_member = true;

@@ -22,11 +22,10 @@ enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
-    uint64_t list_digest;       /* of the member list last written to usher.json and the set record */
-    int64_t listed_since_ms;    /* when our member was first seen listed after an abandoned removal; 0 = never */
-    struct cluster_id replaced; /* our data's cluster, if the last set record read marks it as replaced */
-    struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, so it can see several clusters */
-    bool archives_are_pruned;
+    uint64_t list_digest;    /* of the member list last written to usher.json and the set record */
+    int64_t listed_since_ms; /* when our member was first seen listed after an abandoned removal; 0 = never */
+    bool is_replaced;        /* the last set record read marks our data's cluster as replaced */
+    bool restore_is_discarded, archives_are_pruned;
 };
 
 /* Returns true if init started etcd with its data without being able to check the member list (J1), and the member has
@@ -163,9 +162,8 @@ static bool hold_if_replaced(struct memory *memory, const struct iteration *iter
     struct usher_error err = {0};
 
     if (usher->record.state >= RECORD_EMPTY)
-        memory->replaced =
-            set_record_replaced(&usher->record, iteration->cluster) ? iteration->cluster : (struct cluster_id){0};
-    if (!cluster_id_equals(memory->replaced, iteration->cluster))
+        memory->is_replaced = set_record_replaced(&usher->record, iteration->cluster);
+    if (!memory->is_replaced)
         return false;
     if (iteration->plan == PLAN_START &&
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
@@ -274,9 +272,9 @@ static void discard_restore(struct memory *memory, const struct iteration *itera
     char fetched[PATH_BYTES + 32], sent[PATH_BYTES + 32];
     struct usher_error err = {0};
 
-    if (cluster_id_equals(memory->restore_is_over_in, iteration->cluster) || iteration->membership != MEMBERSHIP_VOTER)
+    if (memory->restore_is_discarded || iteration->membership != MEMBERSHIP_VOTER)
         return;
-    memory->restore_is_over_in = iteration->cluster;
+    memory->restore_is_discarded = true;
     snprintf(fetched, sizeof fetched, "%s/" RESTORE_SNAPSHOT, settings->data_dir);
     snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
     if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||

@@ -21,7 +21,6 @@ struct memory {
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
-    uint64_t taken_count, failed_count;
     struct message failure; /* of our last attempt; empty = it succeeded, or there was none */
 };
 
@@ -35,7 +34,8 @@ static void learn(struct memory *memory, const struct iteration *iteration, cons
 {
     int64_t every_ms = iteration->usher->settings->snapshot_every_ms;
 
-    if (!schedule_is_newer(reported, &memory->last, iteration->cluster, every_ms, (int64_t)time(NULL)) ||
+    if (!schedule_is_current(reported, iteration->cluster, &iteration->usher->record) ||
+        !schedule_is_newer(reported, &memory->last, every_ms, (int64_t)time(NULL)) ||
         !is_at_our_destination(iteration, reported))
         return;
     memory->last = *reported;
@@ -98,7 +98,7 @@ static void note_failure(struct memory *memory, const struct iteration *iteratio
     is_new = memory->failures == 0 || strcmp(failure.text, memory->failure.text) != 0;
     memory->failure = failure;
     memory->failures++;
-    memory->failed_count++;
+    iteration->usher->counters.snapshots_failed++;
     memory->failed_at_ms = now_ms;
     memory->again_at_ms = 0;
     log_message(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), &failure);
@@ -111,7 +111,7 @@ static void note_success(struct memory *memory, const struct iteration *iteratio
 {
     memory->last = *taken;
     memory->last.cluster = iteration->cluster;
-    memory->taken_count++;
+    iteration->usher->counters.snapshots_taken++;
     message_clear(&memory->failure);
     log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->location, (unsigned long long)taken->bytes,
              (unsigned long long)taken->revision);
@@ -179,7 +179,8 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
 static bool may_take(const struct iteration *iteration)
 {
     return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
-           !iteration->state.other_cluster_is_recorded;
+           !iteration->state.other_cluster_is_recorded &&
+           !set_record_replaced(&iteration->usher->record, iteration->cluster);
 }
 
 static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -189,6 +190,7 @@ static struct schedule_decision decide(const struct memory *memory, const struct
     struct schedule_facts facts = {.cluster = &cluster,
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,
+                                   .is_first = memory->last.at_s == 0,
                                    .another_in_progress = memory->another_in_progress,
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
@@ -228,6 +230,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     if (memory->is_taking)
         check_result(memory, iteration, now_ms);
+    if (memory->last.at_s != 0 && !schedule_is_current(&memory->last, iteration->cluster, &usher->record)) {
+        memory->last = (struct taken_snapshot){0}; /* a restore has replaced the cluster whose data we still have */
+        memory->is_unwritten = false;
+    }
     if (usher->record.state == RECORD_CLUSTER)
         learn(memory, iteration, &usher->record.snapshot);
     if (iteration->asked != LEAVE_NOT_ASKED)
@@ -253,8 +259,6 @@ static void report(const void *own, struct report *out)
         .last = &memory->last,
         .is_taking = memory->is_taking,
         .is_late = memory->is_late,
-        .taken_count = memory->taken_count,
-        .failed_count = memory->failed_count,
         .failed_at_ms = memory->failed_at_ms,
         .failure = &memory->failure,
     };

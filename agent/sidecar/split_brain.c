@@ -38,7 +38,6 @@ struct memory {
     struct other_cluster candidates[CANDIDATES_MAX];
     struct other_cluster best; /* of this check so far */
 
-    struct cluster_id ours; /* the cluster that `found` was compared with */
     struct other_cluster found;
     int64_t seen_at_ms, event_at_ms;
     struct message warning;
@@ -258,9 +257,6 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
     int64_t now_ms = iteration_now_ms(iteration);
 
-    if (cluster_id_differs(memory->ours, iteration->cluster))
-        *memory = (struct memory){0};
-    memory->ours = iteration->cluster;
     if (now_ms - memory->seen_at_ms >= UNREACHABLE_KEPT_MS)
         clear_found(memory);
     if (!iteration_is_listed(iteration) || iteration->leaving_since_ms >= 0 ||

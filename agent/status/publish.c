@@ -126,8 +126,8 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
     schedule->last = *report->last;
     schedule->is_taking = report->is_taking;
     schedule->is_late = report->is_late;
-    schedule->taken = report->taken_count;
-    schedule->failures = report->failed_count;
+    schedule->taken = sidecar->usher.counters.snapshots_taken;
+    schedule->failures = sidecar->usher.counters.snapshots_failed;
     schedule->failed_at_ms = report->failed_at_ms;
     message_copy_line(report->failure, schedule->failure, sizeof schedule->failure);
     if (schedule->failure[0] != '\0')

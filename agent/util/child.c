@@ -147,11 +147,28 @@ bool child_succeeded(const struct child *child)
     return child->pid == 0 && child->status != -1 && WIFEXITED(child->status) && WEXITSTATUS(child->status) == 0;
 }
 
-void child_done(struct child *child)
+static bool wait_for_exit(struct child *child, struct deadline deadline)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
 
-    child_terminate(child);
-    while (!child_has_exited(child))
+    while (!child_has_exited(child)) {
+        if (deadline_is_over(deadline))
+            return false;
         (void)nanosleep(&pause, NULL);
+    }
+    return true;
+}
+
+bool child_kill(struct child *child, struct deadline deadline)
+{
+    if (child->pid != 0)
+        (void)kill(child->pid, SIGKILL);
+    return wait_for_exit(child, deadline);
+}
+
+/* A child that is blocked in the kernel, as on a hung volume, must not keep this process from exiting. */
+void child_done(struct child *child)
+{
+    child_terminate(child);
+    (void)wait_for_exit(child, deadline_in_ms(2 * CHILD_KILL_AFTER_MS));
 }

@@ -13,13 +13,31 @@
 
 #define OWN_PROGRAM "/proc/self/exe"
 
-enum { SLACK_MS = 5000, ARG_BYTES = 64, ARGS_MAX = 8, ERROR_LINE_BYTES = 3000 };
+enum { SLACK_MS = 5000, REAP_MS = 200, ARG_BYTES = 64, ARGS_MAX = 8, ERROR_LINE_BYTES = 3000 };
 
 struct admin_process {
     struct child child;
     const char *name; /* of the command */
     bool was_started;
 };
+
+static void admin_process_abandon(struct admin_process *process)
+{
+    if (process == NULL)
+        return;
+    child_terminate(&process->child);
+    process->was_started = false;
+}
+
+/* Kills an abandoned process that still runs. One that is blocked in the kernel survives that. */
+static bool admin_process_reap(struct admin_process *process, struct usher_error *err)
+{
+    if (child_kill(&process->child, deadline_in_ms(REAP_MS)))
+        return true;
+    usher_error_set(err, "the previous %s process cannot be killed", process->name);
+    usher_error_seen(err, "process %d is blocked in the kernel", (int)process->child.pid);
+    return usher_error_next(err, "check the mounted volumes for one that hangs");
+}
 
 /* Starts the command. `args` is its name, which is borrowed, its arguments and NULL. A --timeout is appended, so that
  * the command reports a timeout itself. Settings are passed in the environment. *process is initially NULL. */
@@ -44,8 +62,9 @@ static bool admin_process_begin(struct admin_process **process, const struct set
     snprintf(texts[count], ARG_BYTES, "--timeout=%lldms", (long long)deadline_left_ms(deadline) + 1);
     argv[count] = texts[count];
     (*process)->name = args[0];
-    is_started = child_start(&(*process)->child, OWN_PROGRAM, argv, environment,
-                             deadline_in_ms(deadline_left_ms(deadline) + SLACK_MS), err);
+    is_started =
+        admin_process_reap(*process, err) && child_start(&(*process)->child, OWN_PROGRAM, argv, environment,
+                                                         deadline_in_ms(deadline_left_ms(deadline) + SLACK_MS), err);
     (*process)->was_started = is_started;
     free(environment);
     return is_started;
@@ -164,6 +183,14 @@ static enum tri poll_defrag(void *self, struct usher_error *err)
     return admin_process_poll(real->defrag_process, err);
 }
 
+static void abandon_commands(void *self)
+{
+    struct real_world *real = self;
+
+    admin_process_abandon(real->snapshot_process);
+    admin_process_abandon(real->defrag_process);
+}
+
 static enum restore_state fetch(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES])
 {
     struct real_world *real = self;
@@ -189,6 +216,7 @@ const struct host_api host_calls = {
     .end_snapshot = end_snapshot,
     .begin_defrag = begin_defrag,
     .poll_defrag = poll_defrag,
+    .abandon_commands = abandon_commands,
     .fetch_snapshot = fetch,
     .check_data = data_health_read,
     .read_etcd_flags = read_etcd_flags,

@@ -16,10 +16,10 @@ OWNERS = {
     "observed": [OBSERVE],
     "applied": ["join/apply.c"],
     "progress": ["join/join_loop.c"],
-    "other_learner": ["join/usher.c"],
+    "other_learner": ["join/usher.c", "sidecar/loop.c"],
     "advice": ["join/restore_advice.c"],
     "question": ["join/question.c"],
-    "has_seen_other_site": ["sidecar/reconcile.c"],
+    "has_seen_other_site": ["sidecar/reconcile.c", "sidecar/loop.c"],
     # The last observation. An admin command adjusts its own instance.
     "view": [OBSERVE, "operate/*"],
     "facts": [OBSERVE, "operate/preflight.c"],

@@ -185,6 +185,6 @@ void sim_agents_init(struct world *world)
     world->maintenance.snapshot = stream_snapshot;
     world->host.begin_snapshot = begin_snapshot;
     world->host.poll_snapshot = poll_snapshot;
-    world->host.end_snapshot = end_snapshot;
+    world->host.end_snapshot = world->host.abandon_commands = end_snapshot;
     world->maintenance.refresh_free_pages = grant_lease;
 }

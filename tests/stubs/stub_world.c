@@ -224,6 +224,8 @@ static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *o
 
 static void end_snapshot(void *self) {}
 
+static void abandon_commands(void *self) {}
+
 static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
 {
     return usher_error_set(err, "not implemented in this test");
@@ -319,6 +321,7 @@ struct world stub_world(void *self)
                 .end_snapshot = end_snapshot,
                 .begin_defrag = begin_defrag,
                 .poll_defrag = poll_defrag,
+                .abandon_commands = abandon_commands,
                 .fetch_snapshot = fetch_snapshot,
                 .check_data = check_data,
                 .read_etcd_flags = read_etcd_flags,

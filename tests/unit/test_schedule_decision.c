@@ -81,33 +81,75 @@ static void a_snapshot_is_due_one_interval_after_the_last(void **state)
             fail_msg("%s", rows[i].what);
 }
 
-static void only_a_newer_snapshot_of_our_cluster_replaces_the_known_one(void **state)
+static void only_a_newer_snapshot_replaces_the_known_one(void **state)
 {
     static const struct {
         const char *what;
         int64_t reported_s, known_s;
-        uint64_t cluster;
         bool is_newer;
     } rows[] = {
-        {"the first", 50 * HOUR_S, 0, CLUSTER, true},
-        {"a newer one", 60 * HOUR_S, 50 * HOUR_S, CLUSTER, true},
-        {"the same", 50 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
-        {"an older one", 40 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
-        {"of the cluster that ours was restored from", 60 * HOUR_S, 50 * HOUR_S, 0xc2, false},
-        {"the cluster ID is unknown", 60 * HOUR_S, 50 * HOUR_S, 0, true},
-        {"from the future", 1000 * HOUR_S, 50 * HOUR_S, CLUSTER, false},
-        {"after one from the future", 60 * HOUR_S, 1000 * HOUR_S, CLUSTER, true},
-        {"none", 0, 0, CLUSTER, false},
+        {"the first", 50 * HOUR_S, 0, true},
+        {"a newer one", 60 * HOUR_S, 50 * HOUR_S, true},
+        {"the same", 50 * HOUR_S, 50 * HOUR_S, false},
+        {"an older one", 40 * HOUR_S, 50 * HOUR_S, false},
+        {"from the future", 1000 * HOUR_S, 50 * HOUR_S, false},
+        {"after one from the future", 60 * HOUR_S, 1000 * HOUR_S, true},
+        {"none", 0, 0, false},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct taken_snapshot reported = {.at_s = rows[i].reported_s, .cluster = {rows[i].cluster}},
-                                    known = {.at_s = rows[i].known_s};
-        if (schedule_is_newer(&reported, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) !=
-            rows[i].is_newer)
+        const struct taken_snapshot reported = {.at_s = rows[i].reported_s}, known = {.at_s = rows[i].known_s};
+        if (schedule_is_newer(&reported, &known, EVERY_MS, 70 * HOUR_S) != rows[i].is_newer)
             fail_msg("%s", rows[i].what);
     }
+}
+
+static void a_replaced_clusters_snapshot_is_not_current(void **state)
+{
+    static const struct {
+        const char *what, *location;
+        uint64_t reported, ours;
+        bool is_current;
+    } rows[] = {
+        {"ours", "file:/b/etcd-7-00000000000000c1.db", CLUSTER, CLUSTER, true},
+        {"another cluster's", "file:/b/etcd-7-00000000000000c2.db", 0xc2, CLUSTER, false},
+        {"reported under our ID", "file:/b/etcd-7-00000000000000c0.db", CLUSTER, CLUSTER, false},
+        {"only the name has the ID", "file:/b/etcd-7-00000000000000c1.db", 0, CLUSTER, true},
+        {"only the report has the ID", "file:/b-c/7.db", CLUSTER, CLUSTER, true},
+        {"a name without an ID", "file:/b/etcd-7-before-the-change.d", CLUSTER, CLUSTER, true},
+        {"neither has it", "file:/7.db", 0, CLUSTER, false},
+        {"we still have the replaced data", "file:/7.db", 0xc0, 0xc0, false},
+        {"we have no data", "file:/7.db", CLUSTER, 0, true},
+        {"we have no data, and the cluster was restored", "file:/7.db", 0xc0, 0, false},
+    };
+
+    (void)state;
+    record->cluster.value = CLUSTER;
+    record->replaced[record->replaced_count++].value = 0xc0;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct taken_snapshot snapshot = {.at_s = 1, .cluster = {rows[i].reported}};
+        snprintf(snapshot.location, sizeof snapshot.location, "%s", rows[i].location);
+        if (schedule_is_current(&snapshot, (struct cluster_id){rows[i].ours}, record) != rows[i].is_current)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
+static void the_first_snapshot_does_not_wait_for_a_part_of_the_interval(void **state)
+{
+    struct schedule_facts facts = {.cluster = &cluster, .every_ms = EVERY_MS, .is_first = true};
+
+    (void)state;
+    cluster.ours.value = 1;
+    view->list.members[2].is_learner = true;
+    assert_int_equal(schedule_decide(&facts).again_in_ms, SCHEDULE_FIRST_PART_MS);
+    facts.due_for_ms = 2 * SCHEDULE_FIRST_PART_MS - 1; /* a part for member 2, and one for the learner */
+    assert_int_equal(schedule_decide(&facts).action, SCHEDULE_WAIT);
+    facts.due_for_ms++;
+    assert_int_equal(schedule_decide(&facts).action, SCHEDULE_TAKE);
+    facts.every_ms = 8000; /* its parts are shorter still */
+    facts.due_for_ms = 2000;
+    assert_int_equal(schedule_decide(&facts).action, SCHEDULE_TAKE);
 }
 
 static void nothing_is_special(void) {}
@@ -242,7 +284,9 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
         TEST(a_snapshot_is_due_one_interval_after_the_last),
-        TEST(only_a_newer_snapshot_of_our_cluster_replaces_the_known_one),
+        TEST(only_a_newer_snapshot_replaces_the_known_one),
+        TEST(a_replaced_clusters_snapshot_is_not_current),
+        TEST(the_first_snapshot_does_not_wait_for_a_part_of_the_interval),
         TEST(members_start_in_order_with_the_leader_last),
         TEST(failures_are_retried_with_backoff),
         TEST(a_stalled_snapshot_is_aborted_after_ten_seconds),

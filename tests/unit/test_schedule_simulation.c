@@ -95,7 +95,7 @@ static void run_iteration(struct simulation *simulation, size_t at)
         facts.another_in_progress |=
             i != at && simulation->sidecars[i].is_up && simulation->sidecars[i].taking_until_s != 0;
         if ((simulation->has_record || simulation->sidecars[i].is_up) &&
-            schedule_is_newer(reported, &own->last, (struct cluster_id){CLUSTER}, EVERY_MS, clock_s))
+            schedule_is_newer(reported, &own->last, EVERY_MS, clock_s))
             own->last = *reported;
     }
     own->is_due = schedule_is_due(&own->last, EVERY_MS, clock_s);

@@ -365,6 +365,7 @@ static void a_replaced_cluster_is_held_back_despite_its_quorum(void **state)
         fake.jumped_ms += 5001;
     }
     sidecar.usher.view.cluster.value = sidecar.iteration.cluster.value = sidecar.usher.facts.wal.cluster.value = 0xc2;
+    memset(fake_world_memory(&task_reconcile), 0, task_reconcile.memory_bytes); /* as the loop does */
     fake_world_take(&sidecar, &task_reconcile);
     assert_int_equal(plan(&is_new), PLAN_START);
 }

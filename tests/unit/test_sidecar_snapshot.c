@@ -115,7 +115,7 @@ static void a_completed_snapshot_is_recorded(void **state)
     run_after(1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
     assert_int_equal(fake.record.snapshot.cluster.value, FAKE_CLUSTER);
-    assert_int_equal(sidecar.report.snapshots.taken_count, 1);
+    assert_int_equal(sidecar.usher.counters.snapshots_taken, 1);
     run_after(1000);
     assert_int_equal(begun, 1);
     assert_int_equal(fake.events, 0);
@@ -211,7 +211,7 @@ static void a_failure_is_reported_once_and_retried(void **state)
     assert_string_equal(fake.last_event, "SnapshotFailed");
     assert_non_null(strstr(fake.last_event_text, "the bucket refuses"));
     assert_non_null(strstr(sidecar.report.snapshots.failure->text, "Next: give it the right to write"));
-    assert_int_equal(sidecar.report.snapshots.failed_count, begun);
+    assert_int_equal(sidecar.usher.counters.snapshots_failed, begun);
     assert_false(sidecar.report.snapshots.is_late);
     run_after(EVERY_MS);
     assert_true(sidecar.report.snapshots.is_late);

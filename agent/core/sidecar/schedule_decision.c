@@ -16,10 +16,31 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
-bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known,
-                       struct cluster_id ours, int64_t every_ms, int64_t now_s)
+/* A generated name ends with "-", 16 hexadecimal digits and ".db". */
+static struct cluster_id cluster_of(const struct taken_snapshot *snapshot)
 {
-    return is_credible(reported, every_ms, now_s) && !cluster_id_differs(reported->cluster, ours) &&
+    const char *dash = strrchr(snapshot->location, '-');
+    struct cluster_id named = {0};
+    char hex[ID_TEXT_BYTES] = "";
+
+    if (dash == NULL || strlen(dash) != strlen("-0123456789abcdef.db"))
+        return snapshot->cluster;
+    memcpy(hex, dash + 1, ID_TEXT_BYTES - 1);
+    return id_from_hex(hex, &named.value) ? named : snapshot->cluster;
+}
+
+bool schedule_is_current(const struct taken_snapshot *snapshot, struct cluster_id ours, const struct set_record *record)
+{
+    struct cluster_id cluster = cluster_of(snapshot);
+
+    return cluster_id_equals(cluster, cluster_id_is_known(ours) ? ours : record->cluster) &&
+           !set_record_replaced(record, cluster);
+}
+
+bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known, int64_t every_ms,
+                       int64_t now_s)
+{
+    return is_credible(reported, every_ms, now_s) &&
            (!is_credible(known, every_ms, now_s) || reported->at_s > known->at_s);
 }
 
@@ -95,17 +116,18 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     const struct cluster_facts *cluster = facts->cluster;
     const struct member_list *list = &cluster->view->list;
     const struct member *ours = cluster->view->live == LIVE_REACHABLE ? member_list_find(list, cluster->ours) : NULL;
-    int64_t begins_ms = 0;
+    int64_t first_ms = (int64_t)SCHEDULE_FIRST_PART_MS * SCHEDULE_PARTS, begins_ms = 0;
+    int64_t round_ms = facts->is_first && first_ms < facts->every_ms ? first_ms : facts->every_ms;
 
     if (ours == NULL || !snapshot_is_eligible(cluster, ours))
-        return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_NOT_FIT);
+        return wait_for(round_ms, round_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
-        begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], facts->every_ms);
-    begins_ms += member_list_learner_count(list) > 0 ? part_of(facts->every_ms) : 0;
+        begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], round_ms);
+    begins_ms += member_list_learner_count(list) > 0 ? part_of(round_ms) : 0;
     if (facts->due_for_ms < begins_ms)
-        return wait_for(begins_ms - facts->due_for_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
+        return wait_for(begins_ms - facts->due_for_ms, round_ms, REASON_SCHEDULE_OTHERS);
     if (facts->another_in_progress)
-        return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
+        return wait_for(round_ms, round_ms, REASON_SCHEDULE_OTHERS);
     if (facts->failures > 0 && facts->since_failure_ms < backoff_ms(facts->every_ms, facts->failures))
         return wait_for(backoff_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
                         REASON_SCHEDULE_FAILED);

@@ -30,6 +30,8 @@ struct host_api {
     USHER_MUST_CHECK bool (*begin_defrag)(void *self, struct deadline deadline, struct usher_error *err);
     /* Returns the result without blocking. TRI_UNKNOWN: running, or not started. TRI_NO: err has its last error. */
     enum tri (*poll_defrag)(void *self, struct usher_error *err);
+    /* Tells the children of begin_snapshot and begin_defrag to exit, and discards their results. Does not block. */
+    void (*abandon_commands)(void *self);
     /* Downloads the snapshot in --restore-from to `path`, where it appears only once it is complete and verified. The
      * first call starts the download, which runs in the background and may take minutes; each call reports its
      * progress. A failed download is retried after a delay. Never returns READY: check for the file instead. */

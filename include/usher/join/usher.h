@@ -15,6 +15,7 @@ struct usher_counters {
     uint64_t polls, poll_failures, adds, removals, promotions, leader_moves, url_updates, archives, record_writes,
         waits;
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
+    uint64_t snapshots_taken, snapshots_failed;         /* scheduled ones */
 };
 
 enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900 };

@@ -12,9 +12,8 @@ struct snapshots_report {
     const struct taken_snapshot *last; /* the newest known successful snapshot; NULL or zeroed = none */
     bool is_taking;                    /* this sidecar is taking a snapshot */
     bool is_late;                      /* the last snapshot is older than twice the interval */
-    uint64_t taken_count, failed_count;
-    int64_t failed_at_ms;          /* time of our last failure */
-    const struct message *failure; /* its message, until a snapshot succeeds; empty or NULL = none */
+    int64_t failed_at_ms;              /* time of our last failure */
+    const struct message *failure;     /* its message, until a snapshot succeeds; empty or NULL = none */
 };
 
 struct report {

@@ -56,8 +56,9 @@ struct sidecar {
     struct poll_state poll;
     void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like the table in loop.c */
     bool polls_all[SIDECAR_TASKS_MAX];
-    size_t task_index; /* index of the running task */
-    size_t next_task;  /* where the next iteration resumes the time-boxed tasks */
+    bool tasks_are_stale; /* the cluster ID has changed, and `memory` is not reset yet */
+    size_t task_index;    /* index of the running task */
+    size_t next_task;     /* where the next iteration resumes the time-boxed tasks */
 };
 
 /* `sidecar` must come zeroed from calloc, as for usher_init(). False if out of memory. Always call sidecar_done(). */
@@ -68,6 +69,10 @@ void sidecar_done(struct sidecar *sidecar);
 
 /* Runs the loop until, after a stop signal, etcd has exited or the leave deadline has passed. Returns the exit code. */
 enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
+
+/* Sets our member's cluster; 0 = it has no data. A sidecar outlives a restore, so any change resets all that it
+ * remembers about the previous cluster, and abandons the commands that it started for that one. */
+void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster);
 
 /* Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view (poll.c). */
 void sidecar_poll(struct sidecar *sidecar);

@@ -15,7 +15,9 @@
 struct sidecar_task {
     void (*run_iteration)(void *memory, const struct iteration *iteration);
     void (*report)(const void *memory, struct report *out); /* fills the task's fields of the report; may be NULL */
-    size_t memory_bytes; /* size of the task's state, which is zeroed when the sidecar starts */
+    /* The size of the task's state. The state is zeroed when the sidecar starts, and whenever `iteration->cluster`
+     * changes, unless loop.c lists the task in `pod_tasks`. */
+    size_t memory_bytes;
 };
 
 extern const struct sidecar_task task_restore, task_join, task_reconcile, task_clusters, task_promote, task_peers,

@@ -1,5 +1,5 @@
 /* Runs a child process and captures its output. The child is terminated when the thread that started it exits, and
- * inherits no other file descriptors. Only child_done() blocks. */
+ * inherits no other file descriptors. Only child_kill() and child_done() block. */
 #pragma once
 
 #include <sys/types.h>
@@ -38,5 +38,7 @@ USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char
 bool child_has_exited(struct child *child);
 bool child_succeeded(const struct child *child); /* it exited normally with status 0 */
 void child_terminate(struct child *child);
+/* Sends SIGKILL and waits. False if the child is still there at the deadline. Safe on a zeroed or exited child. */
+USHER_MUST_CHECK bool child_kill(struct child *child, struct deadline deadline);
 /* Terminates the child and waits for it, with SIGKILL after CHILD_KILL_AFTER_MS. Safe on a zeroed or exited child. */
 void child_done(struct child *child);

@@ -8,7 +8,8 @@
 #include "usher/core/sidecar/cluster_facts.h"
 
 enum {
-    SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
+    SCHEDULE_PARTS = 8,                 /* each further member starts 1/8 of --snapshot-every later */
+    SCHEDULE_FIRST_PART_MS = 10 * 1000, /* but at most this much later if the cluster has no snapshot yet */
     SCHEDULE_MIN_MS = 1000,
     SCHEDULE_POLL_MS = 60 * 1000,
     SCHEDULE_RETRY_MS = 15 * 1000,
@@ -18,6 +19,7 @@ struct schedule_facts {
     const struct cluster_facts *cluster; /* from a poll of all members, with their health and progress */
     int64_t every_ms;
     int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
+    bool is_first;                      /* no snapshot of this cluster is known */
     bool another_in_progress;           /* another sidecar reports that it is taking a snapshot */
     bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
     unsigned failures;                  /* our failed attempts since it became due */
@@ -40,9 +42,15 @@ struct schedule_decision {
  * is not trusted, and a snapshot is due. */
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
 
-/* True if the snapshot `reported` is of our cluster, has a credible time, and is newer than `known`. */
-bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known,
-                       struct cluster_id ours, int64_t every_ms, int64_t now_s);
+/* True if `snapshot` is a backup of the current cluster: of `ours`, or of the recorded one while our member has no
+ * data, and not of one that a restore has replaced. The ID in the file name takes precedence over snapshot->cluster,
+ * because older agents report a replaced cluster's snapshot under the new cluster's ID. */
+bool schedule_is_current(const struct taken_snapshot *snapshot, struct cluster_id ours,
+                         const struct set_record *record);
+
+/* True if the snapshot `reported` has a credible time, and is newer than `known`. */
+bool schedule_is_newer(const struct taken_snapshot *reported, const struct taken_snapshot *known, int64_t every_ms,
+                       int64_t now_s);
 
 /* Is `snapshot` directly inside `folder`, a valid --snapshot-to as typed? Each destination keeps its own schedule. */
 bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder);
@@ -54,7 +62,7 @@ bool schedule_is_of_our_set(const struct set_record *record_or_null, struct memb
 /* Decides whether this member takes a snapshot that is due. The healthy members of our set start in the order of their
  * IDs, the leader last, one part of the interval (SCHEDULE_PARTS) apart. An unresponsive member is given an eighth of a
  * part. While a learner joins, all start one part later. A member waits while another reports that it is taking one,
- * because a large database takes longer than a part. */
+ * because a large database takes longer than a part. A cluster's first snapshot uses short parts. */
 struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 
 /* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
