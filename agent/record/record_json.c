@@ -349,9 +349,10 @@ bool record_json_write(const struct set_record *record, const char *old_text, si
 }
 
 /* --- the restore request --- */
+/* Agents of cf6b3d6 cannot read another state, and would stop for "pending". So a trial is "none" with an ID. */
 static const char *const states[] = {
-    [REQUEST_NONE] = "none",         [REQUEST_PENDING] = "pending",     [REQUEST_STARTED] = "started",
-    [REQUEST_VERIFIED] = "verified", [REQUEST_WITHDRAWN] = "withdrawn",
+    [REQUEST_TRYING] = "none",     [REQUEST_NONE] = "none",         [REQUEST_PENDING] = "pending",
+    [REQUEST_STARTED] = "started", [REQUEST_VERIFIED] = "verified", [REQUEST_WITHDRAWN] = "withdrawn",
 };
 
 static bool read_state(const json_t *object, enum restore_request_state *out)
@@ -360,7 +361,8 @@ static bool read_state(const json_t *object, enum restore_request_state *out)
 
     for (size_t i = 0; name != NULL && i < sizeof states / sizeof states[0]; i++)
         if (strcmp(name, states[i]) == 0) {
-            *out = (enum restore_request_state)i;
+            const char *id = json_get_text(object, "id");
+            *out = i == REQUEST_NONE && id != NULL && id[0] != '\0' ? REQUEST_TRYING : (enum restore_request_state)i;
             return true;
         }
     return false;
@@ -398,6 +400,8 @@ bool restore_request_read(const json_t *object, struct restore_request *out)
 {
     memset(out, 0, sizeof *out);
     out->at_s = json_integer_value(json_object_get(object, "time"));
+    out->snapshot_bytes = json_integer_value(json_object_get(object, "bytes"));
+    out->is_for_outage = json_is_true(json_object_get(object, "outage"));
     out->accepts_newer_data = json_is_true(json_object_get(object, "accepts-newer-data"));
     /* The ID becomes part of a file name. */
     return read_state(object, &out->state) && json_read_text(object, "id", out->id, sizeof out->id) &&
@@ -431,12 +435,13 @@ static bool put_request_lists(json_t *object, const struct restore_request *requ
 
 json_t *restore_request_new(const struct restore_request *request)
 {
-    json_t *object = json_pack("{s:s, s:s, s:I, s:s, s:o, s:s, s:s, s:I, s:I, s:b, s:s, s:{}, s:[]}", "state",
-                               states[request->state], "id", request->id, "time", (json_int_t)request->at_s, "slot",
-                               request->slot, "replaces", json_hex_id(request->replaces.value), "location",
-                               request->location, "sha256", request->sha256, "revision", (json_int_t)request->revision,
-                               "min-revision", (json_int_t)request->min_revision, "accepts-newer-data",
-                               (int)request->accepts_newer_data, "why", request->why, "members", "old-endpoints");
+    json_t *object = json_pack(
+        "{s:s, s:s, s:I, s:s, s:o, s:s, s:s, s:I, s:I, s:I, s:b, s:b, s:s, s:{}, s:[]}", "state",
+        states[request->state], "id", request->id, "time", (json_int_t)request->at_s, "slot", request->slot, "replaces",
+        json_hex_id(request->replaces.value), "location", request->location, "sha256", request->sha256, "revision",
+        (json_int_t)request->revision, "min-revision", (json_int_t)request->min_revision, "bytes",
+        (json_int_t)request->snapshot_bytes, "outage", (int)request->is_for_outage, "accepts-newer-data",
+        (int)request->accepts_newer_data, "why", request->why, "members", "old-endpoints");
 
     if (!cluster_id_is_known(request->replaces)) /* only min-revision is recorded, and "0" is not a valid ID */
         (void)json_object_del(object, "replaces");

@@ -39,7 +39,7 @@ static void a_request_passes_through_its_phases_once(void **state)
     assert_true(set_record_note_stopped(record, "pod-0", 70) && !set_record_note_stopped(record, "pod-0", 70));
     assert_true(set_record_begin_restore(record, SCENE_BUMP));
     assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "bootstrapping");
-    assert_int_equal(record->restore.min_revision, 70 + SCENE_BUMP);
+    assert_int_equal(record->restore.min_revision, SCENE_REVISION + SCENE_BUMP);
     assert_true(record->state == RECORD_CLAIMED && set_record_replaced(record, (struct cluster_id){BENCH_CLUSTER}));
     assert_string_equal(record->claim.slot, "pod-1");
     assert_string_equal(record->restore.old_endpoints[2], "http://pod-2:2379");
@@ -84,7 +84,7 @@ static void a_restore_waits_for_every_slot_that_may_hold_data(void **state)
     record->slots[3].has_left = true;
     assert_null(set_record_restore_awaited(record));
     assert_true(set_record_note_stopped(record, "pod-1", 1) &&
-                !restore_request_find(&record->restore, "pod-1")->is_lost);
+                restore_request_find(&record->restore, "pod-1")->is_lost);
     assert_false(set_record_note_lost(record, "pod-1"));
 }
 

@@ -2,6 +2,14 @@
 
 #include <string.h>
 
+/* A trial may begin only after the kubelet's longest restart back-off of 5 minutes. The restore tool and etcd then read
+ * the snapshot, which a slow network volume does at this rate. Agents of cf6b3d6 drop the size from the request. */
+enum { TRIAL_PATIENCE_MS = 6 * 60 * 1000, TRIAL_BYTES_PER_MS = 10 * 1000 };
+#define LARGEST_SNAPSHOT_BYTES (INT64_C(8) << 30)
+/* Covers a missed prompt (5 s), etcd's graceful stop (a leadership transfer and open requests, 7 s each), and a few
+ * slow calls to the API server. Clients are not served meanwhile. */
+enum { STOP_PATIENCE_MS = 60 * 1000 };
+
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
 
 static void copy_truncated(char *out, size_t out_bytes, const char *text)
@@ -27,6 +35,7 @@ enum restore_phase set_record_restore_phase(const struct set_record *record)
     is_old = cluster_id_equals(record->cluster, request->replaces);
     is_claimed = !is_old && strcmp(record->claim.nonce, request->id) == 0;
     switch (request->state) {
+    case REQUEST_TRYING: return is_old ? RESTORE_PHASE_TRYING : RESTORE_PHASE_NONE;
     case REQUEST_PENDING: return is_old ? RESTORE_PHASE_STOPPING : RESTORE_PHASE_NONE;
     case REQUEST_WITHDRAWN: return is_old ? RESTORE_PHASE_WITHDRAWN : RESTORE_PHASE_NONE;
     case REQUEST_STARTED:
@@ -43,6 +52,7 @@ enum restore_phase set_record_restore_phase(const struct set_record *record)
 const char *restore_phase_name(enum restore_phase phase)
 {
     switch (phase) {
+    case RESTORE_PHASE_TRYING: return "trying";
     case RESTORE_PHASE_STOPPING: return "stopping";
     case RESTORE_PHASE_BOOTSTRAPPING: return "bootstrapping";
     case RESTORE_PHASE_JOINING: return "joining";
@@ -53,11 +63,40 @@ const char *restore_phase_name(enum restore_phase phase)
     return "none";
 }
 
-bool set_record_is_restoring(const struct set_record *record)
+bool set_record_restore_is_pending(const struct set_record *record)
 {
     enum restore_phase phase = set_record_restore_phase(record);
 
-    return phase == RESTORE_PHASE_STOPPING || phase == RESTORE_PHASE_BOOTSTRAPPING;
+    return phase == RESTORE_PHASE_TRYING || phase == RESTORE_PHASE_STOPPING;
+}
+
+bool set_record_is_restoring(const struct set_record *record)
+{
+    return set_record_restore_is_pending(record) || set_record_restore_phase(record) == RESTORE_PHASE_BOOTSTRAPPING;
+}
+
+bool set_record_restore_stops(const struct set_record *record, const char *slot)
+{
+    enum restore_phase phase = set_record_restore_phase(record);
+
+    return phase == RESTORE_PHASE_STOPPING ||
+           (phase == RESTORE_PHASE_TRYING && strcmp(record->restore.slot, slot) == 0);
+}
+
+int64_t set_record_restore_patience_ms(const struct set_record *record)
+{
+    const struct restore_request *request = &record->restore;
+    int64_t bytes = request->snapshot_bytes > 0 ? request->snapshot_bytes : LARGEST_SNAPSHOT_BYTES;
+
+    if (!set_record_restore_is_pending(record) || restore_request_joins(request))
+        return INT64_MAX;
+    if (request->state == REQUEST_PENDING)
+        return STOP_PATIENCE_MS;
+    for (size_t i = 0; i < record->slot_count; i++)
+        if (record->slots[i].has_left && strcmp(record->slots[i].name, request->slot) == 0 &&
+            restore_request_find(request, request->slot) != NULL) /* it was a member when the request was made */
+            return 0;
+    return TRIAL_PATIENCE_MS + bytes / TRIAL_BYTES_PER_MS;
 }
 
 /* Uses the record's slots, not the request's: a member that joined after the request must stop too. */
@@ -137,13 +176,13 @@ bool set_record_note_stopped(struct set_record *record, const char *slot, uint64
 {
     struct restore_member *member;
 
-    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING)
+    if (!set_record_restore_stops(record, slot))
         return false;
     member = restore_request_add(&record->restore, slot);
     if (member == NULL || (member->has_stopped && member->revision >= revision))
         return false;
+    record->restore.state = REQUEST_PENDING;
     member->has_stopped = true;
-    member->is_lost = false;
     member->revision = revision;
     return true;
 }
@@ -154,7 +193,7 @@ bool set_record_note_lost(struct set_record *record, const char *slot)
     const struct restore_member *member = restore_request_find(&record->restore, slot);
 
     if (!(set_record_is_restoring(record) || phase == RESTORE_PHASE_JOINING) || member == NULL || member->is_lost ||
-        (phase == RESTORE_PHASE_STOPPING && member->has_stopped) || strcmp(slot, record->restore.slot) == 0)
+        strcmp(slot, record->restore.slot) == 0)
         return false;
     record->restore.members[member - record->restore.members].is_lost = true;
     return true;
@@ -162,7 +201,7 @@ bool set_record_note_lost(struct set_record *record, const char *slot)
 
 bool set_record_withdraw_restore(struct set_record *record, const char *why)
 {
-    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING)
+    if (!set_record_restore_is_pending(record))
         return false;
     record->restore.state = REQUEST_WITHDRAWN;
     copy_truncated(record->restore.why, sizeof record->restore.why, why);
@@ -185,7 +224,9 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump)
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || restore_request_joins(request) ||
         !abandon_cluster(record))
         return false;
-    request->min_revision = higher(request->min_revision, restore_request_highest_stopped(request) + bump);
+    /* Another revision would make the launcher restore the snapshot again, instead of using the data of the trial. */
+    if (restore_request_highest_stopped(request) + bump / 2 > request->min_revision)
+        request->min_revision = restore_request_highest_stopped(request) + bump;
     claim(record);
     return true;
 }
@@ -240,7 +281,8 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
 
 bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump)
 {
-    if (record->state != RECORD_CLUSTER || bump == 0 || revision <= record->restore.min_revision + bump / 2)
+    if (record->state != RECORD_CLUSTER || bump == 0 || revision <= record->restore.min_revision + bump / 2 ||
+        set_record_restore_is_pending(record))
         return false;
     record->restore.min_revision = revision;
     return true;

@@ -105,8 +105,8 @@ static bool is_ambiguous(const struct restore_facts *facts)
 static struct restore_decision with_earlier_request(const struct restore_facts *facts)
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
-    bool is_pending =
-        phase == RESTORE_PHASE_STOPPING && !is_unresponsive_and_gone(facts, facts->local->record->restore.slot);
+    bool is_pending = set_record_restore_is_pending(facts->local->record) &&
+                      !is_unresponsive_and_gone(facts, facts->local->record->restore.slot);
     bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) &&
                        !facts->is_again && !facts->members.is_replaced_elsewhere;
     enum tri is_same = is_same_restore(facts);
@@ -224,8 +224,7 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
 
     if (has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
-    if (rescue.reason == REASON_RESCUE_NOT_NEEDED &&
-        set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
+    if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_is_pending(facts->local->record))
         return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
     if (!is_abandoned(facts) &&
         (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
@@ -322,7 +321,7 @@ struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
         return refuse(REASON_RECORD_NOT_READABLE);
     if (phase == RESTORE_PHASE_NONE)
         return refuse(REASON_RESTORE_NOT_REQUESTED);
-    if (phase != RESTORE_PHASE_STOPPING && phase != RESTORE_PHASE_WITHDRAWN)
+    if (!set_record_restore_is_pending(record) && phase != RESTORE_PHASE_WITHDRAWN)
         return refuse(REASON_RESTORE_TOO_LATE);
     if (phase == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore)) {
         if (facts->members.is_replaced_elsewhere)
@@ -363,6 +362,8 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
     memcpy(out->slot, local->settings.slot_name, sizeof out->slot);
     memcpy(out->location, facts->chosen.name, sizeof out->location);
     memcpy(out->sha256, local->snapshot.sha256, sizeof out->sha256);
+    out->snapshot_bytes = local->snapshot.bytes;
+    out->is_for_outage = !has_quorum(facts);
     out->revision = facts->chosen.revision;
     out->min_revision = highest_revision(facts) + bump;
 }
@@ -427,6 +428,7 @@ struct restore_decision restore_follow(const struct restore_progress *progress)
     if (record == NULL || record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
         return step(STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
     switch (phase) {
+    case RESTORE_PHASE_TRYING: return step(STEP_WAIT, REASON_RESTORE_TRYING, record->restore.slot);
     case RESTORE_PHASE_STOPPING:
         awaited = set_record_restore_awaited(record);
         if (awaited == NULL && restore_request_joins(&record->restore))

@@ -10,6 +10,7 @@
 /* The entries of `capabilities`. Agents are told apart by these, never by their version. An agent without that field
  * supports restore requests if it reports `restore`, and none of the others. */
 #define CAPABILITY_RESTORE_REQUEST "restore-request" /* it follows a restore request in the set record */
+#define CAPABILITY_RESTORE_TRIAL "restore-trial"     /* as the bootstrap member, it tries the restored data first */
 
 /* The agent's pod is terminating, which the Kubernetes API of other sites does not know. Zeroed = not reported. */
 struct pod_termination {

@@ -11,16 +11,17 @@ enum { NONCE_BYTES = 33, REMEMBERED_MAX = 32, RESTORE_WHY_BYTES = 512 };
 /* As stored. set_record_restore_phase() says what it means for the record's present cluster. */
 enum restore_request_state {
     REQUEST_NONE = 0,
+    REQUEST_TRYING,    /* the bootstrap member tries the restored data; the others keep running */
     REQUEST_PENDING,   /* the members are stopping; the old cluster can still continue */
     REQUEST_STARTED,   /* the old cluster was abandoned */
     REQUEST_VERIFIED,  /* the new cluster was seen to be complete and to accept a write */
-    REQUEST_WITHDRAWN, /* while it was pending; the old cluster continues */
+    REQUEST_WITHDRAWN, /* before it was started; the old cluster continues */
 };
 
 /* A pod or machine of this set that takes part. */
 struct restore_member {
     char slot[NAME_BYTES];
-    bool is_lost;      /* its volume was declared lost: the restore does not wait for it */
+    bool is_lost;      /* named by --gone, or its pod is missing: the restore does not wait for it */
     bool has_stopped;  /* its agent confirmed that its etcd has exited and stays down */
     uint64_t revision; /* of its volume at that moment; 0 = empty or unreadable */
 };
@@ -38,6 +39,8 @@ struct restore_request {
     uint64_t revision;     /* of the snapshot */
     uint64_t min_revision; /* the new cluster starts at this revision or higher; never decreases from one request to the
                               next */
+    int64_t snapshot_bytes;  /* 0 = unknown */
+    bool is_for_outage;      /* the cluster had no quorum when the user confirmed; false = it had, or unknown */
     bool accepts_newer_data; /* the user agreed to discard writes that are newer than the snapshot */
     size_t member_count;
     struct restore_member members[MEMBERS_MAX];

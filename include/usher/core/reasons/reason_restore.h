@@ -73,5 +73,12 @@
       "the restore cannot be cancelled: the cluster is being replaced, or has been",                                   \
       "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it "  \
       "there first. The old data stays on each volume")                                                                \
+    X(261, RESTORE_TRYING, "restore-trying", "Restore",                                                                \
+      "one member has stopped to try the restored data, and the others keep running",                                  \
+      "if this takes long, read the log of that member's etcd container. To continue with the old data: `kubectl "     \
+      "usher restore --cancel`")                                                                                       \
+    X(262, RESTORE_TIMED_OUT, "restore-timed-out", "Restore", "the restore made no progress",                          \
+      "read the log of the member that is named, and run the restore again. To restore without that member, add "      \
+      "--gone=POD")                                                                                                    \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")
