@@ -34,6 +34,10 @@ void versions_tick(void);
 void drill_restore(struct task *operator_task);
 bool drill_is_running(void);
 
+/* -- two_rescues.c -- */
+/* It must end the run: afterwards the order in which the clusters were created no longer tells which is current. */
+void drill_two_rescues(struct task *operator_task);
+
 /* -- backup_rules.c: R9 -- */
 void backup_rules_tick(void);
 void backup_rules_await(void); /* passes time until every site has shown that it backs up the serving cluster */

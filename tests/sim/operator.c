@@ -28,6 +28,7 @@ static struct {
     char permit[64]; /* requested by a pod whose volume is lost; "" = none */
 } advice[SETS];
 static bool wants_rollback, tries_once, starts_with_crashing_snapshot, is_busy;
+static struct cluster_id kept; /* 0 = the newest */
 
 static bool is_reason(const struct plugin_answer *answer, enum reason reason)
 {
@@ -56,6 +57,8 @@ static bool is_serving(const struct sim_set *site)
 
 bool site_is_outdated(const struct sim_set *site)
 {
+    if (cluster_id_is_known(kept))
+        return cluster_id_differs(site->record.cluster, kept);
     for (int i = 0; i < SETS; i++)
         if (set_record_replaced(&sim_pods.sets[i].record, site->record.cluster))
             return true;
@@ -199,7 +202,7 @@ static void add_gone(struct plugin_call *call, const char *word, size_t length)
         snprintf(call->gone[call->gone_count++], NAME_BYTES, "%.*s", (int)length, word);
 }
 
-static void add_printed_gone(struct plugin_call *call, const char *message)
+void operator_copies_gone(struct plugin_call *call, const char *message)
 {
     const char *at = strstr(message, "--gone=");
 
@@ -249,7 +252,7 @@ static void run_once(struct sim_set *site, enum plugin_action action)
     plugin_run(&call, patience_ms(), &answer);
     if (!is_reason(&answer, REASON_RESTORE_UNREACHABLE))
         return;
-    add_printed_gone(&call, answer.message);
+    operator_copies_gone(&call, answer.message);
     plugin_run(&call, patience_ms(), &answer);
 }
 
@@ -355,7 +358,7 @@ static bool follow_advice(struct plugin_call *call, const struct plugin_answer *
             add_gone(call, answer->pod, strlen(answer->pod));
     } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE)) {
         if (rng_percent(70))
-            add_printed_gone(call, answer->message);
+            operator_copies_gone(call, answer->message);
     } else if (is_reason(answer, REASON_RESCUE_UNREAD)) {
         call->allows_older |= strstr(answer->message, "--allow-older") != NULL && rng_percent(60);
     } else if (is_reason(answer, REASON_RESTORE_SITE_RUNS)) {
@@ -504,6 +507,12 @@ void operator_tries_rollback(bool has_crashing_snapshot)
 {
     wants_rollback = tries_once = true;
     starts_with_crashing_snapshot = has_crashing_snapshot;
+}
+
+void operator_keeps(struct cluster_id cluster)
+{
+    sim_trace("the operator keeps cluster %llx", (unsigned long long)cluster.value);
+    kept = cluster;
 }
 
 bool operator_is_idle(void) { return !wants_rollback && !is_busy && !commands_are_restoring(); }

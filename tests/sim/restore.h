@@ -104,6 +104,8 @@ void operator_reads(int slot, const char *text);
 void operator_wants_rollback(void);
 /* The same, but gives up after one series of attempts. The first uses a snapshot that crashes etcd, if that is set. */
 void operator_tries_rollback(bool has_crashing_snapshot);
+void operator_keeps(struct cluster_id cluster); /* in a split brain: all other clusters count as outdated */
+void operator_copies_gone(struct plugin_call *call, const char *message); /* the --gone list that it prints, if any */
 bool operator_is_idle(void);
 bool site_is_outdated(const struct sim_set *site); /* another site has replaced the cluster that this one still has */
 
@@ -133,6 +135,7 @@ void backups_scan(const struct sim_set *site); /* also checks R2 for snapshots *
 /* -- restore_rules.c: the invariants R1 to R6 -- */
 void restore_rules_tick(void);
 void restore_rules_volumes(void);
+void restore_rules_allow_split_brain(void); /* the operator has caused one on purpose: ends R3 and R5 */
 void restore_rules_started(int slot, const struct sim_cluster *cluster, struct member_id id);
 void restore_rules_restored(int slot, const struct sim_cluster *cluster, const char *token);
 void restore_rules_volume_lost(int slot);

@@ -49,6 +49,7 @@ static struct copy { /* a member's data on a volume */
     bool was_recorded;
 } copies[REMOVED_MAX];
 static size_t copy_count;
+static bool allows_split_brain;
 
 static struct history *history_of(const struct sim_cluster *cluster) { return &histories[cluster - first_cluster]; }
 
@@ -229,13 +230,15 @@ void restore_rules_restored(int slot, const struct sim_cluster *cluster, const c
 }
 
 /* --- R3 and R5 --- */
+void restore_rules_allow_split_brain(void) { allows_split_brain = true; }
+
 static void begin_serving(struct sim_cluster *cluster)
 {
     history_of(cluster)->has_served = true;
     for (struct sim_cluster *earlier = first_cluster;
          earlier < cluster && sim_pods.sets[WEST].minor >= FIRST_MINOR_THAT_BUMPS; earlier++) {
         uint64_t seen = etcd_revision((struct sim_data){earlier, earlier->commit});
-        if (history_of(earlier)->has_served && (uint64_t)cluster->base_revision < seen)
+        if (history_of(earlier)->has_served && !allows_split_brain && (uint64_t)cluster->base_revision < seen)
             rules_broken("R3: cluster %" PRIx64 " starts at revision %" PRId64 ", and clients have seen %" PRIu64,
                          cluster->id.value, cluster->base_revision, seen);
     }
@@ -253,7 +256,7 @@ static void check_split_brain(const struct sim_cluster *old)
                 ? 1
                 : 0;
     }
-    if (undeclared > voters / 2 && !history->was_split)
+    if (undeclared > voters / 2 && !history->was_split && !allows_split_brain)
         rules_broken("R5: cluster %" PRIx64
                      " accepts writes after it was replaced, with members that were not declared gone",
                      old->id.value);

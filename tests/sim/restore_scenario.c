@@ -203,13 +203,18 @@ void restore_scenario(void *argument)
     install();
     operator_task = task_start(operator_run, NULL, BY_USER);
     for (int64_t left = rng_between(1, 3); left-- > 0;) {
-        if (was_complete && schedule_is_on(SCHEDULE_DRILL) && rng_percent(35)) {
+        bool is_drill = was_complete && (sim_has_only_drills || (schedule_is_on(SCHEDULE_DRILL) && rng_percent(30)));
+
+        if (is_drill && left == 0 && sim_pods.sets[NORTH].exists && schedule_is_on(SCHEDULE_TWO_RESCUES) &&
+            rng_percent(60)) {
+            drill_two_rescues(operator_task);
+        } else if (is_drill) {
             drill_restore(operator_task);
         } else {
             disaster_strike(was_complete);
             storm();
         }
-        was_complete = left == 0 || rng_percent(70);
+        was_complete = left == 0 || is_drill || rng_percent(70);
         if (!was_complete)
             continue;
         sim_is_calm = true;

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "restore.h"
+#include "defects.h"
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/record/record_json.h"
 
@@ -18,7 +18,7 @@ static const struct published_status *status_at(const struct caller *caller, con
                                                 bool *in_out_all_responded)
 {
     int to = sim_slot_of_url(url);
-    bool is_linked = to >= 0 && pods_are_linked(caller->slot, to);
+    bool is_linked = to >= 0 && pods_are_linked(caller->slot, to) && !defects_silence_sidecar(to);
 
     *in_out_all_responded = *in_out_all_responded && is_linked;
     return is_linked && !task_has_ended(sim_pods.of[to].sidecar) && sim_pods.of[to].published->slot[0] != '\0'
