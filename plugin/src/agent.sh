@@ -1,19 +1,26 @@
 # Runs etcd-usher in a pod of the "new" StatefulSet.
 pod='' container=usher
 
-enter() { # POD: selects the pod for the following commands
-    for container in usher usher-init; do
-        new exec "$1" -c "$container" -- etcd-usher version >/dev/null 2>&1 && { pod=$1; return; }
-    done
-    return 1
-}
-find_member_pod() {
+# Prints "POD CONTAINER" if the command succeeds in one of the agent's containers.
+run_in_either_container() { # POD WORD...
     local name
-    for name in $(pods_of new); do
-        enter "$name" && return
+    for name in usher usher-init; do
+        new exec "$1" -c "$name" -- etcd-usher "${@:2}" >/dev/null && { say "$1 $name"; return; }
     done
     return 1
 }
+runs_agent() { run_in_either_container "$1" version; }
+
+# Selects the first pod that passes the test for the following commands. On failure the selection is unchanged.
+enter_if() { # TEST POD...
+    local found
+    found=$(first_to_succeed "$@") || return 1
+    pod=${found% *} container=${found#* }
+}
+enter() { enter_if runs_agent "$@"; } # POD...
+
+# shellcheck disable=SC2046 # one word for each pod
+find_member_pod() { enter $(pods_of new); }
 usher() { new exec "$pod" -c "$container" -- etcd-usher "$@"; }
 
 # Runs an agent command, shows its progress, and succeeds if its JSON result reports success. The first release prints

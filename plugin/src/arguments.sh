@@ -1,6 +1,7 @@
 # Parses the command line. The --help of a command is its table of flags, so help, parser and completion cannot disagree. A flag is one line:
 #   "  -n, --namespace NAMESPACE   text"
 # The word after the flag says that it takes a value: "a|b" allows only those, and CONTEXT, NAMESPACE, STATEFULSET, POD and FILE are completed.
+# In "--flag[=VALUE]" the value is optional, and has to follow the equals sign.
 # These flags are stored here for every command that lists them:
 context='' yes='' dry='' output='' # --context, --yes, --dry-run, --output
 operands=() typed_words=()
@@ -10,6 +11,7 @@ flag_table() {
     awk '/^  -/ {
         term = text = substr($0, 3); sub(/  .*/, "", term); text = substr(text, length(term) + 1); sub(/^ */, "", text)
         short = "."; if (term ~ /^-[a-z], /) { short = substr(term, 1, 2); term = substr(term, 5) }
+        sub(/\[=/, " [", term)
         print (term ~ / / ? substr(term, 1, index(term, " ") - 1) : term), short, (term ~ / / ? substr(term, index(term, " ") + 1) : "."), text
     }'
 }
@@ -37,7 +39,9 @@ look_up_flag() { # WORD TABLE
     esac
     case $name in --from-context | --to-context) name=${name%-context} ;; esac
     while read -r flag short flag_kind _; do
-        [ "$name" != "$flag" ] && [ "$name" != "$short" ] || return 0
+        [ "$name" = "$flag" ] || [ "$name" = "$short" ] || continue
+        case $flag_kind/$has_value/$flag_value in *']//' | *']/yes/true' | *']/yes/false') flag_kind=. ;; esac
+        return 0
     done <<<"$2"
     flag=$name
     return 1
@@ -135,6 +139,12 @@ parse_flags() {
     done
 }
 
+reject_operand() { # WORD
+    local hint=''
+    ! declare -F "${command}_operand_hint" >/dev/null || hint=$("${command}_operand_hint" "$1")
+    usage_error "unexpected argument \"$1\". ${hint:-To give a flag several values, separate them with commas.}"
+}
+
 parse_arguments() {
     local word command_at wants_help=''
     typed_words=("$@")
@@ -155,8 +165,7 @@ parse_arguments() {
     [ -z "$wants_help" ] || { "${command}_help"; exit 0; }
     parse_flags "$@"
     # Only a command that defines NAME_operands, for completion, takes any.
-    [ ${#operands[@]} -eq 0 ] || declare -F "${command}_operands" >/dev/null ||
-        usage_error "unexpected argument \"${operands[0]}\". To give a flag several values, separate them with commas."
+    [ ${#operands[@]} -eq 0 ] || declare -F "${command}_operands" >/dev/null || reject_operand "${operands[0]}"
 }
 
 # The command line that the user typed, for a message that says how to resume.

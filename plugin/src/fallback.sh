@@ -1,5 +1,6 @@
 # Fallback for pods of the first release, whose agents print no JSON and do not support restore requests. They restore
-# only with the permit restore= and --restore-from, so the plugin has to stop the StatefulSet and edit its template.
+# only with the permit restore= and --restore-from, so the plugin has to stop the StatefulSet and edit its template. The conditions
+# under which it refuses to are in fallback_checks.sh.
 first_pod() {
     local start
     start=$(get new '{.spec.ordinals.start}')
@@ -10,7 +11,6 @@ first_pod() {
 # exec` truncates the input, the agent stores nothing.
 send() { # FILE
     local try name response cause=''
-    [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "$to_set has no persistent volumes to hold the snapshot. Upload it to S3, and restore from there" 3
     name=$(first_pod)
     for try in 1 2 3 4 5; do
         for container in usher usher-init; do
@@ -31,10 +31,6 @@ $cause"
 # exactly that snapshot, because a newer one may appear later.
 try_to_read() {
     local keys response found='' try status hint=''
-    enter "$(first_pod)" || { [ "${what#s3:}" != "$what" ] && find_member_pod; } || {
-        say "$what was not checked, because no pod that can read it is running. A problem will show only when the new pods start."
-        return
-    }
     say "Checking that $pod can read $what."
     keys=$(current_s3_credentials) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
     for try in 1 2 3; do
@@ -44,12 +40,7 @@ try_to_read() {
         found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$response")
         [ "$status/$found" = 0/ ] || break # no result and no error: the connection was lost
     done
-    case $response in *'--check: no such flag'*)
-        say "$what was not checked, because etcd-usher in $pod is too old. A problem will show only when the new pods start."
-        return
-        ;;
-    esac
-    case $pod/$response in "$(first_pod)/"*'warning: there is no room to restore it here'*) found='' ;; esac
+    case $response in *'warning: there is no room to restore it here'*) found='' ;; esac
     case $response in *AWS_* | *' keys '* | *credentials*) ;; *) hint='' ;; esac
     [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || hint="To restore the local file of that name, omit \"file:\"."
     [ -n "$found" ] || fail "$pod cannot restore $what. Nothing was changed. The agent reported:
@@ -80,18 +71,11 @@ until_all_ended() {
     done
 }
 
-# Each of these conditions would lose volumes, restore the wrong snapshot, or keep the pods from starting again.
-refuse_unsafe_settings() {
-    local policy partition bootstrap cause=''
-    { policy=$(get new '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(get new '{.spec.updateStrategy.rollingUpdate.partition}') &&
-        bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
-    [ "$policy" != Delete ] || cause='scaling to 0 would delete all volumes. Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
-    [ "${partition:-0}" -eq 0 ] || cause='the first pod would keep its old settings. Set updateStrategy.rollingUpdate.partition to 0'
-    [ "$bootstrap" != never ] || cause='no pod may bootstrap a cluster. Set USHER_BOOTSTRAP to record'
-    [ -z "$(of_usher 'env[?(@.name=="USHER_EXPECT_CLUSTER_ID")].value')" ] || cause='the new cluster would be refused. Remove USHER_EXPECT_CLUSTER_ID'
-    [ -z "$cause" ] || fail "some pods of $to_set run an older etcd-usher, which restores by scaling to 0 and back. With the current settings, $cause, or upgrade etcd-usher. Nothing was changed." 3
+record_name() {
+    local setting
+    setting=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
+    say "${setting#configmap:}"
 }
-
 record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
 
 # Ready pods do not prove success: they may have restarted the old cluster.
@@ -104,13 +88,15 @@ await_new_cluster() { # OLD-ID REPLICAS
     done
     new annotate statefulset "$to_set" etcd-usher.io/restoring- >/dev/null
     [ "$id" != "$1" ] || fail "the old cluster $id has started again, and nothing was restored. Run the same command again"
+    progress ''
     say "Done. Cluster $id has replaced $1. Remove the snapshot from the pod template, so that a later restore cannot reuse it (this restarts the pods one at a time):"
     say "  $(line_of new "set env statefulset $to_set -c 'usher*' USHER_RESTORE_FROM-")"
+    say "Restart all clients that watch keys or log in with a password: their revisions and tokens belong to the old cluster."
 }
 
 stop_and_permit() { # OLD-ID REPLICAS LOCATION
     state="$to_set may be scaled to 0. To resume the restore: $(same_command)"
-    run_kubectl new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
+    run_kubectl new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" "etcd-usher.io/restored=$1/$source_digest" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
     run_kubectl new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
     until_all_ended
     # Set this before the permit, or the pods could restore the snapshot that an earlier restore left in this variable.
@@ -119,31 +105,41 @@ stop_and_permit() { # OLD-ID REPLICAS LOCATION
     run_kubectl new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
 }
 
+# The selected pod has said that it does not know `etcd-usher restore`.
 restore_old_pods() {
-    local record id begun replicas backup_url
+    local record id begun replicas backup_url shown source_digest=volume old_pod=$pod
     state='Nothing was changed.' answer=''
     progress "preparing the restore of $to_set"
-    [ -z "$action" ] || fail "$action needs a newer etcd-usher in all pods of $to_set" 3
+    [ -z "$action$reset_password" ] || needs_newer_agent "$action$reset_password"
+    say "$old_pod runs the first release of etcd-usher, so the old restore method is used. It scales $to_set to 0 and changes its pod template."
+    say "It has fewer checks, and does not bring the old cluster back if the restore fails. To avoid it, upgrade etcd-usher in all pods first."
     { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||
         fail "cannot read the StatefulSet $to_set; see kubectl's error above"
-    record=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
-    record=${record#configmap:}
+    record=$(record_name)
     [ -n "$record" ] || fail "$to_set has no set record (the state ConfigMap), which this command needs. See docs/backup-restore.md" 3
     id=$(record_field cluster-id) || fail "cannot read the set record $record; see kubectl's error above"
     [ -z "$begun" ] || [ "${id:-$begun}" = "$begun" ] || [ -n "$dry" ] || { await_new_cluster "$begun" "$replicas"; return; }
     [ -n "$id$(record_field replaced)" ] || fail "$to_set has not bootstrapped a cluster yet. To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)" 3
     refuse_unsafe_settings
+    refuse_temporary_volumes
+    [ "$command" = rescue ] || refuse_repetition "$id"
+    check_old_cluster
+    shown=$situation
     [ "$command" = restore ] || download_newest_volume
+    enter "$(first_pod)" || fail "cannot run a command in $(first_pod), which has to bootstrap the new cluster. $state" 3
     case $what in
         s3://* | file:/*) try_to_read ;;
         *) is_intact "$what" || fail "$what is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest" 3 ;;
     esac
     say "$to_set will be scaled to 0 and restored from $what. All writes made after the snapshot will be lost. etcd is unavailable until the new cluster is up."
     say "The old data stays on its volumes, in usher-archive-..., until the next restore."
+    [ -z "$(record_field replaced)" ] || say "warning: this restore may delete the archives that the previous restore left."
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; return; }
     [ -n "$yes" ] || confirm_restore
     backup_url=$what
     [ ! -f "$what" ] || backup_url=$(send "$what") || exit
+    check_old_cluster
+    [ "$situation" = "$shown" ] || fail "the cluster or its quorum has changed since the checks. Nothing was changed. Run the command again." 3
     stop_and_permit "${id:-${begun:-0}}" "$replicas" "$backup_url"
     await_new_cluster "${id:-${begun:-0}}" "$replicas"
 }
@@ -156,8 +152,9 @@ ask_for_newest() { usher rescue ${gone:+--gone="$gone"} 2>&1 </dev/null | plain;
 # In a network partition each side considers the other lost, so all reachable agents must name the same volume.
 all_agree() { # QUERIED-POD ITS-ANSWER
     local name response
-    for name in $(pods_of new); do
-        { [ "$name" != "$1" ] && enter "$name"; } || continue
+    for name in $(usable_pods); do
+        [ "$name" != "$1" ] || continue
+        enter "$name" || fail "cannot run a command in $name. $state" 3
         response=$(ask_for_newest)
         [ "$(newest_in "$response")" = "$(newest_in "$2")" ] && continue
         say "But the agent in $name reports:"
@@ -173,6 +170,7 @@ download_newest_volume() {
     newest=$(newest_in "$response")
     [ -n "$newest" ] || exit 3
     all_agree "$pod" "$response"
+    ! is_gone "${newest% *}" || fail "the newest data is on ${newest% *}, which --gone excludes. Stop that pod, or remove it from --gone. $state" 3
     enter "${newest% *}" || fail "the newest data is on ${newest% *}, which is not a running pod of $to_set. Run the same command with that pod's --context, --namespace and --set" 3
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
     what=$to_set-rescued-$(date +%Y%m%d-%H%M%S).db
@@ -180,10 +178,9 @@ download_newest_volume() {
     take_snapshot "$what" "${newest#* }" --from-volume || fail "the download is incomplete. Nothing was changed"
 }
 
-# The agent exits with 2 for an unknown command. A lost connection proves nothing.
+# False only if the agent itself says that it does not know the command. A failed or lost connection proves nothing.
 has_command() { # COMMAND
-    usher "$1" --help >/dev/null 2>&1 </dev/null
-    [ $? -ne 2 ]
+    case $(within_seconds 20 usher "$1" --help 2>&1) in *"etcd-usher: no such command: $1"*) return 1 ;; esac
 }
 is_first_release() { ! has_command restore; }
 needs_newer_agent() { fail "$1 needs a newer etcd-usher in the pods of $to_set. Nothing was changed." 3; }

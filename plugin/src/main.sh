@@ -3,6 +3,7 @@
 #   NAME_flag       receives FLAG VALUE for each flag of its own, in the long spelling
 #   NAME_command    runs it, with the words that are not flags as its arguments
 # A command that takes such words also defines NAME_operands, which receives those typed so far and prints the kind of the next one.
+# One that takes none may define NAME_operand_hint, which receives such a word and prints what the user may have meant.
 self='' command=''
 
 usage() {

@@ -1,38 +1,14 @@
 # Asks `etcd-usher move` for the next step of a migration.
 answer='' # one line for each step: STEP NUMBER MEMBER REASON QUORUM TEXT, where QUORUM is HEALTHY/VOTERS/TOLERANCE, none or unknown
 
-kill_with_children() { # PID
-    # shellcheck disable=SC2046 # one word for each process
-    kill $(ps -A -o pid= -o ppid= | awk -v parent="$1" '$2 == parent { print $1 }') "$1" 2>/dev/null
-}
-
-# `kubectl exec` can block for minutes when the node of its pod fails. A subshell, because it needs a trap: background commands ignore Ctrl-C.
-within_seconds() ( # LIMIT COMMAND...
-    end=$((SECONDS + $1))
-    shift
-    "$@" </dev/null 9>&- &
-    child=$!
-    trap 'kill_with_children "$child"; exit 130' INT
-    while kill -0 "$child" 2>/dev/null; do
-        [ "$SECONDS" -lt "$end" ] || kill_with_children "$child"
-        sleep 0.1
-    done
-    wait "$child"
-)
-
 ready_pods() { # SITE: prints NAME/ADDRESS
     "$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/{.metadata.name}/{.status.podIP}{"\n"}{end}' |
         sed -n "s|^$(set_of "$1")//True/||p"
 }
 
 # Ready pods come first, because the others may be on a failed node.
-choose_pod() {
-    local name
-    for name in $(ready_pods new | cut -d/ -f1); do
-        within_seconds 10 new exec "$name" -c usher -- etcd-usher version >/dev/null 2>&1 && { pod=$name container=usher; return; }
-    done
-    find_pod
-}
+# shellcheck disable=SC2046 # one word for each pod
+choose_pod() { enter $(ready_pods new | cut -d/ -f1) || find_pod; }
 
 # Converts the agent's JSON to the format of `answer`. Fails if there is no step or a line is incomplete: `kubectl exec` can lose output.
 steps_from_json() {

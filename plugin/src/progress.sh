@@ -3,7 +3,8 @@ activity='' has_ticker='' exit_handlers='' scratch=''
 state='' # what Ctrl-C prints: what has been changed so far, and how to resume (see same_command)
 
 # Names the current activity, such as "waiting for etcd-1 to start". Until the next call, it is printed on standard error every 4 s with its
-# duration, even while kubectl blocks. An empty text stops that. Make the first call in the main shell; later ones also work in subshells.
+# duration, even while kubectl blocks, and each minute with the way out of the wait. An empty text stops that.
+# Make the first call in the main shell; later ones also work in subshells.
 # The ticker is a child process, so `wait` always needs a PID.
 progress() { # TEXT
     activity=${1//$'\n'/ }
@@ -18,13 +19,15 @@ progress() { # TEXT
 # Exits with the plugin, even if that is killed, because the pipe then closes. In bash 3.2 only the elapsed time
 # distinguishes that from a timeout.
 ticker() {
-    local line text='' since=$SECONDS printed=$SECONDS before limit
+    local line text='' since=$SECONDS printed=$SECONDS reminded=$SECONDS before limit
     trap '' INT TERM HUP
     while :; do
         before=$SECONDS limit=$((printed + 4 - SECONDS))
         if [ "$limit" -le 0 ]; then
             [ -z "$text" ] || printf '  %s (%ss)\n' "$text" $((SECONDS - since))
             printed=$SECONDS
+            [ -n "$text" ] || reminded=$SECONDS
+            [ $((SECONDS - reminded)) -lt 60 ] || { echo '  Ctrl-C stops waiting, and prints what has been changed and how to continue.'; reminded=$SECONDS; }
         elif IFS= read -r -t "$limit" line; then
             [ "$line" != exit ] || return 0
             [ -n "$text" ] || printed=$SECONDS

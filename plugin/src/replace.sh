@@ -36,18 +36,15 @@ replace_flag() { # FLAG VALUE
 }
 
 # The pod being replaced is queried only as a last resort: it may be the only pod of this site.
+# shellcheck disable=SC2046,SC2086 # one word for each pod
 enter_for_replace() {
-    local name order is_old=''
-    order=$(grep -vxF "$subject" <<<"$target_pods"; grep -xF "$subject" <<<"$target_pods")
-    for name in $order; do
-        progress "connecting to $name"
-        enter "$name" </dev/null || continue
-        has_command replace && return
-        is_old=yes
-    done
-    [ -z "$is_old" ] || needs_newer_agent replace
-    enter_any "${target_pods%%$'\n'*}"
+    progress "connecting to a pod of $to_set"
+    enter_if can_replace $(grep -vxF "$subject" <<<"$target_pods") || enter_if can_replace $(grep -xF "$subject" <<<"$target_pods") || {
+        enter_any $target_pods
+        has_command replace || needs_newer_agent replace
+    }
 }
+can_replace() { run_in_either_container "$1" replace --help; }
 
 uid_of() { new get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
 

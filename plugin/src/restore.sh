@@ -1,11 +1,10 @@
 # `kubectl usher restore` and `rescue`.
 # `etcd-usher restore` checks, writes one request into the set record, and verifies the result; the agents carry the request out. This part only
 # finds a pod to run it in, and acts on the fields of its JSON answer.
-answer='' last_printed=''
+answer='' answer_text='' last_printed=''
 
 # Prints a field of the agent's last answer. Quotes inside values are escaped, so no value can be mistaken for a key.
 field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
-
 
 # Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
 current_s3_credentials() {
@@ -21,67 +20,108 @@ current_s3_credentials() {
     done <<<"$variables"
 }
 
-# A pod that was declared lost may still answer, but must not be the one that bootstraps.
+is_gone() { case ,$gone, in *,"$1",*) return 0 ;; esac; return 1; } # POD
+
+# A pod that was declared lost may still answer, but is not used.
+usable_pods() {
+    local name names
+    names=$(pods_of new) || return
+    for name in $names; do is_gone "$name" || say "$name"; done
+}
+
+can_restore() { run_in_either_container "$1" restore --help; }
+
+# Selects an agent of the first release only if no other one responds, because it cannot run the checks.
+# shellcheck disable=SC2086 # one word for each pod
 find_restore_pod() {
-    local name
-    for name in $(pods_of new); do
-        case ,$gone, in *,"$name",*) continue ;; esac
-        enter "$name" && return
-    done
-    return 1
+    local names
+    names=$(usable_pods)
+    enter_if can_restore $names || enter $names
 }
 
 await_restore_pod() {
-    local since=$SECONDS
+    local since=$SECONDS end=$((SECONDS + 600))
     progress "waiting for a pod of $to_set to run"
     until find_restore_pod; do
+        [ "$SECONDS" -lt "$end" ] || fail "no pod of $to_set has responded for 10 minutes. $state" 4
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)
   A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaim and the pod are deleted." && since=$((SECONDS + 100))
         sleep 1
     done
 }
 
-# Sets `answer`, and shows the agent's text unless it is unchanged. Fails if the answer is missing or incomplete.
+# The agent has rejected its command line or its settings, so repeating the call cannot help.
+fail_for_usage() { # FLAGS...
+    local flag
+    for flag in "$@"; do
+        case $flag in --join=* | --reset-root-password) ;; *) continue ;; esac
+        case $answer_text in *"${flag%%=*}"[:=]*) fail "etcd-usher in $pod is too old for $flag. Upgrade etcd-usher in all pods of $to_set first. Nothing was changed." 3 ;; esac
+    done
+    fail "etcd-usher in $pod rejected the command: $answer_text"$'\n'"$state" 2
+}
+
+# Runs `etcd-usher restore`, and sets `answer` and `answer_text`. Fails if the answer is missing or incomplete.
 call_restore() { # FLAGS...; standard input is passed on
-    answer=$(new exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@" 2>"$scratch/stderr")
-    local text
-    text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
+    local status
+    # Without flags the agent only reports the progress, within seconds. The checks take as long as the snapshot needs.
+    if [ $# -eq 0 ]; then answer=$(within_seconds 30 exec_restore); else answer=$(exec_restore "$@"); fi 2>"$scratch/stderr"
+    status=$?
+    answer_text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
     case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
-    [ "$(field_of reason)" != restore-old-agent ] || return 0
-    [ -z "$text" ] || [ "$text" = "$last_printed" ] || say "$text"
-    last_printed=$text
+    case $status/$answer/$answer_text in 2//*etcd-usher*) fail_for_usage "$@" ;; esac
+    case $(field_of reason) in restore-old-agent | restore-complete) return 0 ;; esac
+    [ -z "$answer_text" ] || [ "$answer_text" = "$last_printed" ] || say "$answer_text"
+    last_printed=$answer_text
     [ -n "$answer" ]
 }
+exec_restore() { new exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@"; }
 
 # The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
     local keys
-    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"}
+    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"}
     progress "waiting for the checks of etcd-usher in $pod"
     case $what in
-        '') call_restore "$@" "${action:---from-volume}" </dev/null ;;
+        '') call_restore "$@" "${action:---from-volume}${join_id:+=$join_id}" </dev/null ;;
         s3://*) keys=$(current_s3_credentials) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
         file:/*) call_restore "$@" "$what" </dev/null ;;
         *) say "uploading $what to $pod"; call_restore "$@" - <"$what" ;;
     esac
 }
 
-# Repeating a request is harmless, except with --again. The agent may name another pod to ask: the one with the newest volume.
-ask_agent() { # FLAGS...
-    local try next redirected=''
-    for try in 1 2 3 4; do
-        if ! ask_with_source "$@"; then
-            [ -z "$again" ] || break
-            await_restore_pod
+# The agent names the pod that is to bootstrap. That pod stays selected, so a confirmed snapshot is uploaded only to it.
+continue_elsewhere() { # PODS that have already named another one
+    local next
+    next=$(field_of pod)
+    case " $1 " in *" $next "*) fail "the pods disagree about which of them bootstraps: $pod names $next again. Nothing was changed. Run the command again." 3 ;; esac
+    ! is_gone "$next" || fail "etcd-usher in $pod would use $next, which --gone excludes. Stop that pod, or remove it from --gone. Nothing was changed." 3
+    progress "connecting to $next"
+    enter "$next" || fail "cannot run a command in $next. Nothing was changed. To continue without that pod and its data, add --gone=$next" 3
+    ! is_first_release || { answer="{\"step\":\"refuse\",\"reason\":\"restore-old-agent\",\"pod\":\"$next\"}"; return 1; }
+    say "continuing in $pod"
+    case $what in file:/*) say "$pod has to be able to read $what. If it cannot, copy the file to this machine, and restore it from here." ;; esac
+}
+
+# Repeating a request is harmless, except with --again. PLAN is what the user has confirmed, if anything.
+ask_agent() { # PLAN FLAGS...
+    local plan=$1 failures=0 asked='' offered
+    shift
+    while :; do
+        if ! ask_with_source "$@" ${plan:+--expect-plan="$plan"}; then
+            failures=$((failures + 1)) asked=''
+            [[ -z $again && $failures -lt 4 ]] || fail "no response from etcd-usher in $pod. $state"
+            enter "$pod" || await_restore_pod
             continue
         fi
-        next=$(field_of pod)
-        { [ "$(field_of step)" = elsewhere ] && [ -z "$redirected" ]; } || return 0
-        enter "$next" || fail "cannot run a command in $next. Only if its volume is permanently lost, add --gone=$next" 3
-        redirected=yes
-        say "continuing in $pod"
+        offered=$(field_of plan) asked="$asked $pod"
+        # A plan is CLUSTER-CHECKSUM-QUORUM. The next pod must find the same situation, but only that pod reads the snapshot.
+        case $(field_of reason)/$plan in
+            restore-other-member/) plan=$offered ;;
+            "restore-changed/${offered/-*-/--}") # an agent that accepts only complete plans
+                [ "$plan" = "$offered" ] || { plan=$offered; continue; } ;;
+        esac
+        { [ "$(field_of step)" = elsewhere ] && continue_elsewhere "$asked"; } || return 0
     done
-    fail "no response from etcd-usher in $pod. $state"
 }
 
 # Exits unless the agent's answer lets the restore go on.
@@ -101,12 +141,22 @@ confirm_restore() { confirm "Restore $to_set in $(namespace_text) now?"; }
 show_log_of() { # POD
     [ -n "$1" ] || return 0
     say "  still waiting. The last log lines of $1:"
-    { new logs "$1" -c usher --tail=1; new logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
+    { within_seconds 5 new logs "$1" -c usher --tail=1; within_seconds 5 new logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
+}
+
+# If the agent's last line is about the clients, it tells the user what is left to do, so nothing follows it.
+report_success() {
+    local last=${answer_text##*$'\n'}
+    progress ''
+    case $last in
+        *[Cc]lient*) say "${answer_text%"$last"}Done."; say "$last" ;;
+        *) say "${answer_text:+$answer_text$'\n'}Done." ;;
+    esac
 }
 
 # An init container exits when its member starts, which kills the command. It is then repeated in another pod.
 follow() {
-    local request since=$SECONDS
+    local request failures since=$SECONDS
     request=$(field_of request)
     state="The restore continues without this command. To follow and verify it: $(own_set_command restore --wait)"
     while [ "$(field_of step)" = wait ] && [ -z "$dry" ]; do
@@ -115,12 +165,19 @@ follow() {
             since=$((SECONDS + 90))
         fi
         progress "waiting for the restore to complete"
-        until call_restore </dev/null; do sleep 1; await_restore_pod; done
+        failures=0
+        until call_restore </dev/null; do
+            failures=$((failures + 1))
+            [ "$failures" -lt 20 ] || fail "no response from etcd-usher in $pod. $state"
+            sleep 1
+            await_restore_pod
+        done
         request=${request:-$(field_of request)}
         case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one. To follow it: $(own_set_command restore --wait)" ;; esac
     done
     handle_answer
-    [ "$(field_of step)" != "done" ] || [ -n "$dry" ] || say "Done."
+    [ "$(field_of reason)" = restore-complete ] || return 0
+    if [ -z "$dry" ]; then report_success; else say "$answer_text"; fi
 }
 
 # Only pods can read and write the volumes.
@@ -142,8 +199,8 @@ check_in_helper_pod() {
     start_helper_pod
     container=usher pod=$helper_pod
     if ! is_first_release; then
-        ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $last_printed"
-        [ "$(field_of snapshot_ok)" = true ] || { say "$last_printed"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
+        ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
+        [ "$(field_of snapshot_ok)" = true ] || { say "$answer_text"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
     fi
     delete_helper_pod
@@ -157,10 +214,47 @@ set_restore_result() {
     [ -z "$answer" ] || result="{\"ok\":$ok,\"error\":$(json_string "$last_error"),${answer#\{}"
 }
 
+has_migrated_away() { [ "$(new get configmap "$(record_name)" -o 'jsonpath={.data.moved-away}' 2>/dev/null)" = true ]; }
+
+# Without pods, only the templates show which StatefulSets run the agent.
+usher_sets() {
+    new get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name} {"\n"}{end}' 2>/dev/null |
+        awk '/ usher / { print $1 }'
+}
+
+# Sets `to_set` if --set is missing. A StatefulSet "etcd" that runs the agent is the default. It may have no pods during an outage, so it is
+# passed over only if its members have migrated away.
+choose_set() {
+    local default others
+    default=$(get new '{.spec.replicas} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name}') ||
+        fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
+    case "$default " in
+        0' '*' usher '* | '0 usher '*) has_migrated_away || return 0 ;;
+        *' usher '*) return 0 ;;
+    esac
+    others=$(usher_pods) || fail "cannot list the pods in $(namespace_text). $state"
+    others=$({ cut -d' ' -f1 <<<"$others"; usher_sets; } | grep -vx -e '' -e "$to_set" | sort -u | paste -sd, -)
+    case $others in *,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${others//,/, })." 2 ;; esac
+    to_set=${others:-$to_set}
+    [ -n "$others" ] || require_set
+    [ -z "$others" ] || say "Using the StatefulSet $to_set."
+}
+
 require_set() {
     local found
     found=$(get new '{.spec.replicas}') || fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
     [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Select it with --set and -n. $state" 3
+}
+
+# Agents up to commit cf6b3d6 also take a silent sidecar for an old one, so only the named pod's own answer counts. Selects that pod.
+names_old_agent() {
+    local name reporter=$pod
+    [ "$(field_of reason)" = restore-old-agent ] || return 1
+    name=$(field_of pod) state='Nothing was changed.'
+    progress "asking $name which commands it supports"
+    enter "$name" && is_first_release && was_referred=yes && return
+    fail "etcd-usher in $reporter gets no usable response from the agent of $name, so that member cannot be stopped for the $command. Nothing was changed.
+  Check the container \"usher\" and port 2383 of that pod, and run the command again: $(line_of new describe pod "$name")" 3
 }
 
 restore_command() {
@@ -169,10 +263,13 @@ restore_command() {
     trap interrupted TERM
     state='Nothing was changed.'
     at_exit set_restore_result
+    progress "reading the StatefulSet"
+    if [ -n "$target_named" ]; then require_set; else choose_set; fi
     progress "looking for a pod of $to_set"
-    require_set
     make_scratch
     if ! find_restore_pod; then
+        [[ -z $gone || -z $(pods_of new) || -n $(usable_pods) ]] ||
+            fail "--gone excludes all pods of $to_set, but the $command needs one. Start a pod, with a new volume if its own is lost, and remove it from --gone. $state" 3
         [ -z "$what" ] || check_in_helper_pod
         wake
         await_restore_pod
@@ -180,11 +277,11 @@ restore_command() {
     ! is_first_release || { restore_old_pods; return; }
     case $action in
         --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
-        --cancel) [ -n "$dry" ] || state="The restore may have been cancelled. To make sure, run: $(same_command)"; ask_agent ${dry:+--dry-run}; handle_answer; return ;;
+        --cancel) [ -n "$dry" ] || state="The restore may have been cancelled. To make sure, run: $(same_command)"; ask_agent '' ${dry:+--dry-run}; handle_answer; return ;;
     esac
     if [ -z "$yes" ] || [ -n "$dry" ]; then
-        ask_agent ${dry:+--dry-run}
-        [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
+        ask_agent '' ${dry:+--dry-run}
+        ! names_old_agent || { restore_old_pods; return; }
         handle_answer
         [ "$(field_of step)" = confirm ] || { follow; return; }
         [ -z "$dry" ] || return 0
@@ -193,8 +290,8 @@ restore_command() {
     fi
     state="The restore may have been requested already. The same command requests it only once: $(same_command)"
     [ -z "$again" ] || state="The restore may have been requested already, and --again could repeat it. To find out: $(own_set_command restore --wait)"
-    ask_agent --yes ${plan:+--expect-plan="$plan"}
-    [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
+    ask_agent "$plan" --yes
+    ! names_old_agent || { restore_old_pods; return; }
     handle_answer
     follow
 }

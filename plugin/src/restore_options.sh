@@ -1,25 +1,27 @@
 # The flags of `restore` and `rescue`.
-what='' gone='' action='' allow_older='' again=''
+what='' gone='' action='' allow_older='' again='' join_id='' reset_password=''
 
 restore_common_help() {
     cat <<'TEXT'
-  --gone POD,...               do not wait for these pods: they and their volumes are lost
+  --gone POD,...               do not wait for these pods, and do not use them
   --allow-older                during an outage, accept a source that is not the newest
+  --reset-root-password        set root's password in the restored data to that of the Secret
   --again                      restore even if this cluster was restored from the same source
-  --join                       stop this site, and join the cluster that another site restores
+  --join[=CLUSTER_ID]          stop this site, and join the cluster that another site restores,
+                               or the cluster with this ID
   --wait                       follow a restore that was requested earlier, and verify it
   --cancel                     cancel a restore while its members are still stopping
   -y, --yes                    do not ask for confirmation
   --dry-run                    run all checks, and change nothing
 
 TEXT
-    shared_help etcd
+    shared_help 'the only one that runs etcd-usher, or etcd'
 }
 
 restore_help() {
     cat <<TEXT
 usage: kubectl usher restore --from SNAPSHOT [-n NAMESPACE] [FLAGS]
-       kubectl usher restore --join | --wait | --cancel [-n NAMESPACE] [FLAGS]
+       kubectl usher restore --join[=CLUSTER_ID] | --wait | --cancel [-n NAMESPACE] [FLAGS]
 
 Replaces the cluster with a new one that is restored from a snapshot. Writes made after the snapshot
 are lost. All checks run before any member stops. After an interruption, the same command resumes
@@ -59,10 +61,26 @@ restore_flag() { # FLAG VALUE
         --gone) gone=$gone${gone:+,}$2 ;;
         --allow-older) allow_older=$1 ;;
         --again) again=$1 ;;
-        --join | --wait | --cancel) action=$action$1 ;;
+        --reset-root-password) reset_password=$1 ;;
+        --join)
+            # An agent without this feature would read 0 or 1 as false or true.
+            [ -z "$has_value" ] || [ "$flag_kind" = . ] || [[ $2 =~ ^[0-9a-fA-F]{2,16}$ ]] ||
+                usage_error "--join: \"$2\" is not a cluster ID, which has up to 16 hexadecimal digits."
+            action=$action$1 join_id=$2
+            ;;
+        --wait | --cancel) action=$action$1 ;;
         *) target_flag "$@" ;;
     esac
 }
+
+restore_operand_hint() { # WORD
+    if [ "$action/$join_id" = --join/ ]; then
+        say "To name the cluster, use --join=$(shell_words "$1")."
+    elif [[ -z $what$action && (-z $gone || -f $1 || $1 == *[:/.]*) ]]; then
+        say "To restore that snapshot, use \`kubectl usher restore --from $(shell_words "$1")\`."
+    fi
+}
+rescue_operand_hint() { restore_operand_hint "$@"; }
 
 rescue_unlisted_flags() { say '  --from SNAPSHOT   (only for restore)'; }
 rescue_flag() {
@@ -76,6 +94,7 @@ check_restore_flags() {
         restore/from/ | rescue// | *//--join | *//--wait | *//--cancel) ;;
         *) fail "use only one of --from, --join, --wait and --cancel" 2 ;;
     esac
+    [ -z "$reset_password" ] || [ -z "$action" ] || fail "--reset-root-password cannot be combined with $action, which restores no data itself" 2
     case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
     to=$(current_context) || exit
 }

@@ -38,38 +38,41 @@ status_pods() {
     new get pods --request-timeout=10s -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}'
 }
 
-watch_in() { # POD
-    local terminal=''
+# A candidate is NUMBER/POD, where NUMBER is the position of its context in `context_list`.
+run_in_candidate() { # CANDIDATE WORD...
+    local to=${context_list[${1%/*}]}
+    new exec "${1#*/}" -c usher -- etcd-usher "${@:2}"
+}
+
+responds() { run_in_candidate "$1" version >/dev/null && say "$1"; }
+
+report_of() { # CANDIDATE
+    local text
+    text=$(run_in_candidate "$1" status --output="${output:-table}") && [ -n "$text" ] && { [ "$output" != json ] || is_json "$text"; } && say "$text"
+}
+
+# Returns only if no candidate responds.
+watch_in_any() { # CANDIDATE...
+    local found terminal=''
+    found=$(first_to_succeed responds "$@") || return 0
+    to=${context_list[${found%/*}]}
     progress ''
     [ ! -t 0 ] || [ ! -t 1 ] || terminal=-it
     # With -o json, file descriptor 8 is the standard output, and the stream is the whole result.
     [ "$output" != json ] || { exec 1>&8; terminal='' exit_handlers=remove_scratch; }
-    new exec $terminal "$1" -c usher -- etcd-usher status --output="${output:-table}" --watch
+    new exec $terminal "${found#*/}" -c usher -- etcd-usher status --output="${output:-table}" --watch
     exit
 }
 
-# Sets `report` to the answer of the first pod that gives one. The ready ones are asked first.
-fetch_report() { # PODS
-    local name running
-    running=$(grep /Running/ <<<"$1" | sort -t/ -k4,4r | cut -d/ -f2)
-    for name in $running; do
-        [ -z "$report" ] || return 0
-        [ -z "$watch" ] || watch_in "$name"
-        progress "asking $name in $to"
-        report=$(new exec "$name" -c usher -- etcd-usher status --output="${output:-table}" 2>/dev/null </dev/null) || report=''
-        [ "$output" != json ] || is_json "$report" || report=''
-    done
-}
-
-# Adds the context `to` to `summary` and `summary_json`.
-summarize_context() { # FILE of status_pods
+# Adds the context `to` to `summary` and `summary_json`, and its running pods to `candidates`, the ready ones first.
+summarize_context() { # FILE of status_pods, named by the context's number
     local pods text error='' ready=null total=null
     if [ -e "$1" ]; then
         pods=$(grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/")
         ready=$(grep -c '/Running/True/' <<<"$pods") total=$(grep -c . <<<"$pods")
         text="$ready of $total pods ready"
         [ -n "$pods" ] || text="no pod runs etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
-        fetch_report "$pods"
+        candidates="$candidates $(grep /Running/ <<<"$pods" | sort -t/ -k4,4r | cut -d/ -f2 | sed "s|^|${1##*/}/|")"
     else
         error=$(tail -n 1 "$1.error" | plain)
         text="cannot list the pods: $error"
@@ -78,8 +81,9 @@ summarize_context() { # FILE of status_pods
     summary_json="$summary_json${summary_json:+,}{\"name\":$(json_string "$to"),\"pods\":$total,\"ready\":$ready,\"error\":$(json_string "$error")}"
 }
 
+# shellcheck disable=SC2086 # one word for each process or candidate
 status_command() {
-    local context_list i pids='' report='' summary='' summary_json='' warning=''
+    local context_list i pids='' candidates='' report='' summary='' summary_json='' warning=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
     case ,$contexts, in *,,*) usage_error "--contexts: \"$contexts\" contains an empty name." ;; esac
     state='Nothing was changed.'
@@ -99,6 +103,8 @@ status_command() {
         summarize_context "$scratch/$i"
         [[ -n $warning || ! -e $scratch/$i ]] || warning=$(unmaintained_names new)
     done
+    progress "asking the pods in $contexts"
+    if [ -n "$watch" ]; then watch_in_any $candidates; else report=$(first_to_succeed report_of $candidates); fi
     if [ "$output" != json ]; then
         [ -z "$report" ] || printf '%s\n\n' "$report"
         printf %s "$summary"

@@ -63,13 +63,10 @@ find_target_of_pod() { # OPERAND...
 
 # Chooses the pod in which `usher` runs commands from now on.
 enter_any() { # POD...
-    local name
-    for name in "$@"; do
-        progress "connecting to $name"
-        enter "$name" </dev/null && return
-    done
+    progress "connecting to a pod of $to_set"
+    enter "$@" && return
     # The attempts above hid their errors. This one shows kubectl's error, such as a missing permission for pods/exec.
-    new exec "$1" -c usher -- etcd-usher version >/dev/null </dev/null
+    within_seconds 5 new exec "$1" -c usher -- etcd-usher version >/dev/null
     fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(line_of new get pods -o wide)"
 }
 
