@@ -123,6 +123,8 @@ static void on_summary(void *self, const char *label, enum tone tone, const char
 
 static void add_page(struct bounded_text *text, const json_t *status, const struct display *display)
 {
+    const struct summary_sink sink = {text, on_summary};
+
     add(text, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
               "content=\"width=device-width\"><title>");
     add_escaped(text, value_text(status, "name"));
@@ -132,7 +134,8 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
     add(text, "</style></head>\n<body><main>\n<h1>etcd cluster <code>");
     add_escaped(text, value_text(status, "cluster_id"));
     add(text, "</code></h1>\n<dl>\n");
-    display_summarize(display, status, &(struct summary_sink){text, on_summary});
+    (void)display_summarize_restore(status, &sink);
+    display_summarize(display, status, &sink);
     add(text, "</dl>\n");
     add_members(text, display);
     add(text, "<footer><a href=\"status\">status</a> <a href=\"metrics\">metrics</a> <a "

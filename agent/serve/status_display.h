@@ -89,6 +89,8 @@ struct summary_sink {
     void (*on_line)(void *self, const char *label, enum tone tone, const char *text);
 };
 
+/* The restore that is in progress, if any. It explains everything else, so it comes first. True if there is one. */
+bool display_summarize_restore(const json_t *status, const struct summary_sink *sink);
 void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink);
 void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
     USHER_PRINTF(4, 5);

@@ -337,6 +337,7 @@ static json_t *restore_object(const struct published_status *published)
 {
     json_t *restore = json_object();
     put(&restore, "phase", json_string(restore_phase_name(published->restore.phase)));
+    put(&restore, "is_in_progress", json_boolean(published->restore.is_in_progress));
     put(&restore, "bootstraps", json_boolean(published->restore.bootstraps));
     put(&restore, "is_stopped", json_boolean(published->restore.is_stopped));
     put(&restore, "min_revision", json_integer((json_int_t)published->restore.min_revision));

@@ -47,6 +47,49 @@ static json_int_t count_unchecked_voters(const struct display *display)
     return count;
 }
 
+/* Returns NULL unless a restore is in progress. */
+static const char *restore_phase(const json_t *status)
+{
+    const json_t *restore = json_object_get(status, "restore");
+
+    return value_is_true(restore, "is_in_progress") ? value_text(restore, "phase") : NULL;
+}
+
+bool display_summarize_restore(const json_t *status, const struct summary_sink *sink)
+{
+    static const struct {
+        const char *phase, *meaning;
+    } phases[] = {
+        {"trying", "one member has stopped to test the restored data, before any other member stops"},
+        {"stopping", "all members stop, and clients are not served until the restored cluster is up"},
+        {"bootstrapping", "one member starts the restored cluster, and clients are not served until it is up"},
+        {"joining", "the restored cluster has started, and the other members join it"},
+    };
+    const char *phase = restore_phase(status), *meaning = "";
+
+    if (phase == NULL)
+        return false;
+    for (size_t i = 0; i < sizeof phases / sizeof phases[0]; i++)
+        if (strcmp(phases[i].phase, phase) == 0)
+            meaning = phases[i].meaning;
+    summary_printf(sink, "restore", TONE_WARNING, "in progress, phase %.32s: %s", phase, meaning);
+    return true;
+}
+
+/* True while the member list is that of a cluster which a restore is replacing: its members are down on purpose. */
+static bool is_being_replaced(const json_t *status)
+{
+    const json_t *replaced = json_object_get(json_object_get(status, "restore"), "replaced_clusters");
+    const char *phase = restore_phase(status);
+
+    if (phase == NULL || strcmp(phase, "joining") != 0)
+        return phase != NULL;
+    for (size_t i = 0; i < json_array_size(replaced); i++)
+        if (json_equal(json_array_get(replaced, i), json_object_get(status, "cluster_id")))
+            return true;
+    return false;
+}
+
 static void print_quorum(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *cluster = json_object_get(status, "cluster");
@@ -69,6 +112,9 @@ static void print_quorum(const struct display *display, const json_t *status, co
     else if (check_passes(status, "quorum-read"))
         summary_printf(sink, "quorum", TONE_GOOD, "%lld voters, quorum is available%s: failure tolerance is unknown",
                        voters, unchecked);
+    else if (is_being_replaced(status))
+        summary_printf(sink, "quorum", TONE_WARNING, "none during the restore: %lld of %lld old voters healthy%s",
+                       healthy, voters, unchecked);
     else
         summary_printf(sink, "quorum", TONE_BAD, "LOST: %lld of %lld voters healthy%s, %lld needed", healthy, voters,
                        unchecked, quorum);
@@ -309,7 +355,7 @@ void display_summarize(const struct display *display, const json_t *status, cons
         summary_printf(sink, "cluster", TONE_BAD,
                        "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
     print_quorum(display, status, sink);
-    next_is_printed = print_missing_voters(display, status, sink);
+    next_is_printed = is_being_replaced(status) || print_missing_voters(display, status, sink);
     display_summarize_sites(display, status, sink);
     display_summarize_network(display, sink);
     print_other_learners(display, status, sink);

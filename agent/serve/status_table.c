@@ -167,14 +167,17 @@ static void on_summary(void *self, const char *label, enum tone tone, const char
 bool status_table_write(const json_t *status, const struct terminal *terminal, struct bounded_text *out)
 {
     struct summary_output output = {terminal, out};
+    const struct summary_sink sink = {&output, on_summary};
     struct display *display = display_new(status);
     struct grid *grid = calloc(1, sizeof *grid);
 
     if (display != NULL && grid != NULL) {
         grid->terminal = terminal;
+        if (display_summarize_restore(status, &sink))
+            (void)bounded_text_add_c(out, "\n");
         if (display->count > 0)
             write_rows(display, grid, out);
-        display_summarize(display, status, &(struct summary_sink){&output, on_summary});
+        display_summarize(display, status, &sink);
     }
     out->overflowed |= display == NULL || grid == NULL;
     free(grid);

@@ -154,6 +154,17 @@ static void fill_alarms(const struct report *report, struct published_status *ou
         (void)add_warning(out, report->quota_is_near);
 }
 
+/* Abandoning the old cluster empties the slots, so a slot that is missing has not joined the new one yet. */
+static bool awaits_a_member(const struct set_record *record)
+{
+    for (size_t i = 0; i < record->restore.member_count; i++) {
+        const struct restore_member *member = &record->restore.members[i];
+        if (!member->is_lost && !member_id_is_known(set_record_slot(record, member->slot)))
+            return true;
+    }
+    return false;
+}
+
 static void fill_restore(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct set_record *record = &sidecar->usher.record;
@@ -161,6 +172,8 @@ static void fill_restore(const struct sidecar *sidecar, struct published_status 
     const char *advice = sidecar->report.restore_advice;
 
     out->restore.phase = set_record_restore_phase(record);
+    out->restore.is_in_progress =
+        set_record_is_restoring(record) || (out->restore.phase == RESTORE_PHASE_JOINING && awaits_a_member(record));
     out->restore.bootstraps = set_record_is_restoring(record) && !restore_request_joins(&record->restore);
     out->restore.is_stopped = out->restore.phase == RESTORE_PHASE_STOPPING && ours != NULL && ours->has_stopped;
     out->restore.min_revision = record->restore.min_revision;

@@ -1,12 +1,18 @@
 """`kubectl usher status`: one table for members in several Kubernetes clusters, from whoever answers."""
 import json
 import os
+import signal
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 
 import pytest
 from bed.bed import USHER
+from bed.everyday import install_fixture  # noqa: F401
+from bed.process import wait_until
+from bed.restore import COMPLETE, save_snapshot
+from test_restore_interrupted import start_restore_that_cannot_stop
 
 PLUGIN = Path(__file__).resolve().parents[2] / "plugin/kubectl-usher-status"
 # Each context has its pods, or an API that does not answer; a command runs in the one pod that lives here.
@@ -78,3 +84,18 @@ def test_wrong_words(types, words, said):
 def test_unmaintained_names_of_a_paused_migration(types):
     assert "After any restart, run: kubectl usher names --from west --to south" in types("--contexts=west,south").stderr
     assert "WARNING" not in types("--contexts=west").stderr
+
+
+def test_a_restore_comes_first_in_the_table_and_on_the_page(bed, install):
+    def status():
+        return west.kubectl.usher("status").output
+    west = install(bed.set(2))
+    restore, frozen = start_restore_that_cannot_stop(west, save_snapshot(west, "snapshot.db"))
+    wait_until(lambda: "phase stopping" in status(), status)
+    lines = [line for line in status().splitlines() if not line.endswith("s)")]  # without the progress lines
+    assert lines[0].startswith("restore   in progress, phase stopping") and "LOST" not in "".join(lines)
+    with urllib.request.urlopen(f"http://{west.pods[0].ip}:2383/", timeout=20) as page:
+        assert page.read().decode().split("<dt")[1].count("phase stopping") == 1
+    frozen.signal(signal.SIGCONT)
+    assert restore.wait().outcome == COMPLETE
+    wait_until(lambda: "in progress" not in status(), status)

@@ -147,6 +147,41 @@ static void a_lost_quorum(void **state)
         "etcd-0 is not ready: ");
 }
 
+static void a_restore_comes_first_and_explains_the_missing_quorum(void **state)
+{
+    static const struct {
+        enum restore_phase phase;
+        bool is_in_progress, is_replaced, is_lost;
+        const char *start;
+    } rows[] = {
+        {RESTORE_PHASE_TRYING, true, false, false, "restore   in progress, phase trying: one member has stopped"},
+        {RESTORE_PHASE_STOPPING, true, false, false, "restore   in progress, phase stopping: all members"},
+        {RESTORE_PHASE_BOOTSTRAPPING, true, true, false, "restore   in progress, phase bootstrapping: one member"},
+        {RESTORE_PHASE_JOINING, true, true, false, "restore   in progress, phase joining: the restored"},
+        {RESTORE_PHASE_JOINING, true, false, true, "restore   in progress, phase joining: the restored"},
+        {RESTORE_PHASE_JOINING, false, false, true, "  NAME"},
+        {RESTORE_PHASE_WITHDRAWN, false, false, true, "  NAME"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct published_status *published = scene_well();
+        char *table;
+        published->health.quorum_read_at_ms = 0;
+        published->members[1].is_healthy = published->members[2].is_healthy = TRI_NO;
+        published->restore.phase = rows[i].phase;
+        published->restore.is_in_progress = rows[i].is_in_progress;
+        published->restore.replaced_count = 1;
+        published->restore.replaced[0].value = published->cluster.value + (rows[i].is_replaced ? 0 : 1);
+        table = table_of(published, &wide);
+        if (strncmp(table, rows[i].start, strlen(rows[i].start)) != 0 ||
+            (strstr(table, "LOST") != NULL) != rows[i].is_lost ||
+            (strstr(table, "bring back") != NULL) != rows[i].is_lost)
+            fail_msg("row %zu:\n%s", i, table);
+        free(table);
+    }
+}
+
 static void an_unpolled_member_is_not_shown_as_down(void **state)
 {
     struct published_status *published = scene_well();
@@ -444,6 +479,7 @@ int main(void)
         cmocka_unit_test(a_healthy_cluster),
         cmocka_unit_test(a_learner_shows_its_progress),
         cmocka_unit_test(a_lost_quorum),
+        cmocka_unit_test(a_restore_comes_first_and_explains_the_missing_quorum),
         cmocka_unit_test(an_unpolled_member_is_not_shown_as_down),
         cmocka_unit_test(a_pod_that_is_held_back),
         cmocka_unit_test(an_unstarted_member_is_shown_by_its_pod_name),

@@ -166,8 +166,9 @@ struct published_status {
 
     struct { /* from the set record, as last read */
         enum restore_phase phase;
-        bool bootstraps; /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
-        bool is_stopped; /* this member has confirmed the stop of its etcd to a pending request */
+        bool is_in_progress; /* false once all members have joined, even if no command has verified the restore */
+        bool bootstraps;     /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
+        bool is_stopped;     /* this member has confirmed the stop of its etcd to a pending request */
         uint64_t min_revision; /* the next restore starts above it; 0 = none */
         size_t replaced_count;
         struct cluster_id replaced[FORGOTTEN_MAX];
