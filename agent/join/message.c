@@ -340,6 +340,11 @@ void message_for_join(const struct join_facts *facts, const struct join_decision
     char permit[PERMIT_TEXT_BYTES];
     bool offers_permit = message_offered_permit(decision, permit);
 
+    if (facts->record != NULL &&
+        (decision->reason == REASON_FOREIGN_RECORD || decision->reason == REASON_OWNER_UNPROVEN)) {
+        message_for_owner(facts->record, details->set_record, out);
+        return;
+    }
     message_add_seen(&seen, facts, decision, details);
     if (needs_operator(decision))
         add_what_to_do(&next, facts, decision, details);

@@ -95,6 +95,23 @@ static bool apply_annotation(const json_t *config_map, struct set_record *record
     return true;
 }
 
+static bool read_owner(const json_t *config_map, struct record_ownership *out, struct usher_error *err)
+{
+    const char *owner = json_get_text(json_object_get(config_map, "data"), "owner");
+
+    if (owner != NULL && strlen(owner) >= sizeof out->owner)
+        return usher_error_set(err, "the value of the ConfigMap key owner is too long");
+    snprintf(out->owner, sizeof out->owner, "%s", owner != NULL ? owner : "");
+    return true;
+}
+
+static void note_place(const struct kube_record *store, struct record_ownership *out)
+{
+    const char *uid = json_get_text(json_object_get(store->seen, "metadata"), "uid");
+
+    snprintf(out->place, sizeof out->place, "%s/%.*s", store->client->namespace, UID_BYTES - 1, uid != NULL ? uid : "");
+}
+
 bool kube_record_from_json(const json_t *config_map, struct set_record *out, struct usher_error *err)
 {
     const char *version = json_get_text(json_object_get(config_map, "metadata"), "resourceVersion");
@@ -108,7 +125,8 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
     else if (version == NULL || version[0] == '\0' || strlen(version) >= sizeof record->version)
         usher_error_set(err, "it has no valid resourceVersion");
     else if (text != NULL)
-        is_read = record_json_read(text, strlen(text), record, err) && apply_annotation(config_map, record, err);
+        is_read = record_json_read(text, strlen(text), record, err) && apply_annotation(config_map, record, err) &&
+                  read_owner(config_map, &record->ownership, err);
     if (is_read) {
         snprintf(record->version, sizeof record->version, "%s", version);
         *out = *record;
@@ -122,7 +140,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
 /* Stores each key of the document as text, and deletes keys that are no longer set. */
 static bool put_data(json_t *config_map, json_t *document)
 {
-    static const char *const optional[] = {"cluster-id", "claim", "permit"};
+    static const char *const optional[] = {"cluster-id", "claim", "permit", "replaced", "restore", "snapshot"};
     json_t *data = json_object_get(config_map, "data"), *value;
     const char *key;
     bool is_put = true;
@@ -173,7 +191,10 @@ bool kube_record_onto_json(const struct set_record *record, json_t *config_map, 
 
     if (record_json_write(record, NULL, 0, &text, err)) {
         document = json_loadb(bounded_text_c(&text), text.length_bytes, 0, NULL);
-        is_put = document != NULL && put_data(config_map, document) && put_annotation(config_map, record->cluster);
+        is_put = document != NULL &&
+                 (record->ownership.owner[0] == '\0' ||
+                  json_object_set_new(document, "owner", json_string(record->ownership.owner)) == 0) &&
+                 put_data(config_map, document) && put_annotation(config_map, record->cluster);
         if (!is_put)
             usher_error_set(err,
                             "cannot encode the set record as a ConfigMap: out of memory, or it contains invalid UTF-8");
@@ -205,10 +226,12 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
         return false;
     }
     is_read = kube_record_from_json(reply.body, out, err);
-    if (is_read)
+    if (is_read) {
         store->seen = reply.body;
-    else
+        note_place(store, &out->ownership);
+    } else {
         json_decref(reply.body);
+    }
     return is_read || usher_error_wrap(err, "set record in ConfigMap %s", store->name);
 }
 

@@ -186,7 +186,7 @@ enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *er
     enum reason previous = REASON_UNKNOWN;
     bool reports_network = admin->settings->operand_count == 1 && strcmp(admin->settings->operands[0], "network") == 0;
 
-    if (!reports_network && !parse_arguments(admin->settings, &facts, err))
+    if ((!reports_network && !parse_arguments(admin->settings, &facts, err)) || !admin_may_act(admin, err))
         return err->exit;
     observe_record(&admin->usher);
     poll_logged_in(admin);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "grace.h"
+#include "usher/core/cluster/record_owner.h"
 #include "usher/disk/wal_header.h"
 #include "usher/join/plan.h"
 #include "usher/util/log.h"
@@ -30,6 +31,7 @@ static const struct {
     const struct sidecar_task *task;
     enum when when;
 } tasks[] = {
+    {&task_owner, ALWAYS},                /* does the set record belong to this StatefulSet? */
     {&task_restore, ALWAYS},              /* a restore request stops etcd; during an outage, name the best source */
     {&task_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
     {&task_inherited_alarms, ALWAYS},     /* from the snapshot; must run before task_reconcile confirms the bootstrap */
@@ -178,9 +180,17 @@ static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
     return world_now_ms(sidecar->usher.world) - began_ms >= ITERATION_LONG_MS;
 }
 
+/* In a copied namespace, any other task would act on the original's members and backups. */
+static bool may_run(const struct sidecar *sidecar, const struct sidecar_task *task)
+{
+    return task == &task_owner || task == &task_join || record_owner_may_act(&sidecar->usher.record);
+}
+
 static void run_task(struct sidecar *sidecar, size_t task_index)
 {
     reset_stale_tasks(sidecar);
+    if (!may_run(sidecar, tasks[task_index].task))
+        return;
     sidecar->task_index = task_index;
     tasks[task_index].task->run_iteration(sidecar->memory[task_index], &sidecar->iteration);
 }

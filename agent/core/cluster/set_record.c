@@ -268,8 +268,10 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
         record->cluster = cluster;
         is_changed = true;
     }
-    is_changed |= record->has_migrated_away;
-    record->has_migrated_away = false;
+    if (record->ownership.verdict == OWNERSHIP_PRESUMED)
+        record->ownership.verdict = OWNERSHIP_OURS;
+    is_changed |= record->has_migrated_away || record->ownership.is_outdated;
+    record->has_migrated_away = record->ownership.is_outdated = false;
     is_changed |= drop_permits(record, PERMIT_FORGET, cluster);
     if (has_list) { /* the list proves a quorum; without one, the restore may still be needed */
         is_changed |= drop_permits(record, PERMIT_RESTORE, cluster);
@@ -288,8 +290,13 @@ bool set_record_forget(struct set_record *record)
 {
     struct cluster_id cluster = record->cluster;
 
-    if (record->state != RECORD_CLUSTER && record->state != RECORD_CLAIMED)
+    if (record->ownership.verdict == OWNERSHIP_FOREIGN || record->ownership.verdict == OWNERSHIP_UNPROVEN) {
+        cluster = record->ownership.cluster;
+        record->ownership.verdict = OWNERSHIP_OURS;
+        memcpy(record->ownership.owner, record->ownership.place, sizeof record->ownership.place);
+    } else if (record->state != RECORD_CLUSTER && record->state != RECORD_CLAIMED) {
         return false;
+    }
     add_cluster(record->forgotten, &record->forgotten_count, cluster);
     record->cluster.value = 0;
     record->claim.slot[0] = record->claim.nonce[0] = record->claim.time[0] = '\0';

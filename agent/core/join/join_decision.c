@@ -166,6 +166,8 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts)
         return decision;
     if (facts->wal.state == WAL_UNKNOWN || join_cluster_state(facts) == LIVE_UNKNOWN)
         return join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
+    if (join_object_to_owner(facts, &decision))
+        return decision;
     if (join_follows_restore(facts, &decision) || join_follows_restore_permit(facts, &decision))
         return decision;
     if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) ||

@@ -1,8 +1,9 @@
-/* G4, and the stray endpoints of G5: which cluster do the data and the responses belong to? A linearizable list from
- * the data's own cluster overrides the set record. No suggested permit archives data that a quorum may need. */
+/* G4, G6, and the stray endpoints of G5: which cluster do the data and the responses belong to? A linearizable list
+ * from the data's own cluster overrides the set record. No suggested permit archives data that a quorum may need. */
 #include <string.h>
 
 #include "join_rows.h"
+#include "usher/core/cluster/record_owner.h"
 
 /* The member's state according to a quorum of the data's own cluster. */
 enum listing {
@@ -68,6 +69,35 @@ bool join_object_to_foreign(const struct join_facts *facts, struct join_decision
     if (reason == REASON_UNKNOWN)
         return false;
     *out = join_about_data(facts, refuse_foreign(facts, reason));
+    return true;
+}
+
+/* A recorded member of another pod has a quorum. */
+static bool another_slot_serves(const struct join_facts *facts)
+{
+    for (size_t i = 0; i < facts->view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &facts->view->endpoints[i];
+        if (endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, facts->record->cluster) &&
+            set_record_has_id(facts->record, endpoint->member))
+            return true;
+    }
+    return false;
+}
+
+bool join_object_to_owner(const struct join_facts *facts, struct join_decision *out)
+{
+    const struct set_record *record = facts->record;
+
+    if (record == NULL || record_owner_may_act(record))
+        return false;
+    /* None of our pods is ready. So a member that serves either becomes ready shortly, or runs in the original. */
+    if (!record_is_withheld(record) && !another_slot_serves(facts))
+        return false;
+    /* The record was overwritten with that of another cluster, and says nothing about this data. */
+    if (cluster_id_differs(facts->wal.cluster, record->ownership.cluster) && listing_of(facts) == LISTING_HERE)
+        return false;
+    *out = record->ownership.verdict == OWNERSHIP_FOREIGN ? join_refuse(REASON_FOREIGN_RECORD)
+                                                          : join_wait(REASON_OWNER_UNPROVEN, JOIN_AGAIN_MS);
     return true;
 }
 

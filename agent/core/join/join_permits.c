@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "join_rows.h"
+#include "usher/core/cluster/record_owner.h"
 
 /* The first matching row whose permit exists applies. `needs_space`: the new data must fit next to the archive. */
 static const struct override {
@@ -36,6 +37,8 @@ static const struct override {
     {REASON_FORGOTTEN_ANSWERS, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
     {REASON_RECORD_OF_ANOTHER, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
     {REASON_RECORD_HAS_CLUSTER, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
+    {REASON_FOREIGN_RECORD, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
+    {REASON_OWNER_UNPROVEN, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
     {REASON_MOVED_AWAY, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
     {REASON_CLAIMED_BY_OTHER, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
 };
@@ -65,6 +68,8 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
     if (kind != PERMIT_FORGET) /* data without an ID, or with nothing else readable, is named by the slot */
         return find_granted(facts, kind, facts->wal.member.value,
                             facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
+    if (blocked->reason == REASON_FOREIGN_RECORD || blocked->reason == REASON_OWNER_UNPROVEN)
+        return facts->wal.state == WAL_NONE ? record_owner_find_forget(record, &record->permits) : NULL;
     if (blocked->reason == REASON_CLAIMED_BY_OTHER)
         return find_granted(facts, kind, 0, record->claim.nonce);
     return blocked->reason == REASON_MOVED_AWAY || join_may_forget(facts)

@@ -49,6 +49,8 @@ bool join_is_here(const struct join_facts *facts, const struct member *member);
  * facts->view must not be NULL. */
 bool join_copy_responds(const struct join_facts *facts);
 
+/* G6: the set record is not known to be ours (join_foreign.c). */
+bool join_object_to_owner(const struct join_facts *facts, struct join_decision *out);
 /* G4: data of another cluster or slot is neither started nor archived without a permit (join_foreign.c). */
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
 /* Decides this member's part in a restore request that is in progress (join_restore.c). */

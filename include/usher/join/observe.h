@@ -31,13 +31,18 @@ void observe_join(struct usher *usher);
 void observe_disk(struct usher *usher); /* includes the next two */
 void observe_wal(struct usher *usher);
 void observe_state_file(struct usher *usher);
+/* A record that is not known to be ours counts as unreadable (record_owner.h). */
 void observe_record(struct usher *usher);
 /* Likewise, but returns false and keeps the previous copy if the record is unreadable. A copy that names the cluster
  * `kept` (0 = none) is also never replaced by one that does not. */
 bool observe_record_again(struct usher *usher, struct cluster_id kept);
+/* Reads our StatefulSet's UID, which the record's owner gets from its next read on. False if the API did not answer. */
+bool observe_set_uid(struct usher *usher, bool *out_is_new);
 /* Set facts.etcd_runs_here from the WAL's lock alone, or to unknown. */
 void observe_wal_lock(struct usher *usher);
 void observe_expire_wal_lock(struct usher *usher);
+/* Resets the record to "not read yet", but keeps what is known about its owner. */
+void observe_discard_record(struct usher *usher);
 /* Makes the next observation read the record, even if the cached one is recent. */
 void observe_expire_record(struct usher *usher);
 /* Stores etcd's response to our own change, which the next observe_cluster() uses instead of polling. */

@@ -19,6 +19,7 @@ struct admin_command {
     size_t target_count;        /* the members that the arguments name; an ID need not be in the member list */
     struct member_id targets[ADMIN_ARGUMENTS_MAX];
     bool was_checked;            /* all targets were resolved, and the command's check passed */
+    bool owner_was_checked;      /* admin_may_act() has passed */
     bool is_retry;               /* this step is a retry, and is not announced again */
     char refusal[PROBLEM_BYTES]; /* etcd's or libcurl's error for the last step; "" = it succeeded */
     struct deadline deadline;    /* --timeout; never = no limit while there is progress */
@@ -57,6 +58,10 @@ struct admin_ops {
 /* `admin` must be zeroed, and is as large as struct usher: use calloc. All other arguments are borrowed. */
 void admin_init(struct admin_command *admin, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
+
+/* Every command begins with this. Returns false, and prints the result, if the set record is not known to be ours. A
+ * record that is merely unreadable raises no objection. */
+USHER_MUST_CHECK bool admin_may_act(struct admin_command *admin, struct usher_error *err);
 
 /* Makes a linearizable read and gets the status of every member, into usher.view and facts. An unresponsive member
  * delays this by at most 2 s, unless admin->skips_unresponsive is set. A failed poll shows no quorum. */

@@ -7,6 +7,7 @@ import os
 import subprocess
 import threading
 import time
+import uuid
 
 import pytest
 
@@ -42,7 +43,8 @@ class ApiServer(KubeApi):
     def __init__(self, stateful_set, address):
         super().__init__(stateful_set, ip=address)
         self.stateful_set, self.lock, self.triggers, self.write_faults = stateful_set, threading.RLock(), {}, {}
-        self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": RECORD, "resourceVersion": "1"}, "data": {}}
+        self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "data": {},
+                           "metadata": {"name": RECORD, "uid": str(uuid.uuid4()), "resourceVersion": "1"}}
         self.server.socket.do_handshake_on_connect = False  # or one slow client would hold up all others
         self.server.handle_error = lambda *_: None  # killed agents reset their connections
         (self.folder / "namespace").write_text(stateful_set.namespace)
@@ -50,7 +52,13 @@ class ApiServer(KubeApi):
     def write_record(self, data):
         with self.lock:
             version = int(self.config_map["metadata"]["resourceVersion"]) + 1
-            self.config_map = {**self.config_map, "metadata": {"name": RECORD, "resourceVersion": str(version)}, "data": data}
+            self.config_map = {**self.config_map, "metadata": {**self.config_map["metadata"], "resourceVersion": str(version)}, "data": data}
+
+    def recreate_record(self, data):
+        """As `kubectl replace --force`: the ConfigMap gets a new UID."""
+        with self.lock:
+            self.config_map["metadata"]["uid"] = str(uuid.uuid4())
+            self.write_record(data)
 
     def when_request_is(self, state, action):
         """Runs `action` once: after the restore request was stored with this state, and before any agent can read that."""
@@ -104,13 +112,13 @@ class StatefulSet:
         if not can_mount():
             pytest.skip("needs a mount namespace")
         self.pods, self.bed, self.namespace, self.native_sidecar = pods, pods[0].bed, pods[0].set_name, native_sidecar
-        self.replicas, self.annotations, self.spec = 0, {}, {}
+        self.replicas, self.annotations, self.spec, self.uid = 0, {}, {}, str(uuid.uuid4())
         self.env, self.secret = {"USHER_SET_RECORD": f"configmap:{RECORD}", **(env or {})}, {}
         self.unschedulable, self.terminating = set(), set()  # an unschedulable pod stays Pending: the node of its volume is gone
         self.running = {}  # pod -> container name -> the agent's process
         self.commands = []  # the processes of exec()
         self.claimed_at = dict.fromkeys(pods, time.time() - 86400)
-        self.folder, self.is_closed = self.bed.folder / f"{self.namespace}-control-plane", False
+        self.folder, self.is_closed = self.bed.folder / f"{self.namespace}-control-plane-{self.uid}", False
         self.folder.mkdir()
         self.api = ApiServer(self, api_address)
         for pod in pods:
@@ -263,11 +271,11 @@ class StatefulSet:
         containers = {"initContainers": [agent], "containers": [etcd]} if self.native_sidecar else {"initContainers": [init], "containers": [etcd, agent]}
         spec = {"replicas": self.replicas, "podManagementPolicy": "Parallel", "serviceName": "etcd", "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
                 "template": {"metadata": {"labels": {"app": "etcd"}}, "spec": containers}, **self.spec}
-        return {"kind": "StatefulSet", "metadata": {"name": "etcd", "uid": "set-uid", "annotations": self.annotations}, "spec": spec,
+        return {"kind": "StatefulSet", "metadata": {"name": "etcd", "uid": self.uid, "annotations": self.annotations}, "spec": spec,
                 "status": {"replicas": len(self.existing_pods()), "readyReplicas": sum(map(self.is_ready, self.pods))}}
 
     def _pod_object(self, pod):
-        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "etcd", "uid": "set-uid", "controller": True}
+        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "etcd", "uid": self.uid, "controller": True}
         metadata = {"name": pod.name, "uid": pod.uid or "pending", "ownerReferences": [owner]}
         if pod in self.terminating:
             metadata |= {"deletionTimestamp": self.api.ending.get(pod.name), "deletionGracePeriodSeconds": self.api.grace_s}

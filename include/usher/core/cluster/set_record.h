@@ -3,6 +3,7 @@
  * compare-and-swap. Entries are overwritten, not deleted. A slot is the name of a pod or machine. */
 #pragma once
 
+#include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/restore_request.h"
 #include "usher/core/cluster/taken_snapshot.h"
@@ -13,7 +14,7 @@ enum { SLOTS_MAX = 64, FORGOTTEN_MAX = 16 };
 enum record_state {
     RECORD_UNKNOWN = 0,    /* not read yet */
     RECORD_NOT_CONFIGURED, /* no --set-record */
-    RECORD_UNREADABLE,     /* 403, 404, timeout or invalid JSON; never treated as empty */
+    RECORD_UNREADABLE,     /* 403, 404, timeout, invalid JSON, or not ours; never treated as empty */
     RECORD_EMPTY,
     RECORD_CLAIMED, /* a member is bootstrapping; no cluster ID yet */
     RECORD_CLUSTER, /* has a cluster ID, which prevents another bootstrap */
@@ -24,6 +25,28 @@ struct record_slot {
     struct member_id id; /* 0 = the slot never reported one; only `is_empty` is meaningful then */
     bool has_left;       /* its member was removed, so any data on its volume is stale */
     bool is_empty;       /* its pod has since started with an empty volume, while no member responded */
+};
+
+enum { PLACE_BYTES = NAME_BYTES + UID_BYTES, OWNER_BYTES = PLACE_BYTES + UID_BYTES };
+
+enum ownership {
+    OWNERSHIP_UNKNOWN = 0, /* not read yet, or the store is a file, which has no owner */
+    OWNERSHIP_OURS,
+    OWNERSHIP_PRESUMED, /* no owner, and our volume has its cluster's data: only the join decision may use it */
+    OWNERSHIP_UNPROVEN, /* no owner, and no evidence that it is ours */
+    OWNERSHIP_FOREIGN,
+};
+
+/* A store fills in the first two fields, and writes the first. record_owner.h derives the others. */
+struct record_ownership {
+    char owner[OWNER_BYTES]; /* NAMESPACE/CONFIGMAP_UID[/STATEFULSET_UID]; "" = none */
+    char place[PLACE_BYTES]; /* NAMESPACE/CONFIGMAP_UID of the object that was read; "" = a file */
+    enum ownership verdict;
+    bool is_outdated;           /* `owner` differs from the stored one */
+    char accepted[PLACE_BYTES]; /* the last place in which this process found its own record */
+    char set_uid[UID_BYTES];    /* of our StatefulSet, as last read; "" = unknown */
+    struct cluster_id cluster;  /* this and the claim's nonce, as read: a withheld record loses the originals */
+    char nonce[NONCE_BYTES];
 };
 
 struct set_record {
@@ -50,7 +73,8 @@ struct set_record {
     /* The last successful scheduled snapshot. It does not affect membership, so an unreadable entry counts as none. */
     struct taken_snapshot snapshot;
     struct restore_request restore; /* the last request; see record_restore.h for its phases and edits */
-    char version[64];               /* the store's own token for compare-and-swap */
+    struct record_ownership ownership;
+    char version[64]; /* the store's own token for compare-and-swap */
 };
 
 /* Derives `state` from the contents (EMPTY, CLAIMED or CLUSTER). */
@@ -89,7 +113,8 @@ bool set_record_claim(struct set_record *record, const char *slot_name, const ch
  * the next outage. Given a member list from a quorum, it also drops a permit to restore the cluster. */
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null);
-/* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and permit, and adds the ID to `forgotten`. */
+/* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and permit, and adds the ID to `forgotten`.
+ * A withheld record becomes ours. */
 bool set_record_forget(struct set_record *record);
 /* Like set_record_forget(), but for a restore: also lists the cluster as replaced, and drops the restore permit. */
 bool set_record_replace(struct set_record *record);

@@ -39,6 +39,12 @@
       "etcd is not started: its data belongs to a cluster that an administrator declared lost",                        \
       "give this pod an empty volume, and keep the current one until you are sure that its data is not needed. If "    \
       "that cluster still exists, see split brain in docs/disaster-recovery.md")                                       \
+    X(185, FOREIGN_RECORD, "foreign-record", "G6",                                                                     \
+      "the set record belongs to another namespace or Kubernetes cluster",                                             \
+      "choose a new cluster, a restore, a join as another site, or a takeover if the original is permanently gone. "   \
+      "The agent's log has the command for each (docs/disaster-recovery.md)")                                          \
+    X(186, OWNER_UNPROVEN, "owner-unproven", "G6", "the set record does not name its owner, and may be a copy",        \
+      "start a pod that has the cluster's data. If there is none, proceed as for `foreign-record`")                    \
     X(111, CLUSTERS_DISAGREE, "clusters-disagree", "G5",                                                               \
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
       "compare the reported cluster IDs, then correct --endpoints or the set record (--set-record). After a manual "   \
