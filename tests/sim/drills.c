@@ -81,12 +81,23 @@ static struct drill draw(void)
     return drill;
 }
 
+/* A site that has stopped for --join finds the restored cluster only through one of its agents. */
+static bool waits_for_silent_site(const struct sim_set *site)
+{
+    const struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.bootstrapped - 1];
+
+    for (size_t i = 0; i < newest->count; i++)
+        if (defect_of(newest->members[i].slot) != DEFECT_PORT_BLOCKED)
+            return false;
+    return newest->leader >= 0 && cluster_id_differs(newest->id, site->record.cluster);
+}
+
 static bool has_ended(void)
 {
     const struct sim_cluster *cluster = NULL;
 
     for (int slot = 0; slot < SLOTS; slot++) {
-        if (!pod_is_wanted(slot))
+        if (!pod_is_wanted(slot) || waits_for_silent_site(pod_set(slot)))
             continue;
         if (pod_set(slot)->record.restore.state == REQUEST_PENDING)
             return false;

@@ -13,6 +13,7 @@
 
 enum {
     ATTEMPTS_MAX = 16,
+    DRILL_ATTEMPTS_MAX = 6,
     ADVICE_KEPT_MS = 30 * 1000,
     WAITS_MAX = 3,
     PATIENCE_MS = 180 * 1000,
@@ -391,7 +392,8 @@ static bool recover(struct plugin_call *call)
 {
     struct plugin_answer answer;
 
-    for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site);
+    for (unsigned attempt = 0, waits = 0;
+         attempt < (tries_once ? DRILL_ATTEMPTS_MAX : ATTEMPTS_MAX) && waits < WAITS_MAX && is_visible(call->site);
          attempt++) {
         if (call->action != ACTION_JOIN && call->action != ACTION_WAIT &&
             (site_is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && rng_percent(50))))
