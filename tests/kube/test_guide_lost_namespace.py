@@ -1,0 +1,104 @@
+"""The namespace of a production release is deleted three times, and each time only the bucket is left.
+
+Everything that is typed comes from the guide, or from what a command printed. Run with -s to see it, and the times.
+"""
+import base64
+import json
+import re
+import time
+
+import guides
+import pytest
+from release import ROOT, Release
+from restores import cluster_id
+from test_disaster import KEY, s3_url  # noqa: F401
+
+pytestmark = pytest.mark.slow
+GUIDE, LOCATION = "docs/disaster-recovery.md", "s3://backups/prod"
+
+
+def etcdctl(release, *words):
+    """As root, with the password in the release's Secret."""
+    return release.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", *words)
+
+
+def password(release):
+    return base64.b64decode(release.lab.get("secret", "etcd-auth", "-n", release.namespace)["data"]["password"])
+
+
+def install(release, walk, *flags):
+    """With the values alone, as a GitOps tool does."""
+    chart = walk.folder / "charts/etcd"
+    release.lab.helm("install", "etcd", chart, "-n", release.namespace, "-f", chart / "values-production.yaml",
+                     "-f", walk.folder / "values.yaml", *flags)
+
+
+def wait_for_auth(release):
+    release.wait_ready(3)
+    release.lab.wait(lambda: release.events("AuthEnabled"), "authentication is enabled", 120, 1)
+
+
+def wait_for_own_backup(release):
+    """The interval is six hours, so this is the first snapshot of the cluster."""
+    suffix = f"{cluster_id(release):x}.db"
+    release.lab.wait(lambda: suffix in release.record()["data"].get("snapshot", ""), "the cluster's backup", 120, 1)
+
+
+def lose_namespace(release, walk, key):
+    """Backs up one more key first. Returns the lost cluster's ID and password."""
+    etcdctl(release, "put", key, "kept")
+    release.kubectl("exec", "etcd-0", "-c", "usher", "--", "etcd-usher", "snapshot", LOCATION)
+    lost = cluster_id(release), password(release)
+    began = time.monotonic()
+    release.lab.kubectl("delete", "namespace", release.namespace, "--timeout=400s", limit=420)
+    print(f"the namespace was deleted in {time.monotonic() - began:.0f} s")
+    walk.run("Without GitOps / Prepare")
+    return lost
+
+
+def check_recovered(release, walk, lost, keys):
+    release.wait_ready(3)
+    assert cluster_id(release) != lost[0] and password(release) != lost[1]
+    assert etcdctl(release, "get", "--prefix", "", "--keys-only").split() == keys
+    assert "app" in etcdctl(release, "user", "list").split()
+    wait_for_own_backup(release)
+    assert f"{cluster_id(release):x}.db" in walk.run("After the recovery")
+    release.lab.helm("test", "etcd", "-n", release.namespace)
+
+
+def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
+    env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
+    env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
+    walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "VALUES": "values.yaml",
+                                              "LOCATION": LOCATION})
+    (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
+    backups = {"to": LOCATION, "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
+    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": backups}))
+    release = Release(town, namespace)
+    release.kubectl("create", "secret", "generic", "etcd-backup", f"--from-env-file={tmp_path / 's3.env'}")
+    install(release, walk)
+    wait_for_auth(release)
+    etcdctl(release, "user", "add", "app:its own")
+
+    lost, began = lose_namespace(release, walk, "a"), time.monotonic()
+    walk.run("Without GitOps / Install")
+    print(f"recovered by an installation in {time.monotonic() - began:.0f} s")
+    check_recovered(release, walk, lost, ["a"])
+
+    lost = lose_namespace(release, walk, "b")
+    install(release, walk, "--set", f"restore.from={LOCATION}")
+    town.wait(lambda: "restore.resetRootPassword" in release.log("etcd-0"), "the log names the value", 180, 1)
+    print(release.log("etcd-0").splitlines()[-1])
+    walk.run("Without GitOps / If the pods do not become ready")
+    check_recovered(release, walk, lost, ["a", "b"])
+
+    lost = lose_namespace(release, walk, "c")
+    install(release, walk)
+    wait_for_auth(release)
+    snapshot = re.findall(rf"s3://\S+{lost[0]:x}\.db", walk.run("With GitOps / List"))[-1]
+    refused = walk.shell(f"kubectl usher restore --from {snapshot} --yes")
+    assert refused.returncode == 3 and "--reset-root-password" in refused.stdout + refused.stderr, refused
+    began = time.monotonic()
+    walk.run("With GitOps / Restore", SNAPSHOT=snapshot)
+    print(f"recovered by a restore in {time.monotonic() - began:.0f} s")
+    check_recovered(release, walk, lost, ["a", "b", "c"])
