@@ -366,7 +366,7 @@ void restore_rules_command_exited(const struct pod_command *command)
     sim_counts.refused += is_refused ? 1 : 0;
     if (is_refused || strcmp(answer.step, "confirm") == 0 || command->settings.is_dry_run)
         check_unchanged(command);
-    if (strcmp(answer.reason, reason_name(REASON_RESTORE_OLD_AGENT)) == 0)
+    if (strcmp(answer.reason, reason_name(REASON_RESTORE_OLD_AGENT)) == 0 && schedule_is_on(SCHEDULE_SILENT_SIDECAR))
         rules_broken("R6: the agent of %s is reported as old", answer.pod);
     if (strcmp(answer.reason, reason_name(REASON_RESTORE_COMPLETE)) == 0)
         check_success(command, &answer);

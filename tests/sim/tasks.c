@@ -126,7 +126,7 @@ bool task_is_paused(const struct task *task) { return task != NULL && task->is_p
 
 struct task *task_running(void) { return running; }
 
-int task_owner(void) { return running == NULL ? -1 : running->owner; }
+int task_slot(void) { return running == NULL ? -1 : running->owner; }
 
 void tasks_run(void (*root)(void *), void *argument)
 {

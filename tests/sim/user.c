@@ -140,7 +140,7 @@ static ssize_t read_log(void *self, const char *bytes, size_t length)
     snprintf(line, sizeof line, "%.*s", (int)length, bytes);
     if (sim_is_verbose)
         fputs(line, stdout);
-    user_reads(task_owner(), line);
+    user_reads(task_slot(), line);
     return (ssize_t)length;
 }
 

@@ -24,7 +24,7 @@ static bool is_below(const char *path, const char *directory)
 /* The defect of the volume that holds `path`, if the running task is that pod's agent. */
 static enum defect defect_at(const char *path)
 {
-    int slot = task_owner();
+    int slot = task_slot();
 
     return slot >= 0 && defect_of(slot) != DEFECT_NONE && is_below(path, sim_pods.of[slot].settings.data_dir)
                ? defect_of(slot)
@@ -90,7 +90,7 @@ int mkdir(const char *path, mode_t mode)
 
 int rename(const char *from, const char *to)
 {
-    int slot = task_owner();
+    int slot = task_slot();
 
     if (slot >= 0 && is_below(to, sim_pods.of[slot].settings.plan_dir))
         sim_pods.of[slot].plan_is_idle = false;
