@@ -20,6 +20,7 @@ import image  # noqa: E402
 import moves  # noqa: E402
 import probes  # noqa: E402
 import restarts  # noqa: E402
+import restores  # noqa: E402
 import shrink  # noqa: E402
 import snapshots  # noqa: E402
 import starts  # noqa: E402
@@ -93,7 +94,8 @@ def bench_restarts(table, wanted, quick):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o")
+    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p")
+    parser.add_argument("--restore-megabytes", type=int, help="the data size of figure p (default: 1000; with --quick, 50)")
     options = parser.parse_args()
     wanted, table, bare = set(options.only.split(",")), Table(), build_bare()
     if wanted & set("abh"):
@@ -112,6 +114,8 @@ def main():
         crowd.crowd(table, bare, 15 if options.quick else 60)
     if "o" in wanted:
         distance.apart(table, fresh_bed, (20,) if options.quick else (20, 50, 100), 1 if options.quick else 2)
+    if "p" in wanted:
+        restores.interruption(table, fresh_bed, options.restore_megabytes or (50 if options.quick else 1000))
     table.show()
     (ROOT / "build/bench.json").write_text(json.dumps(table.rows, indent=1) + "\n")
 
