@@ -9,6 +9,8 @@ static const char *const domains[SETS] = {"", ".east", ".north"};
 
 const char *sim_set_name(const struct sim_set *set) { return set->shares_record ? "other" : "etcd"; }
 
+const char *sim_namespace(const struct sim_set *set) { return set->has_other_namespace ? "staging" : "default"; }
+
 void sim_pod_name(int slot, char out[NAME_BYTES])
 {
     snprintf(out, NAME_BYTES, "%s-%d", sim_set_name(pod_set(slot)), pod_ordinal(slot));

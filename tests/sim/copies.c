@@ -1,8 +1,22 @@
-/* A backup tool copies the namespace, with the set record and without the volumes. The copy has the same pod names, and
- * can reach the original's members at the addresses in its record. It must leave them alone (I14). */
+/* A backup tool copies the namespace, with or without the volumes, into the same or another Kubernetes cluster. The
+ * copy has the same pod names, and can reach the original's members at the addresses in its record. It must leave them
+ * alone (I14). */
 #include <stdio.h>
+#include <string.h>
 
 #include "sim.h"
+
+static bool has_volumes;
+
+static void copy_volumes(const struct sim_set *original, const struct sim_set *copy)
+{
+    for (int i = 0; i < copy->slot_count; i++) {
+        const struct pod *from = &sim_pods.of[original->first_slot + i];
+        struct pod *to = &sim_pods.of[copy->first_slot + i];
+        stale_state_copy_folder(from->settings.data_dir, to->settings.data_dir);
+        to->data_minor = from->data_minor;
+    }
+}
 
 /* A member that is down looks like the lost predecessor of the copy's pod with the same name. */
 static void interrupt_original(const struct sim_set *original)
@@ -24,14 +38,48 @@ void copy_namespace(void)
     if (!schedule_is_on(SCHEDULE_COPIED_NAMESPACE) || copy->life > 0 || original->record.state != RECORD_CLUSTER ||
         original->has_wrong_minor)
         return;
-    rules_fault("the namespace is copied without its volumes");
+    has_volumes = !sim_pods.is_ephemeral && rng_percent(30);
+    rules_fault(has_volumes ? "the namespace is copied with its volumes" : "the namespace is copied without volumes");
     copy->is_foreign = copy->is_copy = copy->exists = true;
     copy->life = 1;
     copy->minor = original->minor;
     copy->record = original->record;
+    if (rng_percent(30)) /* as an earlier release wrote it */
+        copy->record.ownership.owner[0] = '\0';
+    /* Without an owner, only the namespace's name tells a copied volume from the original (docs/limitations.md). */
+    copy->has_other_namespace = rng_percent(50) || (has_volumes && copy->record.ownership.owner[0] == '\0');
     pods_reset_settings(copy);
-    for (int slot = copy->first_slot; slot < copy->first_slot + copy->slot_count; slot++)
-        snprintf(sim_pods.of[slot].settings.pod_namespace, NAME_BYTES, "staging");
+    if (has_volumes)
+        copy_volumes(original, copy);
     owner_scales(copy, 0, rng_between(1, copy->slot_count));
     interrupt_original(original);
+}
+
+static bool may_become_a_site(const struct sim_set *copy)
+{
+    const struct sim_set *original = &sim_pods.sets[WEST];
+
+    return sim_is_calm && !has_volumes && !sim_pods.is_ephemeral && copy->minor == original->minor &&
+           sim_is_converged();
+}
+
+/* The original takes its record over. A copy stays as it is, or joins as another site. */
+bool copy_choose_owner(struct sim_set *set, const char *owner)
+{
+    struct set_record *record = &set->record;
+
+    if (sim_now_ms() < set->api_until_ms)
+        return false;
+    if (set->is_foreign && !(set->is_copy && may_become_a_site(set)))
+        return true;
+    if (set->is_copy) {
+        rules_fault("the copy joins as another site");
+        set->is_foreign = set->is_copy = false;
+        record->slot_count = 0;
+        memset(&record->restore, 0, sizeof record->restore);
+    }
+    snprintf(record->ownership.owner, OWNER_BYTES, "%s", owner);
+    set->record_writes++;
+    set->taken_over_at_ms = sim_now_ms();
+    return true;
 }

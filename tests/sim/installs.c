@@ -35,7 +35,7 @@ static void install(struct sim_set *set, int64_t replicas)
 }
 
 /* `kubectl delete -k`, then `kubectl apply -k` with another replica count. The volumes remain, and the set record is
- * deleted. */
+ * deleted. A backup tool may bring it back, as a new object. */
 void install_again(struct sim_set *set)
 {
     if (!schedule_is_on(SCHEDULE_REINSTALLED) || had_old_usher || sim_pods.is_ephemeral ||
@@ -52,7 +52,10 @@ void install_again(struct sim_set *set)
     set->exists = false;
     if (!pods_have_gone(set))
         return;
-    record_empty(set);
+    set->record_life++;
+    set->record_writes++;
+    if (!schedule_is_on(SCHEDULE_COPIED_NAMESPACE) || rng_percent(60))
+        record_empty(set);
     user_forgets_commands();
     rules_fault("it is installed again");
     install(set, rng_between(1, set->slot_count - set->start));
@@ -142,4 +145,5 @@ void old_usher_writes(const struct set_record *stored, struct set_record *record
             }
     record->has_migrated_away = stored->has_migrated_away;
     record->has_others = stored->has_others;
+    record->ownership = stored->ownership;
 }

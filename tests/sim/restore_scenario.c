@@ -68,7 +68,6 @@ static void configure_pods(const struct sim_set *first_site)
         settings->restore_bump = RESTORE_BUMP;
         settings->snapshot_every_ms = every_ms;
         settings->snapshot_keep = keep;
-        snprintf(settings->pod_namespace, NAME_BYTES, "default");
         snprintf(settings->set_record, PATH_BYTES, "configmap:etcd");
         snprintf(settings->snapshot_to, PATH_BYTES, "file:%s/backups-%d", sim_folder,
                  shares_backups ? 0 : (int)(pod_set(slot) - sim_pods.sets));

@@ -79,6 +79,8 @@ void rules_started(int slot, const struct sim_cluster *cluster, struct member_id
 
     if (sim_has_restores)
         restore_rules_started(slot, cluster, id);
+    if (pod_set(slot)->is_copy)
+        rules_broken("I14: slot %d runs a member of the cluster that its namespace was copied from", slot);
     if (other >= 0)
         rules_broken("two etcd of one member run, in slots %d and %d", slot, other);
     if (etcd_was_removed(id) && cluster->leader >= 0 && pods_are_linked(slot, cluster->leader) &&
@@ -173,6 +175,7 @@ void rules_init_ended(int slot, struct wal_facts before, bool had_leader)
     int64_t took_ms = sim_now_ms() - sim_pods.of[slot].init_began_ms;
 
     if (!sim_has_restores && before.state == WAL_IDS && !had_leader && first_cluster->leader < 0 &&
-        !etcd_was_removed(before.member) && took_ms > START_MS)
+        !etcd_was_removed(before.member) && pod_set(slot)->taken_over_at_ms < sim_pods.of[slot].init_began_ms &&
+        took_ms > START_MS)
         rules_broken("I10: in an outage slot %d took %lld ms to start on its data", slot, (long long)took_ms);
 }

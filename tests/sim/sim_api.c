@@ -131,8 +131,14 @@ static bool record_read(void *self, struct deadline deadline, struct set_record 
         return false;
     *out = set->record;
     snprintf(out->version, sizeof out->version, "%u", set->record_writes);
-    if (caller->pod->has_old_usher)
+    out->ownership = (struct record_ownership){0};
+    if (caller->pod->has_old_usher) {
         old_usher_reads(out);
+    } else if (!sim_pods.are_machines) {
+        memcpy(out->ownership.owner, set->record.ownership.owner, OWNER_BYTES);
+        snprintf(out->ownership.place, PLACE_BYTES, "%s/record-%d-%u", sim_namespace(set), set->first_slot,
+                 set->record_life);
+    }
     set_record_update_state(out);
     return true;
 }

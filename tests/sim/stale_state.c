@@ -38,7 +38,7 @@ static int copy_one(const char *path, const struct stat *status, int kind, struc
     return is_copied ? 0 : -1;
 }
 
-static void copy_folder(const char *from, const char *to)
+void stale_state_copy_folder(const char *from, const char *to)
 {
     copies_from = from;
     copies_to = to;
@@ -61,7 +61,7 @@ static void back_up_volume(int slot)
         return;
     backup_path(slot, path);
     pod_empty_folder(path);
-    copy_folder(sim_pods.of[slot].settings.data_dir, path);
+    stale_state_copy_folder(sim_pods.of[slot].settings.data_dir, path);
     backups[slot].is_there = true;
     backups[slot].id = wal.member;
     backups[slot].logged = *etcd_logged(wal.member);
@@ -94,7 +94,7 @@ static void restore_old_volume(int slot)
     rules_fault("the backup of a volume is put back");
     pod_lose_volume(slot);
     backup_path(slot, path);
-    copy_folder(path, sim_pods.of[slot].settings.data_dir);
+    stale_state_copy_folder(path, sim_pods.of[slot].settings.data_dir);
     *etcd_logged(backups[slot].id) = backups[slot].logged;
     sim_pods.of[slot].data_minor = backups[slot].minor;
 }

@@ -21,6 +21,7 @@ enum verb {
     VERB_SCALE,    /* to at least WHAT */
     VERB_RETURN,   /* --bootstrap=never for the whole set */
     VERB_PARALLEL, /* kubectl delete --cascade=orphan, then recreate with podManagementPolicy Parallel */
+    VERB_OWNER,    /* kubectl patch configmap ... owner: WHAT */
 };
 
 static const char *const words[] = {"",
@@ -30,7 +31,8 @@ static const char *const words[] = {"",
                                     "deletes pod",
                                     "scales up to",
                                     "returns:",
-                                    "gives its pods to a new set:"};
+                                    "gives its pods to a new set:",
+                                    "chooses what to do as"};
 
 struct command {
     enum verb verb;
@@ -105,6 +107,11 @@ void user_reads(int slot, const char *text)
 
     if (sim_has_restores) {
         operator_reads(slot, text);
+        return;
+    }
+    /* The message offers several remedies, and only the user knows whether this is a copy. */
+    if (strstr(text, "A namespace was copied or restored") != NULL) {
+        find(slot, text, VERB_OWNER, "{owner: ", ",}\n");
         return;
     }
     /* The message offers two remedies. The other one bootstraps a second cluster. */
@@ -192,6 +199,8 @@ static bool remove_member(const struct command *command)
 
     if (id.value == 0)
         rules_broken("a person cannot read this command: etcd-usher retire %s", command->what);
+    if (command->slot >= 0 && pod_set(command->slot)->is_copy)
+        rules_broken("I14: slot %d advises removing member %s, which has another owner", command->slot, command->what);
     if (first_cluster->leader < 0)
         return false;
     etcd_change(first_cluster->leader, CHANGE_REMOVE, id, -1, BY_USER, true);
@@ -253,6 +262,7 @@ static bool run_command(const struct command *command)
     case VERB_SCALE: return scale(command);
     case VERB_RETURN: return return_to_cluster(command);
     case VERB_PARALLEL: pod_set(command->slot)->is_ordered = false; return true;
+    case VERB_OWNER: return copy_choose_owner(pod_record_owner(command->slot), command->what);
     case VERB_UNKNOWN: break;
     }
     return true;
