@@ -88,6 +88,15 @@ void snapshot_file_discard_staged(const char *data_dir, const char *keep_id)
     closedir(directory);
 }
 
+bool snapshot_file_discard_tried(const char *data_dir, const char *wal_dir, struct usher_error *err)
+{
+    char path[STAGED_PATH_BYTES], wal_path[STAGED_PATH_BYTES];
+
+    snprintf(path, sizeof path, "%s/" RESTORE_TRIED, data_dir);
+    snprintf(wal_path, sizeof wal_path, "%s" RESTORE_TRIED, wal_dir);
+    return data_dir_remove_tree(path, err) && (wal_dir[0] == '\0' || data_dir_remove_tree(wal_path, err));
+}
+
 bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err)
 {
     uint64_t free_bytes, needed_bytes = 2 * snapshot_bytes + RESTORE_LOG_BYTES;

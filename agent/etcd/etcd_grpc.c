@@ -59,6 +59,7 @@ static const struct {
     CALL("/v3/maintenance/alarm", "Maintenance/Alarm", alarm_request, header_response, false),
     CALL("/v3/maintenance/transfer-leadership", "Maintenance/MoveLeader", move_leader_request, header_response, false),
     CALL("/v3/maintenance/defragment", "Maintenance/Defragment", empty_request, header_response, false),
+    CALL("/v3/maintenance/downgrade", "Maintenance/Downgrade", downgrade_request, header_response, false),
     CALL("/v3/maintenance/hashkv", "Maintenance/HashKV", hash_kvrequest, hash_kvresponse, false),
     CALL("/v3/maintenance/snapshot", "Maintenance/Snapshot", empty_request, snapshot_response, true),
     CALL("/v3/auth/authenticate", "Auth/Authenticate", authenticate_request, authenticate_response, false),

@@ -7,6 +7,7 @@
 #include "usher/core/join/initial_cluster.h"
 #include "usher/core/join/restore_objection.h"
 #include "usher/disk/data_dir.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/join/apply.h"
 #include "usher/join/plan.h"
 
@@ -60,9 +61,11 @@ bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, 
     return write_plan(usher, plan, err);
 }
 
-static int64_t database_for_quota(const struct usher *usher, enum join_action action)
+static int64_t database_for_quota(const struct usher *usher, const struct join_decision *decision)
 {
-    if (action == JOIN_BOOTSTRAP)
+    enum join_action action = decision->action;
+
+    if (action == JOIN_BOOTSTRAP || decision->reason == REASON_RESTORE_TRYING)
         return usher->facts.snapshot.bytes;
     if (!join_may_stop_writes(&usher->view))
         return 0;
@@ -73,7 +76,6 @@ static void fill_restore(const struct usher *usher, struct plan *plan)
 {
     const struct snapshot_file *snapshot = &usher->facts.snapshot;
 
-    plan->restores = true;
     plan->revision_bump =
         restore_revision_bump(snapshot, usher->record.restore.min_revision, usher->settings->restore_bump);
     memcpy(plan->snapshot_version, snapshot->version, sizeof plan->snapshot_version);
@@ -82,20 +84,35 @@ static void fill_restore(const struct usher *usher, struct plan *plan)
 /* The launcher also checks the quota in a trial start. */
 static bool is_for_trial(enum reason reason)
 {
-    return reason == REASON_ETCD_IS_TRIED || reason == REASON_ETCD_CANNOT_START;
+    return reason == REASON_ETCD_IS_TRIED || reason == REASON_ETCD_CANNOT_START || reason == REASON_RESTORE_TRYING;
+}
+
+/* Each bootstrap gets its own token: the same token and URLs give the same IDs, hiding a second bootstrap. A restore's
+ * trial has the token of its bootstrap, whose nonce is the request's ID. */
+static bool fill_token(const struct usher *usher, struct plan *plan)
+{
+    const char *nonce = plan->trial_snapshot != NULL ? usher->record.restore.id : usher->state_file.nonce;
+    int length = plan->is_new || plan->trial_snapshot != NULL
+                     ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token, nonce)
+                     : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);
+
+    return length >= 0 && (size_t)length < sizeof plan->token;
 }
 
 bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     struct plan *plan USHER_CLEANUP(plan_done) = calloc(1, sizeof *plan);
-    int length;
+    char staged[STAGED_PATH_BYTES];
 
     if (plan == NULL)
         return usher_error_set(err, "out of memory");
     plan->state = state_for(decision->action);
     plan->reason = reason_name(decision->reason);
     plan->is_new = decision->action == JOIN_BOOTSTRAP;
-    if (plan->is_new && decision->reason == REASON_BOOTSTRAP_FROM_SNAPSHOT)
+    plan->restores = plan->is_new && decision->reason == REASON_BOOTSTRAP_FROM_SNAPSHOT;
+    snapshot_file_staged_path(usher->settings->data_dir, usher->record.restore.id, staged);
+    plan->trial_snapshot = decision->reason == REASON_RESTORE_TRYING ? staged : NULL;
+    if (plan->restores || plan->trial_snapshot != NULL)
         fill_restore(usher, plan);
     if (usher->progress.message.text[0] != '\0')
         message_copy_line(&usher->progress.message, plan->message, sizeof plan->message);
@@ -104,7 +121,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     if (usher->settings->render_config && is_for_trial(decision->reason) &&
         !plan_write_config_variables(usher->settings, environ, err))
         return false;
-    if (plan->state == PLAN_START && !fill_initial_cluster(usher, decision->action, decision->target, plan))
+    if ((plan->state == PLAN_START || plan->trial_snapshot != NULL) &&
+        !fill_initial_cluster(usher, decision->action, decision->target, plan))
         return usher_error_set(
             err,
             "cannot build --initial-cluster: it exceeds %d bytes, this member is not listed, or a member's peer URL "
@@ -115,12 +133,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
          (decision->action == JOIN_START && usher->facts.etcd_version[0] == '\0')))
         member_versions_text(&usher->view, plan->etcd_versions);
     plan->database_bytes =
-        plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
-    /* Each bootstrap gets its own token: the same token and URLs give the same IDs, hiding a second bootstrap. */
-    length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
-                                     usher->state_file.nonce)
-                          : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);
-    if (length < 0 || (size_t)length >= sizeof plan->token)
+        plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision) : 0;
+    if (!fill_token(usher, plan))
         return usher_error_set(err, "the cluster token is too long");
     return write_plan(usher, plan, err);
 }

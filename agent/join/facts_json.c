@@ -274,15 +274,16 @@ static void write_restore(const struct join_facts *facts, json_t *root)
         return;
     id_to_hex(facts->restored.cluster.value, restored);
     json_object_set_new(root, "restore-facts",
-                        json_pack("{s:o*, s:I, s:b, s:I, s:o, s:i, s:i, s:i, s:b, s:b, s:s*}", "request",
+                        json_pack("{s:o*, s:I, s:b, s:I, s:o, s:i, s:i, s:i, s:b, s:b, s:i, s:I, s:b, s:s*}", "request",
                                   has_request ? restore_request_new(&record->restore) : NULL, "backup-time",
                                   (json_int_t)backup_at_s, "stopped", (int)facts->volume.is_stopped_for_restore,
                                   "snapshot-bytes", (json_int_t)facts->snapshot.bytes, "snapshot-version",
                                   foreign_text(facts->snapshot.version), "snapshot-auth", (int)facts->snapshot.has_auth,
                                   "credentials", (int)facts->has_credentials, "tool", (int)facts->restore_tool,
                                   "cluster-is-restored", (int)facts->is_cluster_restored, "record-is-denied",
-                                  (int)facts->is_record_denied, "restored-cluster",
-                                  cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
+                                  (int)facts->is_record_denied, "trial", (int)facts->trial.state, "trial-revision",
+                                  (json_int_t)facts->trial.revision, "trial-was-raised", (int)facts->trial.was_raised,
+                                  "restored-cluster", cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
 }
 
 bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text, struct usher_error *err)
@@ -431,7 +432,10 @@ static bool read_restore(const json_t *root, struct set_record *record, struct j
     out->snapshot.has_auth = (enum tri)read_enum_number(object, "snapshot-auth", TRI_YES);
     out->has_credentials = (enum tri)read_enum_number(object, "credentials", TRI_YES);
     out->restore_tool = (enum restore_tool)read_enum_number(object, "tool", RESTORE_TOOL_ETCDUTL);
-    return json_is_object(object) && out->snapshot.bytes >= 0 && out->snapshot.bytes < INT64_MAX / 2 &&
+    out->trial.state = (enum restore_trial_state)read_enum_number(object, "trial", RESTORE_TRIAL_SERVED);
+    out->trial.was_raised = json_is_true(json_object_get(object, "trial-was-raised"));
+    return json_is_object(object) && json_read_count(object, "trial-revision", &out->trial.revision) &&
+           out->snapshot.bytes >= 0 && out->snapshot.bytes < INT64_MAX / 2 &&
            (request == NULL || restore_request_read(request, &record->restore)) &&
            json_read_text(object, "snapshot-version", out->snapshot.version, sizeof out->snapshot.version) &&
            json_read_id(object, "restored-cluster", &out->restored.cluster.value);

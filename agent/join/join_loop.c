@@ -211,7 +211,8 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
         struct join_iteration iteration = {0};
         if (!join_iteration(usher, &iteration, err))
             iteration.again_in_ms = 1000;
-        else if (iteration.is_finished)
+        /* The launcher runs the trial of a restore, and starts only after `init`. The sidecar continues from there. */
+        else if (iteration.is_finished || iteration.decision.reason == REASON_RESTORE_TRYING)
             return USHER_EXIT_DONE;
         else if (iteration.is_refused) {
             usher_error_message(err, &usher->progress.message);
@@ -224,6 +225,7 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
             usher_error_wrap(err, "timed out waiting");
             return USHER_EXIT_TIMEOUT;
         }
+        restore_withdraw_if_overdue(usher);
         advise(usher, &quorum_at_ms, &advice_line_at_ms);
         if (iteration.again_in_ms > 0)
             world->clock.wait(world->self, deadline_earlier(deadline, deadline_in_ms(iteration.again_in_ms)));

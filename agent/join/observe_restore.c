@@ -17,7 +17,7 @@
 enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, REPORT_BYTES = 64 };
 
 /* With an init container the launcher has not run yet, and only the pod's spec is available. */
-static void observe_limits(struct usher *usher)
+static void observe_quota_here(struct usher *usher)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
@@ -32,6 +32,13 @@ static void observe_limits(struct usher *usher)
         world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
         facts->quota_bytes = etcd_flags_quota(&flags);
     }
+}
+
+static void observe_tool(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+    char report[REPORT_BYTES];
+
     (void)plan_dir_read_text(usher->settings, ETCD_TOOL_FILE, report, sizeof report);
     facts->restore_tool = strcmp(report, "etcdutl") == 0   ? RESTORE_TOOL_ETCDUTL
                           : strcmp(report, "etcdctl") == 0 ? RESTORE_TOOL_ETCDCTL
@@ -52,7 +59,8 @@ void observe_snapshot_file(struct usher *usher, const char *path)
     snapshot_file_read(path, &usher->facts.snapshot);
     usher->facts.has_credentials =
         usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(&usher->settings->tls, path) : TRI_UNKNOWN;
-    observe_limits(usher);
+    observe_quota_here(usher);
+    observe_tool(usher);
 }
 
 static void add_urls(struct asked_volumes *asked, const char urls[][URL_BYTES], size_t count)
@@ -151,15 +159,12 @@ void observe_restored_cluster(struct usher *usher)
 }
 
 /* The launcher's last error is reported, and decides nothing. */
-static void describe_snapshot(struct usher *usher)
+static void describe_last_attempt(struct usher *usher)
 {
     char last_error[EXIT_LOG_BYTES];
 
-    restore_describe_objection(&usher->facts, usher->observed.restore_status, sizeof usher->observed.restore_status);
-    if (usher->observed.restore_status[0] != '\0')
-        return;
     exit_log_read(usher->settings, last_error);
-    if (last_error[0] != '\0')
+    if (usher->observed.restore_status[0] == '\0' && last_error[0] != '\0')
         snprintf(usher->observed.restore_status, sizeof usher->observed.restore_status,
                  "the last restore attempt failed: %.600s", last_error);
 }
@@ -170,10 +175,14 @@ static void observe_staged(struct usher *usher)
     char path[STAGED_PATH_BYTES];
 
     snapshot_file_staged_path(usher->settings->data_dir, request->id, path);
-    observe_snapshot_file(usher, path);
+    snapshot_file_read(path, &usher->facts.snapshot);
     if (strcmp(usher->facts.snapshot.sha256, request->sha256) != 0)
         usher->facts.snapshot = (struct snapshot_file){0};
-    describe_snapshot(usher);
+    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_TRYING) {
+        observe_tool(usher);
+        observe_restore_trial(usher);
+    }
+    describe_last_attempt(usher);
 }
 
 /* For the permit restore=, right before the record abandons the cluster. A lack of responses is no proof, but the API
@@ -209,7 +218,8 @@ static void observe_configured(struct usher *usher)
         facts->restore = objection == OBJECTION_NONE      ? RESTORE_READY
                          : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW
                                                           : RESTORE_FAILED;
-        describe_snapshot(usher);
+        restore_describe_objection(facts, usher->observed.restore_status, sizeof usher->observed.restore_status);
+        describe_last_attempt(usher);
     } else {
         facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->observed.restore_status);
     }
@@ -223,6 +233,7 @@ void observe_restore(struct usher *usher)
 
     usher->observed.restore_status[0] = '\0';
     facts->snapshot = (struct snapshot_file){0};
+    facts->trial = (struct restore_trial){0};
     if (join_bootstraps_restore(facts))
         observe_staged(usher);
     else if (join_decide(facts).reason == REASON_BOOTSTRAP)

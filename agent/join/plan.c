@@ -77,17 +77,30 @@ static const char *state_of_cluster(const struct plan *plan)
     return plan->is_new && !plan->restores ? "new" : "existing";
 }
 
+static void render_restore(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
+{
+    if (plan->restores)
+        bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT, settings->data_dir);
+    else
+        bounded_text_printf(text, "\ntrial-snapshot=%s\ntrial-scheme=%s", plan->trial_snapshot,
+                            url_is_https(settings->local_endpoint) ? "https" : "http");
+    bounded_text_printf(text, "\nrestore-bump=%llu", (unsigned long long)plan->revision_bump);
+    if (plan->snapshot_version[0] != '\0')
+        bounded_text_printf(text, "\nrestore-version=%s", plan->snapshot_version);
+}
+
 static void render_launch(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
 {
     /* a number, or plan_check_etcd_config() would have refused it */
     const char *quota = getenv("ETCD_QUOTA_BACKEND_BYTES");
+    bool runs_etcd = plan->state == PLAN_START || plan->trial_snapshot != NULL;
     char urls[URLS_BYTES];
 
     bounded_text_printf(text, "format=%d\nstate=%s\nreason=%s\nmessage=", plan->restores ? 2 : 1,
                         plan_state_name(plan->state), plan->reason);
     add_one_line(text, plan->message);
     bounded_text_add_c(text, "\n");
-    if (plan->state == PLAN_START)
+    if (runs_etcd)
         bounded_text_printf(text, "initial-cluster=%s\ninitial-cluster-state=%s\ninitial-cluster-token=%s\n",
                             plan->initial_cluster, state_of_cluster(plan), plan->token);
     bounded_text_printf(text, "name=%s\ndata-dir=%s\nwal-dir=%s", settings->join.name, settings->data_dir,
@@ -98,13 +111,10 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
         bounded_text_printf(text, "\netcd-versions=%s", plan->etcd_versions);
     if (plan->database_bytes > 0)
         bounded_text_printf(text, "\ndatabase-bytes=%lld", (long long)plan->database_bytes);
-    if (plan->state == PLAN_START && settings->render_config)
+    if (runs_etcd && settings->render_config)
         bounded_text_printf(text, "\nquota-backend-bytes=%s", quota != NULL && quota[0] != '\0' ? quota : "0");
-    if (plan->restores)
-        bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=%llu", settings->data_dir,
-                            (unsigned long long)plan->revision_bump);
-    if (plan->restores && plan->snapshot_version[0] != '\0')
-        bounded_text_printf(text, "\nrestore-version=%s", plan->snapshot_version);
+    if (plan->restores || plan->trial_snapshot != NULL)
+        render_restore(text, settings, plan);
     bounded_text_add_c(text, "\nend=1\n");
 }
 

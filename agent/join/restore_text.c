@@ -19,11 +19,11 @@ static const char *describe_volume(const struct join_facts *facts)
            "named by --gone)";
 }
 
-void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
+static void describe(const struct join_facts *facts, enum restore_objection objection, char *out, size_t out_bytes)
 {
     const char *text = "";
 
-    switch (restore_object(facts)) {
+    switch (objection) {
     case OBJECTION_TOO_NEW:
         snprintf(out, out_bytes, "the snapshot is from etcd %s, but this pod runs %s", facts->snapshot.version,
                  facts->etcd_version);
@@ -55,6 +55,25 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
     snprintf(out, out_bytes, "%s", text);
 }
 
+void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
+{
+    describe(facts, restore_object(facts), out, out_bytes);
+}
+
+static void describe_unusable(const struct usher *usher, char *out, size_t out_bytes)
+{
+    const struct join_facts *facts = &usher->facts;
+    const char *slot = usher->settings->join.slot_name;
+
+    if (restore_object_beyond_trial(facts) != OBJECTION_NONE)
+        describe(facts, restore_object_beyond_trial(facts), out, out_bytes);
+    else if (facts->trial.state == RESTORE_TRIAL_FAILED)
+        snprintf(out, out_bytes, "the trial on %s failed: %s", slot, usher->observed.restore_trial.problem);
+    else
+        snprintf(out, out_bytes, "in the trial on %s, etcd served revision %" PRIu64 " instead of %" PRIu64, slot,
+                 facts->trial.revision, restore_trial_expected_revision(facts));
+}
+
 static void describe_stopping(const struct usher *usher, char *out, size_t out_bytes)
 {
     const char *awaited = set_record_restore_awaited(&usher->record);
@@ -78,7 +97,9 @@ void restore_describe_decision(const struct usher *usher, const struct join_deci
     if (!set_record_is_restoring(&usher->record))
         return;
     if (decision->reason == REASON_RESTORE_UNUSABLE)
-        restore_describe_objection(&usher->facts, out, out_bytes);
+        describe_unusable(usher, out, out_bytes);
+    else if (decision->reason == REASON_RESTORE_CHANGED)
+        snprintf(out, out_bytes, "the restore was confirmed during an outage, and the cluster has a quorum again");
     else if (decision->reason == REASON_RESTORE_OLDER)
         snprintf(out, out_bytes, "a member stopped at revision %" PRIu64 ", and the snapshot has revision %" PRIu64,
                  restore_request_highest_stopped(request), request->revision);

@@ -96,6 +96,7 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
     case REASON_RESTORE_STOPPING:
     case REASON_RESTORE_AWAITED:
     case REASON_RESTORE_UNUSABLE:
+    case REASON_RESTORE_CHANGED:
     case REASON_RESTORE_OLDER:
     case REASON_RESTORE_SITE_RUNS: restore_describe_decision(usher, decision, out, out_bytes); break;
     case REASON_OWN_URL_UNKNOWN: snprintf(out, out_bytes, "cannot resolve %s", unknown_own_url(&usher->facts)); break;

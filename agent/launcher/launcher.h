@@ -2,8 +2,8 @@
  *
  * main.c waits for the plan and execs etcd. plan_file.c reads `launch`. rewrite.c edits argv and the environment.
  * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_binary.c reports etcd's
- * version and limits. trial.c runs the trial start. exit_log.c saves etcd's last error. supervise.c stays as etcd's
- * parent (in a pod, and with --leave-first). stop_socket.c lets the agent stop etcd. util.c has helpers. */
+ * version and limits. trial.h lists the files of the trials. exit_log.c saves etcd's last error. supervise.c stays as
+ * etcd's parent (in a pod, and with --leave-first). stop_socket.c lets the agent stop etcd. util.c has helpers. */
 #pragma once
 
 #include <signal.h>
@@ -27,7 +27,7 @@ struct launch_plan {
     char text[LAUNCH_FILE_BYTES + 1];
     const char *state, *reason, *message, *initial_cluster, *initial_cluster_state, *token, *name, *data_dir, *wal_dir,
         *peer_urls, *client_urls, *etcd_versions, *database_bytes, *quota_bytes, *restore_from, *restore_bump,
-        *restore_version;
+        *restore_version, *trial_snapshot, *trial_scheme;
 };
 
 const char *plan_directory(void); /* USHER_PLAN_DIR, else /run/etcd-usher */
@@ -85,7 +85,8 @@ void restart_socket_open(void);
 /* After SIGIO: closes that socket. False if it was not open, so that etcd is restarted at most once. */
 bool restart_socket_take(void);
 
-/* Creates the data directory from the plan's snapshot with etcd's restore tool, and moves it into place. After any
+/* Creates the data directory from the plan's snapshot with etcd's restore tool, or takes it from the trial,
+ * and moves it into place. After any
  * interruption the next call resumes or starts over; existing data is left alone. On failure, prints the reason and
  * returns false; *out_is_final means that a retry cannot help. */
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
@@ -113,6 +114,10 @@ bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_a
 /* On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
  * trial immediately, with the settings from the environment. */
 void run_trial_before_init(char **argv);
+
+/* Restores the plan's trial snapshot beside the member's data, and serves it in isolation until the plan changes.
+ * Reports in RESTORE_TRIAL_FILE. Returns at once if the plan's trial already has a final result. */
+void run_restore_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
 
 /* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
  * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns its exit code; -1 = no response. */

@@ -115,11 +115,14 @@ static bool may_start(bool has_plan, const char *program, const char **out_reaso
     return objection == NULL;
 }
 
-/* Runs the trial start if the agent asks for it before adding this member. Returns false if etcd can never start. */
+/* Runs the trial that the agent asks for, before a restore or before it adds this member. Returns false if etcd can
+ * never start. */
 static bool run_trial_if_requested(char **argv)
 {
     static long long again_at_ms;
 
+    if (plan.trial_snapshot[0] != '\0')
+        run_restore_trial(&plan, argv, &stop_signal);
     if (now_ms() < again_at_ms ||
         (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0))
         return true;

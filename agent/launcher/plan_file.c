@@ -76,6 +76,8 @@ static void parse_line(struct launch_plan *plan, const char *key, const char *va
         {"restore-from", &plan->restore_from},
         {"restore-bump", &plan->restore_bump},
         {"restore-version", &plan->restore_version},
+        {"trial-snapshot", &plan->trial_snapshot},
+        {"trial-scheme", &plan->trial_scheme},
         {"format", out_format},
     };
 
@@ -89,6 +91,7 @@ void plan_clear(struct launch_plan *plan)
     plan->state = plan->reason = plan->message = plan->initial_cluster = plan->initial_cluster_state = plan->token = "";
     plan->name = plan->data_dir = plan->wal_dir = plan->peer_urls = plan->client_urls = plan->etcd_versions =
         plan->database_bytes = plan->quota_bytes = plan->restore_from = plan->restore_bump = plan->restore_version = "";
+    plan->trial_snapshot = plan->trial_scheme = "";
 }
 
 static bool parse(struct launch_plan *plan)

@@ -74,8 +74,9 @@ static void follow_request(struct memory *memory, const struct iteration *iterat
 {
     if (iteration->plan == PLAN_START)
         hold_etcd(iteration);
-    /* The command that made the request may have been killed before it told the others. */
-    if (set_record_restore_awaited(&iteration->usher->record) != NULL &&
+    /* The others stop once they have read that the trial has passed. */
+    if (set_record_restore_phase(&iteration->usher->record) == RESTORE_PHASE_STOPPING &&
+        set_record_restore_awaited(&iteration->usher->record) != NULL &&
         iteration_is_due(iteration, &memory->prompt_at_ms, PROMPT_AGAIN_MS))
         observe_prompt_agents(iteration->usher);
     if (iteration->plan == PLAN_START || iteration->usher->facts.etcd_runs_here == TRI_YES)
@@ -86,13 +87,14 @@ static void follow_request(struct memory *memory, const struct iteration *iterat
 static void delete_staged(struct memory *memory, const struct iteration *iteration)
 {
     const struct set_record *record = &iteration->usher->record;
+    const struct settings *settings = iteration->usher->settings;
     char path[STAGED_PATH_BYTES];
 
     if (record->restore.id[0] == '\0' || set_record_is_restoring(record) ||
         strcmp(memory->cleaned_id, record->restore.id) == 0)
         return;
-    snapshot_file_staged_path(iteration->usher->settings->data_dir, record->restore.id, path);
-    if (text_file_remove(path, NULL))
+    snapshot_file_staged_path(settings->data_dir, record->restore.id, path);
+    if (text_file_remove(path, NULL) && snapshot_file_discard_tried(settings->data_dir, settings->wal_dir, NULL))
         memcpy(memory->cleaned_id, record->restore.id, sizeof memory->cleaned_id);
 }
 
@@ -114,7 +116,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (iteration->usher->record_store.read == NULL)
         return;
     refresh_record(memory, iteration, now_ms);
-    is_stopping = set_record_restore_phase(record) == RESTORE_PHASE_STOPPING;
+    restore_withdraw_if_overdue(iteration->usher);
+    is_stopping = set_record_restore_stops(record, iteration->usher->settings->join.slot_name);
     is_superseded = set_record_has_superseded(record, iteration->usher->settings->join.slot_name,
                                               iteration->usher->state_file.nonce, iteration->cluster);
     if (is_superseded && iteration->plan == PLAN_START)

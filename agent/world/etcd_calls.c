@@ -149,6 +149,7 @@ const struct etcd_api etcd_calls = {
     .read_peer_metrics = etcd_client_peer_metrics,
     .read_statuses_and_metrics = read_statuses_and_metrics,
     .read_cluster_version = etcd_cluster_version,
+    .check_trial = etcd_check_trial,
     .read_flags = etcd_read_flags,
     .add_learner = add_learner,
     .add_voter = add_voter,

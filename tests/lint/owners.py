@@ -18,6 +18,7 @@ OWNERS = {
     "progress": ["join/join_loop.c"],
     "other_learner": ["join/usher.c", "sidecar/loop.c"],
     "advice": ["join/restore_advice.c"],
+    "restore_wait": ["join/restore_deadline.c"],
     "question": ["join/question.c"],
     "has_seen_other_site": ["sidecar/reconcile.c", "sidecar/loop.c"],
     # The last observation. An admin command adjusts its own instance.

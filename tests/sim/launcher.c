@@ -9,7 +9,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "defects.h"
+#include "launcher.h"
 #include "restore.h"
+#include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/join/plan.h"
 #include "usher/util/text_file.h"
@@ -25,7 +28,11 @@ static struct launcher {
     char token[2 * NAME_BYTES];
     /* The marker in the plan directory: the token of a bootstrap plan that has started etcd. */
     char launched[2 * NAME_BYTES];
-    unsigned launched_life; /* of the pod */
+    unsigned launched_life;           /* of the pod */
+    char trial_token[2 * NAME_BYTES]; /* of the last trial of a restore */
+    unsigned trial_life;
+    int64_t trial_ends_at_ms; /* 0 = it has ended */
+    uint64_t trial_revision;
 } launchers[SLOTS];
 
 static void back_off(int slot) { sim_pods.of[slot].etcd_again_ms = sim_now_ms() + rng_between(POLL_MS, BACK_OFF_MS); }
@@ -129,6 +136,58 @@ static void answer_trial(int slot)
         rules_broken("the simulator cannot write %s", path);
 }
 
+static void report_restore_trial(int slot, const char *state, const char *detail)
+{
+    char path[PATH_BYTES + 32], text[4 * NAME_BYTES];
+    int length = snprintf(text, sizeof text, "%s\n%s\n%s\n", launchers[slot].trial_token, state, detail);
+
+    snprintf(path, sizeof path, "%s/" RESTORE_TRIAL_FILE, sim_pods.of[slot].settings.plan_dir);
+    if (!text_file_write(path, text, (size_t)length, 0640, false, NULL))
+        rules_broken("the simulator cannot write %s", path);
+}
+
+/* The bootstrap that follows restores the snapshot again, since the simulator does not keep the data of the trial. */
+static void run_restore_trial(int slot)
+{
+    struct launcher *launcher = &launchers[slot];
+    char path[PATH_BYTES + 64], token[sizeof launcher->trial_token], bump[32];
+    struct sim_data data;
+
+    if (!etcd_plan_value(slot, "\ntrial-snapshot=", path, sizeof path) ||
+        !etcd_plan_value(slot, "\ninitial-cluster-token=", token, sizeof token) ||
+        !etcd_plan_value(slot, "\nrestore-bump=", bump, sizeof bump))
+        return;
+    if (launcher->trial_life != sim_pods.of[slot].life || strcmp(launcher->trial_token, token) != 0) {
+        memcpy(launcher->trial_token, token, sizeof token);
+        launcher->trial_life = sim_pods.of[slot].life;
+        launcher->trial_ends_at_ms = sim_now_ms() + rng_between(POLL_MS, RESTORE_MS);
+    }
+    if (launcher->trial_ends_at_ms == 0 || sim_now_ms() < launcher->trial_ends_at_ms)
+        return;
+    launcher->trial_ends_at_ms = 0;
+    data = database_read(path);
+    if (data.cluster == NULL || !defects_let_etcd_start(slot, path)) {
+        report_restore_trial(slot, RESTORE_TRIAL_FAILS, "etcd exited with code 1");
+        return;
+    }
+    launcher->trial_revision =
+        etcd_revision(data) + (sim_pods.of[slot].minor >= FIRST_MINOR_THAT_BUMPS ? strtoull(bump, NULL, 10) : 0);
+    report_restore_trial(slot, RESTORE_TRIAL_SERVES, "http://127.0.0.1:1");
+}
+
+bool launcher_check_trial(void *self, const char *url, struct deadline deadline, struct etcd_status *out,
+                          struct usher_error *err)
+{
+    int slot = ((const struct caller *)self)->slot;
+
+    (void)url;
+    (void)deadline;
+    (void)err;
+    *out = (struct etcd_status){.revision = launchers[slot].trial_revision};
+    snprintf(out->version, sizeof out->version, "3.%d.30", (int)sim_pods.of[slot].minor);
+    return true;
+}
+
 static void follow_plan(int slot)
 {
     struct launcher *launcher = &launchers[slot];
@@ -137,6 +196,8 @@ static void follow_plan(int slot)
 
     if (!plan_says_start(slot, &bootstraps)) {
         answer_trial(slot);
+        if (set_record_restore_phase(&pod_set(slot)->record) == RESTORE_PHASE_TRYING)
+            run_restore_trial(slot);
         return;
     }
     if (bootstraps &&

@@ -43,6 +43,12 @@ static void read_cluster_version(void *self, const char *const *addresses, size_
 {
 }
 
+static bool check_trial(void *self, const char *url, struct deadline deadline, struct etcd_status *out,
+                        struct usher_error *err)
+{
+    return usher_error_set(err, "no response");
+}
+
 static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                        struct member_settings *out)
 {
@@ -261,6 +267,7 @@ struct world stub_world(void *self)
                 .read_statuses_and_metrics = read_statuses_and_metrics,
                 .read_cluster_version = read_cluster_version,
                 .read_flags = read_flags,
+                .check_trial = check_trial,
                 .add_learner = add_member,
                 .add_voter = add_member,
                 .promote = change_member,

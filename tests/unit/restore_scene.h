@@ -33,8 +33,8 @@ static inline struct bench *scene_new(void)
     return bench;
 }
 
-/* A pending request that `slot` bootstraps ("" = it joins another site). No member has stopped yet. */
-static inline void scene_request(struct bench *bench, const char *slot)
+/* A new request that `slot` bootstraps ("" = it joins another site). */
+static inline void scene_trial(struct bench *bench, const char *slot)
 {
     static struct restore_request request;
 
@@ -49,6 +49,13 @@ static inline void scene_request(struct bench *bench, const char *slot)
         (void)restore_request_add(&request, bench->record.slots[i].name);
     if (!set_record_request_restore(&bench->record, &request))
         abort();
+}
+
+/* The same after its trial. No member has confirmed its stop. */
+static inline void scene_request(struct bench *bench, const char *slot)
+{
+    scene_trial(bench, slot);
+    bench->record.restore.state = REQUEST_PENDING;
 }
 
 static inline void scene_stop_all(struct bench *bench)

@@ -1,4 +1,4 @@
-/* Rows R0 to R8: what each member does for a restore request, and whether it can bootstrap from a snapshot. */
+/* Rows R0 to R10: what each member does for a restore request, and whether it can bootstrap from a snapshot. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -88,6 +88,31 @@ static void original_cluster_responds(void) { responds_at(11, 10); }
 static void record_is_denied(void) { bench->facts.is_record_denied = true; }
 static void given_endpoint_is_foreign(void) { bench_endpoint(bench, 0xe0, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
 
+static void trying(void) { scene_trial(bench, "pod-0"); }
+static void another_tries(void) { scene_trial(bench, "pod-1"); }
+static void trial_failed(void) { bench->facts.trial.state = RESTORE_TRIAL_FAILED; }
+static void trial_unisolated(void) { bench->facts.trial.state = RESTORE_TRIAL_UNISOLATED; }
+static void served(void) { bench->facts.trial = (struct restore_trial){RESTORE_TRIAL_SERVED, SCENE_REVISION, false}; }
+static void asked_to_raise(void) { bench->facts.trial.was_raised = true; }
+static void raised(void) { bench->facts.trial.revision += SCENE_BUMP; }
+static void one_revision_less(void) { bench->facts.trial.revision--; }
+static void confirmed_in_outage(void) { bench->record.restore.is_for_outage = true; }
+static void volume_is_full(void) { bench->facts.free_bytes = 0; }
+static void second_responds(void) { bench_endpoint(bench, BENCH_OURS + 1, BENCH_CLUSTER, ENDPOINT_NO_QUORUM); }
+static void both_respond(void)
+{
+    second_responds();
+    bench_endpoint(bench, BENCH_OURS + 2, BENCH_CLUSTER, ENDPOINT_NO_QUORUM);
+}
+
+static void stopped_without_others(void)
+{
+    we_stopped();
+    others_lost();
+}
+
+static void third_has_left(void) { bench->record.slots[2].has_left = true; }
+
 static const struct row {
     const char *name;
     void (*changes[4])(void);
@@ -136,6 +161,46 @@ static const struct row {
      {empty_volume, given_endpoint_is_foreign, other_site_serves},
      JOIN_WAIT,
      REASON_CLUSTERS_DISAGREE},
+    {"R9 the trial runs", {trying}, JOIN_WAIT, REASON_RESTORE_TRYING},
+    {"the others start during the trial", {another_tries}, JOIN_START, REASON_START_UNSEEN},
+    {"R9 the snapshot is gone", {trying, served, no_snapshot}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
+    {"R9 the trial failed", {trying, trial_failed}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
+    {"R9 the revision is too low", {trying, served, one_revision_less}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
+    {"R9 the revision was not raised",
+     {trying, served, asked_to_raise},
+     JOIN_WITHDRAW_RESTORE,
+     REASON_RESTORE_UNUSABLE},
+    {"R9 the outage is over",
+     {trying, served, confirmed_in_outage, old_quorum_responds},
+     JOIN_WITHDRAW_RESTORE,
+     REASON_RESTORE_CHANGED},
+    {"R10 the outage lasts", {trying, served, confirmed_in_outage}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R10 beside a quorum", {trying, served, old_quorum_responds}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R10 at the raised revision",
+     {trying, served, asked_to_raise, raised},
+     JOIN_CONFIRM_STOP,
+     REASON_RESTORE_STOPPING},
+    {"R10 a script starts etcd", {trying, trial_unisolated}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R7 the data of the trial has taken the free space",
+     {requested, all_stopped, volume_is_full},
+     JOIN_BEGIN_RESTORE,
+     REASON_RESTORE_BEGINS},
+    {"R7 a lost minority responds",
+     {requested, stopped_without_others, second_responds},
+     JOIN_BEGIN_RESTORE,
+     REASON_RESTORE_BEGINS},
+    {"R7 one of two responds, and is lost",
+     {requested, stopped_without_others, second_responds, third_has_left},
+     JOIN_BEGIN_RESTORE,
+     REASON_RESTORE_BEGINS},
+    {"R6 a lost majority responds",
+     {requested, stopped_without_others, both_respond},
+     JOIN_WAIT,
+     REASON_RESTORE_STOPPING},
+    {"R6 a member responds that is not lost",
+     {requested, all_stopped, second_responds},
+     JOIN_WAIT,
+     REASON_RESTORE_STOPPING},
     {"R1", {requested_by_another}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
     {"R1 beside a live quorum",
      {requested_by_another, old_quorum_responds},
@@ -209,7 +274,8 @@ static void row_gives_its_decision(void **state)
     assert_int_equal(decision.action, row->action);
     assert_true(decision.action != JOIN_WAIT || decision.again_in_ms > 0);
     if (decision.action == JOIN_WAIT && row->name[0] == 'R')
-        assert_int_equal(decision.again_in_ms, 500);
+        assert_int_equal(decision.again_in_ms,
+                         row->reason == REASON_RESTORE_STOPPING && join_bootstraps_restore(&bench->facts) ? 100 : 500);
     assert_int_equal(decide_from_saved_facts().reason, row->reason);
     free(bench);
 }

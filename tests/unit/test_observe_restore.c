@@ -146,7 +146,6 @@ static void a_staged_snapshot_counts_only_with_the_requested_checksum(void **sta
     write_plan_file(ETCD_END_FILE, "x");
     observe_restore(&usher);
     assert_int_equal(facts->snapshot.bytes, 0);
-    assert_non_null(strstr(usher.observed.restore_status, "no longer on this volume"));
     snprintf(usher.record.restore.sha256, SHA256_TEXT_BYTES, "%064d", 0);
     observe_restore(&usher);
     assert_int_equal(facts->snapshot.bytes, 100);

@@ -52,6 +52,66 @@ static void a_request_passes_through_its_phases_once(void **state)
     assert_false(set_record_note_lost(record, "pod-2"));
 }
 
+static void only_the_bootstrap_member_stops_for_the_trial(void **state)
+{
+    (void)state;
+    scene_trial(bench, "pod-1");
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "trying");
+    assert_true(set_record_is_restoring(record) && set_record_restore_is_pending(record));
+    assert_true(set_record_restore_stops(record, "pod-1") && !set_record_restore_stops(record, "pod-0"));
+    assert_false(set_record_note_stopped(record, "pod-0", 70) || set_record_begin_restore(record, SCENE_BUMP));
+    assert_false(set_record_note_revision(record, 100 * SCENE_BUMP, SCENE_BUMP));
+    assert_true(set_record_note_stopped(record, "pod-1", SCENE_REVISION + SCENE_BUMP / 2));
+    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_STOPPING &&
+                set_record_restore_stops(record, "pod-0"));
+    assert_true(set_record_begin_restore(record, SCENE_BUMP));
+    assert_int_equal(record->restore.min_revision, SCENE_REVISION + SCENE_BUMP);
+    assert_false(set_record_restore_is_pending(record) || set_record_restore_stops(record, "pod-1"));
+}
+
+static void a_member_near_the_minimum_revision_raises_it(void **state)
+{
+    enum { STOPPED_AT = SCENE_REVISION + SCENE_BUMP / 2 + 1 };
+
+    (void)state;
+    scene_trial(bench, "pod-1");
+    assert_true(set_record_note_stopped(record, "pod-1", STOPPED_AT) && set_record_begin_restore(record, SCENE_BUMP));
+    assert_int_equal(record->restore.min_revision, STOPPED_AT + SCENE_BUMP);
+}
+
+static void a_trial_is_stored_in_a_state_that_older_agents_ignore(void **state)
+{
+    static struct restore_request again;
+    json_t *object;
+
+    (void)state;
+    scene_trial(bench, "pod-1");
+    record->restore.snapshot_bytes = SCENE_BYTES;
+    record->restore.is_for_outage = true;
+    object = restore_request_new(&record->restore);
+    assert_string_equal(json_string_value(json_object_get(object, "state")), "none");
+    assert_true(restore_request_read(object, &again));
+    assert_true(again.state == REQUEST_TRYING && again.snapshot_bytes == SCENE_BYTES && again.is_for_outage);
+    json_decref(object);
+}
+
+static void the_patience_depends_on_the_phase_and_the_snapshot(void **state)
+{
+    (void)state;
+    assert_true(set_record_restore_patience_ms(record) == INT64_MAX);
+    scene_trial(bench, "pod-1");
+    assert_in_range(set_record_restore_patience_ms(record), 20 * 60 * 1000, 21 * 60 * 1000); /* unknown size */
+    record->restore.snapshot_bytes = 1000 * 1000 * 1000;
+    record->slots[0].has_left = true;
+    assert_int_equal(set_record_restore_patience_ms(record), 460 * 1000);
+    record->slots[1].has_left = true;
+    assert_int_equal(set_record_restore_patience_ms(record), 0);
+    record->restore.member_count = 1; /* it had left before the request */
+    assert_int_equal(set_record_restore_patience_ms(record), 460 * 1000);
+    assert_true(set_record_note_stopped(record, "pod-1", 1));
+    assert_int_equal(set_record_restore_patience_ms(record), 60 * 1000);
+}
+
 static void a_stale_request_has_no_effect(void **state)
 {
     (void)state;
@@ -350,6 +410,10 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_request_passes_through_its_phases_once),
+        TEST(only_the_bootstrap_member_stops_for_the_trial),
+        TEST(a_member_near_the_minimum_revision_raises_it),
+        TEST(a_trial_is_stored_in_a_state_that_older_agents_ignore),
+        TEST(the_patience_depends_on_the_phase_and_the_snapshot),
         TEST(a_stale_request_has_no_effect),
         TEST(a_restore_waits_for_every_slot_that_may_hold_data),
         TEST(the_minimum_revision_never_decreases),

@@ -26,6 +26,7 @@ static const uint64_t OLD = 0xbeb09e27c6e55810, OLD_MEMBER = 0x50ac13cdac01f4c9;
 static struct fake_world fake;
 static struct sidecar sidecar;
 static char staged[STAGED_PATH_BYTES];
+static struct etcd_status trial_status;
 
 static int set_up(void **state)
 {
@@ -45,7 +46,7 @@ static int set_up(void **state)
 }
 
 /* The file is too short to end in a checksum, so the request names none. */
-static void request_restore(void)
+static void request_trial(void)
 {
     static struct restore_request request = {
         .id = ID, .slot = "etcd-0", .min_revision = 5000, .accepts_newer_data = true};
@@ -53,6 +54,34 @@ static void request_restore(void)
     request.replaces.value = OLD;
     assert_true(set_record_request_restore(&fake.record, &request));
     scratch_write(staged, "x", 1);
+}
+
+static void request_restore(void)
+{
+    request_trial();
+    fake.record.restore.state = REQUEST_PENDING;
+}
+
+static void launcher_reports(const char *text)
+{
+    scratch_write(scratch_path("%s/" RESTORE_TRIAL_FILE, fake.settings.plan_dir), text, strlen(text));
+}
+
+static bool check_trial(void *self, const char *url, struct deadline deadline, struct etcd_status *out,
+                        struct usher_error *err)
+{
+    (void)self, (void)deadline, (void)err;
+    assert_string_equal(url, "http://127.0.0.1:9");
+    *out = trial_status;
+    return true;
+}
+
+static void trial_serves(uint64_t revision, const char *version)
+{
+    trial_status.revision = revision;
+    snprintf(trial_status.version, sizeof trial_status.version, "%s", version);
+    fake.world.etcd.check_trial = check_trial;
+    launcher_reports("token-" ID "\nserves\nhttp://127.0.0.1:9\n");
 }
 
 /* Stands for an etcd that the launcher has started. */
@@ -163,6 +192,123 @@ static void another_file_withdraws_the_request(void **state)
     assert_int_equal(join(), JOIN_START);
 }
 
+static void assert_withdrawn(const char *why)
+{
+    assert_int_equal(set_record_restore_phase(&fake.record), RESTORE_PHASE_WITHDRAWN);
+    if (strstr(fake.record.restore.why, why) == NULL)
+        fail_msg("%s", fake.record.restore.why);
+    assert_string_equal(fake.last_event, "RestoreWithdrawn");
+}
+
+static void the_others_stop_only_after_the_trial(void **state)
+{
+    (void)state;
+    request_trial();
+    assert_int_equal(join(), JOIN_WAIT);
+    assert_true(plan_state() == PLAN_HOLD && !plan_restores(&fake.settings));
+    assert_true(plan_contains(&fake.settings, staged) && plan_contains(&fake.settings, "-" ID "\n") &&
+                plan_contains(&fake.settings, "\ntrial-scheme=http\nrestore-bump=5000\n") &&
+                plan_contains(&fake.settings, "\ndatabase-bytes=1\n"));
+    launcher_reports("token-ffffffffffffffffffffffffffffffff\nfails\nan earlier request\n");
+    assert_int_equal(join(), JOIN_WAIT);
+    launcher_reports("token-" ID "\nruns\n\n");
+    assert_int_equal(join(), JOIN_WAIT);
+    trial_serves(5000, "3.6.18");
+    fake.swap_fails = true;
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_false(plan_contains(&fake.settings, staged));
+    launcher_reports(""); /* the trial's etcd has been stopped, and its result still counts */
+    fake.swap_fails = false;
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_int_equal(join(), JOIN_BEGIN_RESTORE);
+}
+
+static void a_failed_trial_is_withdrawn_with_etcds_error(void **state)
+{
+    const char *tried = scratch_path("%s/" RESTORE_TRIED, fake.settings.data_dir);
+
+    (void)state;
+    request_trial();
+    scratch_write(tried, "data", 4);
+    launcher_reports("token-" ID "\nfails\netcd exited with code 1\n{\"level\":\"fatal\",\"msg\":\"no key\"}");
+    assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
+    assert_withdrawn("the trial on etcd-0 failed: etcd exited with code 1: no key");
+    assert_int_equal(join(), JOIN_START);
+    fake_world_take(&sidecar, &task_restore);
+    assert_false(scratch_exists(scratch_path("%s/" RESTORE_TRIED, fake.settings.data_dir)));
+}
+
+static void a_failed_login_is_tried_three_times(void **state)
+{
+    (void)state;
+    request_trial();
+    launcher_reports("token-" ID "\nserves\nhttp://127.0.0.1:9\n");
+    assert_int_equal(join(), JOIN_WAIT);
+    assert_int_equal(join(), JOIN_WAIT);
+    assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
+    assert_withdrawn("no response");
+}
+
+static void a_low_revision_fails_the_trial(void **state)
+{
+    (void)state;
+    request_trial();
+    trial_serves(4999, "3.6.18");
+    assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
+    assert_withdrawn("revision 4999 instead of 5000");
+}
+
+static void etcd_3_4_need_not_raise_the_revision(void **state)
+{
+    (void)state;
+    request_trial();
+    trial_serves(7, "3.4.23");
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+}
+
+static void a_script_skips_the_start_of_etcd(void **state)
+{
+    (void)state;
+    request_trial();
+    launcher_reports("token-" ID "\nskipped\n\n");
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+}
+
+static void run_task_after_s(int64_t seconds)
+{
+    fake.jumped_ms += seconds * 1000;
+    sidecar.iteration.is_prompted = true;
+    fake_world_take(&sidecar, &task_restore);
+}
+
+static void a_request_without_progress_is_withdrawn(void **state)
+{
+    (void)state;
+    request_restore();
+    fake.record.slots[fake.record.slot_count++] = (struct record_slot){.name = "etcd-1", .id.value = 2};
+    run_task_after_s(10);
+    run_task_after_s(50);
+    assert_true(set_record_note_stopped(&fake.record, "etcd-0", 1));
+    run_task_after_s(20);
+    run_task_after_s(50);
+    assert_int_equal(set_record_restore_phase(&fake.record), RESTORE_PHASE_STOPPING);
+    run_task_after_s(10);
+    assert_withdrawn("etcd-1 has not confirmed");
+}
+
+static void a_running_member_withdraws_a_trial_that_does_not_end(void **state)
+{
+    (void)state;
+    request_trial();
+    snprintf(fake.record.restore.slot, sizeof fake.record.restore.slot, "etcd-1");
+    fake.record.restore.snapshot_bytes = 1;
+    run_task_after_s(10);
+    run_task_after_s(350);
+    assert_true(set_record_restore_phase(&fake.record) == RESTORE_PHASE_TRYING && plan_state() != PLAN_HOLD);
+    run_task_after_s(10);
+    assert_withdrawn("etcd-1 has not finished the trial");
+}
+
 static void a_long_outage_names_the_command(void **state)
 {
     (void)state;
@@ -192,6 +338,14 @@ int main(void)
         TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
         TEST(the_staged_snapshot_is_handed_to_the_launcher),
         TEST(another_file_withdraws_the_request),
+        TEST(the_others_stop_only_after_the_trial),
+        TEST(a_failed_trial_is_withdrawn_with_etcds_error),
+        TEST(a_failed_login_is_tried_three_times),
+        TEST(a_low_revision_fails_the_trial),
+        TEST(etcd_3_4_need_not_raise_the_revision),
+        TEST(a_script_skips_the_start_of_etcd),
+        TEST(a_request_without_progress_is_withdrawn),
+        TEST(a_running_member_withdraws_a_trial_that_does_not_end),
         TEST(a_long_outage_names_the_command),
     };
 

@@ -147,7 +147,7 @@ bool set_record_request_restore(struct set_record *record, const struct restore_
     if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, request->replaces) ||
         request->id[0] == '\0' || (set_record_is_restoring(record) && (requester == NULL || !requester->is_lost)))
         return false;
-    store(record, request, REQUEST_PENDING);
+    store(record, request, restore_request_joins(request) ? REQUEST_PENDING : REQUEST_TRYING);
     return true;
 }
 

@@ -1,13 +1,15 @@
-/* Rows R0 to R8 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an
+/* Rows R0 to R10 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an
  * explicit instruction that names the bootstrap member, so the bootstrap policy and the rules that protect an ordinary
- * bootstrap do not apply. What protects it instead is that every member has confirmed its stop or was declared lost. */
+ * bootstrap do not apply. What protects it instead is that etcd has served the restored data in a trial, and
+ * that every member has confirmed its stop or was declared lost. */
 #include <string.h>
 
 #include "join_rows.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/restore_objection.h"
+#include "usher/core/sidecar/quorum.h"
 
-enum { RESTORE_AGAIN_MS = 500 };
+enum { RESTORE_AGAIN_MS = 500, BOOTSTRAP_MEMBER_AGAIN_MS = 100 };
 
 static struct join_decision about_old_cluster(const struct join_facts *facts, struct join_decision decision)
 {
@@ -16,15 +18,59 @@ static struct join_decision about_old_cluster(const struct join_facts *facts, st
 
 static struct join_decision wait_for(const struct join_facts *facts, enum reason reason)
 {
-    return about_old_cluster(facts, join_wait(reason, RESTORE_AGAIN_MS));
+    return about_old_cluster(facts,
+                             join_wait(reason, join_bootstraps_restore(facts) && reason == REASON_RESTORE_STOPPING
+                                                   ? BOOTSTRAP_MEMBER_AGAIN_MS
+                                                   : RESTORE_AGAIN_MS));
 }
 
-static bool old_member_responds(const struct join_facts *facts)
+static struct join_decision withdraw(const struct join_facts *facts, enum reason reason)
 {
-    for (size_t i = 0; i < facts->view->endpoint_count; i++)
-        if (cluster_id_equals(facts->view->endpoints[i].cluster, facts->record->cluster))
+    return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, reason));
+}
+
+static bool is_declared_lost(const struct set_record *record, struct member_id id)
+{
+    const struct record_slot *slot = set_record_find(record, id);
+    const struct restore_member *member = slot != NULL ? restore_request_find(&record->restore, slot->name) : NULL;
+
+    return member != NULL && member->is_lost;
+}
+
+/* Members that were declared lost may keep running, unless they could still elect a leader. */
+static bool old_cluster_may_serve(const struct join_facts *facts)
+{
+    const struct set_record *record = facts->record;
+    size_t members = 0, responding = 0;
+
+    for (size_t i = 0; i < facts->view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &facts->view->endpoints[i];
+        if (cluster_id_equals(endpoint->cluster, record->cluster) && !is_declared_lost(record, endpoint->member))
             return true;
-    return false;
+    }
+    for (size_t i = 0; i < record->slot_count; i++) {
+        if (record->slots[i].has_left || !member_id_is_known(record->slots[i].id))
+            continue;
+        members++;
+        responding += cluster_view_find_endpoint(facts->view, record->cluster, record->slots[i].id) != NULL ? 1 : 0;
+    }
+    return responding > 0 && responding >= quorum_size(members);
+}
+
+/* The other members keep running until the bootstrap member confirms its stop. */
+static struct join_decision while_trying(const struct join_facts *facts)
+{
+    const struct restore_request *request = &facts->record->restore;
+    const struct restore_trial *trial = &facts->trial;
+
+    if (restore_object_beyond_trial(facts) != OBJECTION_NONE || trial->state == RESTORE_TRIAL_FAILED ||
+        (trial->state == RESTORE_TRIAL_SERVED && trial->revision < restore_trial_expected_revision(facts)))
+        return withdraw(facts, REASON_RESTORE_UNUSABLE);
+    if (request->is_for_outage && join_has_list_of(facts, request->replaces))
+        return withdraw(facts, REASON_RESTORE_CHANGED);
+    if (trial->state == RESTORE_TRIAL_UNKNOWN)
+        return wait_for(facts, REASON_RESTORE_TRYING);
+    return about_old_cluster(facts, join_act(JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING));
 }
 
 /* The last point at which the old cluster can continue, so every doubt is settled here. */
@@ -32,15 +78,15 @@ static struct join_decision begin(const struct join_facts *facts)
 {
     const struct restore_request *request = &facts->record->restore;
 
-    if (restore_object(facts) != OBJECTION_NONE)
-        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE));
+    if (restore_object_beyond_trial(facts) != OBJECTION_NONE)
+        return withdraw(facts, REASON_RESTORE_UNUSABLE);
     if (!request->accepts_newer_data && restore_request_highest_stopped(request) > request->revision)
-        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
+        return withdraw(facts, REASON_RESTORE_OLDER);
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);
     if (join_has_list_of(facts, request->replaces))
-        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
-    if (old_member_responds(facts))
+        return withdraw(facts, REASON_RESTORE_SITE_RUNS);
+    if (old_cluster_may_serve(facts))
         return wait_for(facts, REASON_RESTORE_STOPPING);
     return about_old_cluster(facts, join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS));
 }
@@ -73,7 +119,7 @@ static bool while_bootstrapping(const struct join_facts *facts, struct join_deci
         *out = wait_for(facts, REASON_RESTORE_AWAITED);
     else if (facts->wal.state == WAL_IDS && !set_record_replaced(facts->record, facts->wal.cluster))
         return false;
-    else if (restore_object(facts) != OBJECTION_NONE)
+    else if (restore_object_beyond_trial(facts) != OBJECTION_NONE)
         *out = wait_for(facts, REASON_RESTORE_UNUSABLE);
     else if (facts->wal.state != WAL_NONE)
         *out = join_about_data(facts, join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED));
@@ -113,8 +159,8 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
     }
     if (facts->record == NULL)
         return false;
-    if (phase == RESTORE_PHASE_STOPPING) {
-        *out = while_stopping(facts);
+    if (set_record_restore_stops(facts->record, facts->settings.slot_name)) {
+        *out = phase == RESTORE_PHASE_TRYING ? while_trying(facts) : while_stopping(facts);
         return true;
     }
     if (facts->wal.state == WAL_IDS && facts->volume.is_of_other_slot == TRI_NO &&

@@ -25,6 +25,22 @@ static bool volume_is_foreign(const struct join_facts *facts)
             !set_record_replaced(record, facts->wal.cluster));
 }
 
+enum restore_objection restore_object_beyond_trial(const struct join_facts *facts)
+{
+    if (facts->snapshot.bytes <= 0)
+        return OBJECTION_NO_SNAPSHOT;
+    if (facts->wal.is_denied || facts->volume.is_readable != TRI_YES || volume_is_foreign(facts))
+        return OBJECTION_VOLUME;
+    return OBJECTION_NONE;
+}
+
+uint64_t restore_trial_expected_revision(const struct join_facts *facts)
+{
+    const struct restore_request *request = &facts->record->restore;
+
+    return facts->trial.was_raised ? request->min_revision : request->revision;
+}
+
 enum restore_objection restore_object(const struct join_facts *facts)
 {
     const struct snapshot_file *snapshot = &facts->snapshot;
@@ -42,9 +58,7 @@ enum restore_objection restore_object(const struct join_facts *facts)
         return OBJECTION_NO_TOOL;
     if (snapshot->has_auth == TRI_YES && facts->has_credentials == TRI_NO)
         return OBJECTION_CREDENTIALS;
-    if (facts->wal.is_denied || facts->volume.is_readable != TRI_YES || volume_is_foreign(facts))
-        return OBJECTION_VOLUME;
-    return OBJECTION_NONE;
+    return restore_object_beyond_trial(facts);
 }
 
 /* etcdutl bumps the newest key's revision, which after a compaction can be below the one that etcd serves. */

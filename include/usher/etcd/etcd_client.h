@@ -93,6 +93,9 @@ void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const ch
                                             struct member_id target, struct deadline deadline,
                                             struct etcd_status *out_statuses, bool *out_known,
                                             struct peer_metrics *out_readings);
+/* Documented in struct etcd_api. */
+USHER_MUST_CHECK bool etcd_check_trial(void *client, const char *url, struct deadline deadline, struct etcd_status *out,
+                                       struct usher_error *err);
 /* What a response must contain to count as a success. */
 enum reply_kind {
     REPLY_HEADER = 0, /* a header with the cluster and member IDs */

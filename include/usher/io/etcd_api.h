@@ -77,6 +77,11 @@ struct etcd_api {
     /* Reads each member's startup flags, in parallel. What a member does not report stays zeroed. */
     void (*read_flags)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                        struct member_settings *out);
+    /* Checks the etcd of a restore's trial at its loopback URL, with a separate client and the TLS name of the local
+     * endpoint: logs in, makes a call that needs the root role, and reads the status. It also cancels a downgrade that
+     * the snapshot has enabled, since that would keep every member from joining. err has etcd's text. */
+    USHER_MUST_CHECK bool (*check_trial)(void *self, const char *url, struct deadline deadline, struct etcd_status *out,
+                                         struct usher_error *err);
     /* Each write goes to one address, without checking which etcd is there; `out` identifies its cluster. */
 
     /* `out_list` receives the resulting member list, including the new member; count 0 = etcd returned none. */

@@ -27,9 +27,20 @@ void observe_prompt_agents(const struct usher *usher);
  * answers. Call it before answers of other clusters are dropped from the view. */
 void observe_restored_cluster(struct usher *usher);
 
+/* -- observe_restore_trial.c: fills facts.trial, while this member tries the snapshot. May take 10 s. -- */
+void observe_restore_trial(struct usher *usher);
+
+/* -- restore_deadline.c -- */
+/* Withdraws the pending request if this process has seen it make no progress for set_record_restore_patience_ms(). Call
+ * it in every iteration; a failed write is retried by the next call. */
+void restore_withdraw_if_overdue(struct usher *usher);
+
 /* -- apply_record.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: observe and retry. -- */
 USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision,
                                          struct usher_error *err);
+/* Withdraws the pending request, with the reason's sentence and `evidence` as its cause. */
+USHER_MUST_CHECK bool apply_restore_withdraw(struct usher *usher, enum reason reason, const char *evidence,
+                                             struct usher_error *err);
 
 /* -- restore_text.c -- */
 /* Why restore_object() objects, with the figures and the remedy; "" if it does not. */

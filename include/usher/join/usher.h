@@ -47,6 +47,14 @@ struct version_watch {
     struct reported_version reported[MEMBERS_MAX];
 };
 
+/* The trial of one restore request (observe_restore_trial.c). */
+struct trial_watch {
+    char id[NONCE_BYTES]; /* of the request */
+    struct restore_trial result;
+    unsigned failed_checks;
+    char problem[RESTORE_STATUS_BYTES]; /* with RESTORE_TRIAL_FAILED */
+};
+
 /* What observe*.c keeps besides the facts. */
 struct observe_state {
     /* The view's list is etcd's response to our own change; the next observation uses it instead of polling. */
@@ -70,6 +78,7 @@ struct observe_state {
     enum tri is_first_endpoint;                /* we are first in --endpoints; reported to the other candidates */
     char reader[READER_BYTES];                 /* our ID among the set record's readers; "" = not registered */
     char restore_status[RESTORE_STATUS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
+    struct trial_watch restore_trial;
 };
 
 /* The results of this process's membership changes (apply.c). */
@@ -122,7 +131,12 @@ struct usher {
     struct {
         char text[RESTORE_ADVICE_BYTES];
         int64_t again_at_ms;
-    } advice;                              /* restore_advice.c */
+    } advice; /* restore_advice.c */
+    struct {
+        char id[NONCE_BYTES]; /* of the pending request */
+        size_t stopped;       /* members that had confirmed their stop at `since_ms` */
+        int64_t since_ms;
+    } restore_wait;                        /* restore_deadline.c */
     char question[PERMIT_NAME_BYTES + 32]; /* question.c: identifies what question.json holds; "" = unknown */
     bool has_seen_other_site;              /* the sidecar: the member list has had a voter of another StatefulSet */
 };

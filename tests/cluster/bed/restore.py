@@ -56,7 +56,7 @@ def is_archived(pod, key):
 
 
 def staged_files(pods):
-    return [path for pod in pods for pattern in (".usher-request*", ".usher-restore*") for path in pod.data.glob(pattern)]
+    return [path for pod in pods for pattern in (".usher-request*", ".usher-restore*", ".usher-tried") for path in pod.data.glob(pattern)]
 
 
 def log_of(pod, reason):

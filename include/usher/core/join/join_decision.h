@@ -28,7 +28,7 @@ enum join_action {
     /* bootstrap: write a nonce to the volume, our claim to the set record, then the plan `new` with only our entry */
     JOIN_BOOTSTRAP,
     JOIN_FORGET,           /* one compare-and-swap: the record forgets its cluster or claim */
-    JOIN_CONFIRM_STOP,     /* tell the restore request that our etcd has exited, and at which revision */
+    JOIN_CONFIRM_STOP,     /* record that our etcd has exited, and at which revision; this ends a trial */
     JOIN_WITHDRAW_RESTORE, /* the request cannot be carried out safely: the old cluster continues */
     JOIN_BEGIN_RESTORE, /* one compare-and-swap: the record abandons its cluster, and claims or records the new one */
 };

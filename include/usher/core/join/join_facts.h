@@ -98,6 +98,20 @@ struct snapshot_file {
 /* What etcd's image can restore a snapshot with. */
 enum restore_tool { RESTORE_TOOL_UNKNOWN = 0, RESTORE_TOOL_NONE, RESTORE_TOOL_ETCDCTL, RESTORE_TOOL_ETCDUTL };
 
+enum restore_trial_state {
+    RESTORE_TRIAL_UNKNOWN = 0, /* no result yet */
+    RESTORE_TRIAL_FAILED,      /* the restore tool or etcd failed, or the agent could not log in as an administrator */
+    RESTORE_TRIAL_UNISOLATED,  /* the restore tool succeeded; etcd is started by a script, and cannot be tried */
+    RESTORE_TRIAL_SERVED,
+};
+
+/* What the trial of a restore request has shown. The other fields are valid with RESTORE_TRIAL_SERVED. */
+struct restore_trial {
+    enum restore_trial_state state;
+    uint64_t revision; /* that etcd served */
+    bool was_raised;   /* the restore tool was asked to raise the revision, and is able to */
+};
+
 enum data_policy { DATA_POLICY_UNKNOWN = 0, DATA_POLICY_REFUSE, DATA_POLICY_ACT }; /* ACT: archive or replace */
 enum rejoin_policy { REJOIN_UNKNOWN = 0, REJOIN_AT_START, REJOIN_ALWAYS, REJOIN_NEVER };
 
@@ -166,10 +180,11 @@ struct join_facts {
         struct cluster_id cluster;
         char address[URL_BYTES];
     } restored;
-    bool is_cluster_restored; /* the cluster that answers came from a snapshot; determined only while the record is
-                                 unreadable */
-    bool is_record_denied;    /* the record is unreadable because it is forbidden or does not exist */
-    bool plan_restores;       /* the current start plan bootstraps from a snapshot */
+    struct restore_trial trial; /* read only while this member tries the snapshot of a restore request */
+    bool is_cluster_restored;   /* the cluster that answers came from a snapshot; determined only while the record is
+                                   unreadable */
+    bool is_record_denied;      /* the record is unreadable because it is forbidden or does not exist */
+    bool plan_restores;         /* the current start plan bootstraps from a snapshot */
     /* In a restore: a pod is still terminating (true if unknown). Its etcd keeps running if its node is partitioned. */
     bool others_may_run;
     struct stateful_set_facts set;           /* our StatefulSet; read only if an empty volume could bootstrap */

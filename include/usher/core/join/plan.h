@@ -35,6 +35,9 @@ enum { INITIAL_CLUSTER_BYTES = 32 * 1024, PLAN_MESSAGE_BYTES = 2048 };
  *   restore-from=/var/lib/etcd/.usher-restore.db (format=2, see below)
  *   restore-bump=1000000000        (added to the snapshot's revision; 0 = unchanged)
  *   restore-version=3.6.0          (optional: the etcd that wrote the snapshot; an older one cannot start with it)
+ *   trial-snapshot=PATH            (hold only: the launcher tries a restore of this file; see trial_protocol.h. Such a
+ *                                   plan also has the three initial-cluster keys, restore-bump and restore-version)
+ *   trial-scheme=http|https        (of the client URL at which the agent checks that trial)
  *   end=1                          (a file without it is incomplete)
  * A plan for existing data also says `existing`: if the WAL vanishes before the start, etcd must fail rather than
  * bootstrap. Only a plan that bootstraps from a snapshot has format 2, so a launcher without restore support holds etcd
@@ -47,8 +50,9 @@ struct plan {
     bool is_new; /* initial-cluster-state=new */
     char initial_cluster[INITIAL_CLUSTER_BYTES];
     char token[NAME_BYTES + 48];
-    bool restores;          /* with is_new: bootstrap from the snapshot on the data volume */
-    uint64_t revision_bump; /* of that snapshot */
+    bool restores;              /* with is_new: bootstrap from the snapshot on the data volume */
+    const char *trial_snapshot; /* with PLAN_HOLD: the path of the snapshot to try; borrowed; NULL = none */
+    uint64_t revision_bump;     /* of either snapshot */
     char snapshot_version[VERSION_BYTES];
     int64_t database_bytes;             /* 0 = etcd starts regardless of its quota */
     char etcd_versions[VERSIONS_BYTES]; /* LOWEST,HIGHEST of the other members' versions; empty = not queried */

@@ -1,5 +1,6 @@
-/* Checks whether this member can bootstrap a cluster from the snapshot on its volume. Pure. `etcd-usher restore` calls
- * it before any member stops, and the join decision again before it abandons the old cluster, so both use one rule. */
+/* Checks whether this member can bootstrap a cluster from the snapshot on its volume. Pure. A restore request is
+ * decided by its trial. The prediction serves where there is none: for --dry-run and other refusals before any member
+ * stops, and for --restore-from. */
 #pragma once
 
 #include "usher/core/join/join_facts.h"
@@ -20,6 +21,12 @@ enum restore_objection {
 
 /* Judges facts->snapshot. An unknown limit (quota, free space, version, tool) passes: the launcher checks it again. */
 enum restore_objection restore_object(const struct join_facts *facts);
+
+/* What a trial cannot show: OBJECTION_NO_SNAPSHOT, OBJECTION_VOLUME or OBJECTION_NONE. */
+enum restore_objection restore_object_beyond_trial(const struct join_facts *facts);
+
+/* The lowest revision with which the trial of the record's request passes. */
+uint64_t restore_trial_expected_revision(const struct join_facts *facts);
 
 /* The free space that the restore needs on the data volume, besides the snapshot itself. */
 int64_t restore_needed_bytes(const struct join_facts *facts);

@@ -11,7 +11,14 @@
 #define ETCD_TRIAL_WORKS "works"
 #define ETCD_TRIAL_FAILS "fails"
 #define ETCD_TRIAL_UNKNOWN "unknown" /* no trial was possible, or it gave no result in time */
-/* For the trial with --render-config: the future config file's ETCD_* variables, each as NAME=VALUE and a zero byte. */
+/* A plan that holds etcd and has `trial-snapshot` asks for the trial of a restore. The launcher reports in this file of
+ * the plan directory, in four lines: the plan's token, one of the states below, a detail, and a line of etcd's log. */
+#define RESTORE_TRIAL_FILE "etcd-restore-trial"
+#define RESTORE_TRIAL_RUNS "runs"
+#define RESTORE_TRIAL_SERVES "serves"   /* the detail is the client URL, on loopback */
+#define RESTORE_TRIAL_FAILS "fails"     /* the detail says what failed */
+#define RESTORE_TRIAL_SKIPPED "skipped" /* the data is restored, but a script starts etcd, and cannot be isolated */
+/* For a trial with --render-config: the future config file's ETCD_* variables, each as NAME=VALUE and a zero byte. */
 #define ETCD_CONFIG_VARIABLES_FILE "etcd-config-variables"
 /* The launcher creates ETCD_STARTS_FILE when it starts etcd, and the sidecar deletes it once etcd serves. A launcher
  * that finds the file writes the last log lines of the next etcd to ETCD_END_FILE. */
@@ -33,3 +40,6 @@
 /* The output of etcd's restore tool; as a suffix of a separate WAL directory, the restored WAL. */
 #define RESTORE_FOLDER ".usher-restore"
 #define RESTORE_DONE ".usher-restored" /* the same after the tool has succeeded; from here it is moved into place */
+/* The data of a restore's trial; as a suffix of a separate WAL directory, its WAL. It survives a restart of the agent.
+ * The bootstrap takes it instead of running the tool again, or the agent deletes it when the request has ended. */
+#define RESTORE_TRIED ".usher-tried"

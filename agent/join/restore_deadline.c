@@ -1,0 +1,58 @@
+/* Ends a restore request that makes no progress. Every agent times it on its own clock, so the request ends even if
+ * its bootstrap member is gone. The compare-and-swap fails if the restore has advanced since the record was read. */
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/core/cluster/record_restore.h"
+#include "usher/join/restore.h"
+#include "usher/util/log.h"
+
+/* The end of a trial counts too, because the bootstrap member confirms its stop with it. */
+static size_t count_stopped(const struct restore_request *request)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < request->member_count; i++)
+        count += request->members[i].has_stopped ? 1 : 0;
+    return count;
+}
+
+static void describe_wait(const struct set_record *record, int64_t waited_ms, char out[RESTORE_WHY_BYTES])
+{
+    bool is_trying = set_record_restore_phase(record) == RESTORE_PHASE_TRYING;
+    const char *awaited = is_trying ? NULL : set_record_restore_awaited(record);
+
+    if (set_record_restore_patience_ms(record) == 0)
+        snprintf(out, RESTORE_WHY_BYTES, "%.253s, which has the snapshot, has left the cluster", record->restore.slot);
+    else
+        snprintf(out, RESTORE_WHY_BYTES, "for %lld s, %.253s has not %s", (long long)(waited_ms / 1000),
+                 awaited != NULL ? awaited : record->restore.slot,
+                 is_trying         ? "finished the trial of the restored data"
+                 : awaited != NULL ? "confirmed that its etcd has stopped"
+                                   : "begun the restore: it is down, or a member of the old cluster still responds");
+}
+
+void restore_withdraw_if_overdue(struct usher *usher)
+{
+    const struct set_record *record = &usher->record;
+    int64_t now_ms = world_now_ms(usher->world), waited_ms;
+    char evidence[RESTORE_WHY_BYTES];
+    struct usher_error err = {0};
+
+    if (!set_record_restore_is_pending(record))
+        return;
+    if (strcmp(usher->restore_wait.id, record->restore.id) != 0 ||
+        usher->restore_wait.stopped != count_stopped(&record->restore)) {
+        memcpy(usher->restore_wait.id, record->restore.id, sizeof usher->restore_wait.id);
+        usher->restore_wait.stopped = count_stopped(&record->restore);
+        usher->restore_wait.since_ms = now_ms;
+    }
+    waited_ms = now_ms - usher->restore_wait.since_ms;
+    if (waited_ms < set_record_restore_patience_ms(record))
+        return;
+    describe_wait(record, waited_ms, evidence);
+    if (apply_restore_withdraw(usher, REASON_RESTORE_TIMED_OUT, evidence, &err))
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_TIMED_OUT), "withdrew the restore request: %s", evidence);
+    else
+        log_failure(LOG_LEVEL_WARN, &err, "cannot withdraw the overdue restore request, will retry");
+}
