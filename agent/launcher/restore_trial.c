@@ -89,34 +89,38 @@ static bool restore_data(struct trial *trial)
     return restore_mark_tried_data(trial->plan) || fail(trial, strerror(errno));
 }
 
-/* Finds a port that is free on all addresses; NULL on failure. The result points into `buffer`. */
-static const char *choose_port(char buffer[NUMBER_TEXT_BYTES])
+/* Reserves a port on all addresses. The socket never listens, so etcd can bind the port with SO_REUSEADDR, while the
+ * kernel gives it to no other process. Returns the socket, or -1. */
+static int reserve_port(in_port_t *out_port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t length = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool is_bound = fd >= 0 && bind(fd, (const struct sockaddr *)&address, length) == 0 &&
-                    getsockname(fd, (struct sockaddr *)&address, &length) == 0;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), one = 1;
 
+    if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, length) == 0 &&
+        getsockname(fd, (struct sockaddr *)&address, &length) == 0 &&
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0) {
+        *out_port = ntohs(address.sin_port);
+        return fd;
+    }
     if (fd >= 0)
         close(fd);
-    return is_bound ? format_number(ntohs(address.sin_port), buffer) : NULL;
+    return -1;
 }
 
 /* etcd is killed at the end: its WAL has all that it acknowledged, and a graceful stop would add to the outage. */
-static void serve_data(struct trial *trial)
+static void serve_data(struct trial *trial, in_port_t port)
 {
     struct trial_place place = trial->place;
     struct trial_process etcd;
-    char url[URL_TEXT_BYTES], port[NUMBER_TEXT_BYTES];
+    char url[URL_TEXT_BYTES], digits[NUMBER_TEXT_BYTES];
     bool is_reported = false;
 
-    place.port = choose_port(port);
+    place.port = format_number(port, digits);
     place.client_scheme = trial->plan->trial_scheme;
-    if (place.port == NULL ||
-        !concatenate(url, sizeof url, place.client_scheme, "://" TRIAL_CLIENT_HOST ":", place.port, END) ||
+    if (!concatenate(url, sizeof url, place.client_scheme, "://" TRIAL_CLIENT_HOST ":", place.port, END) ||
         !trial_process_start_etcd(&etcd, &trial->capture, trial->plan, trial->argv, &place)) {
-        (void)fail(trial, "cannot open a loopback port, or start a process");
+        (void)fail(trial, "cannot start a process");
         return;
     }
     while (trial_process_step(&etcd) && is_wanted(trial))
@@ -149,6 +153,8 @@ static bool is_due(struct trial *trial)
 static void run(struct trial *trial)
 {
     const char *objection = trial->program != NULL ? check_etcd_version(trial->plan, trial->program) : NULL;
+    in_port_t port = 0;
+    int reservation;
 
     if (trial->program == NULL || !restore_find_place(trial->plan, RESTORE_TRIED, &trial->place))
         objection = "a path is too long";
@@ -160,13 +166,19 @@ static void run(struct trial *trial)
     }
     if (!restore_tried_data_fits(trial->plan) && !restore_data(trial))
         return;
-    if (is_etcd(trial->program)) {
-        serve_data(trial);
+    /* A script may override our settings, and start etcd with the member's data on the real ports. */
+    if (!is_etcd(trial->program)) {
+        report(trial, RESTORE_TRIAL_SKIPPED, "", "");
+        trial->has_result = true;
         return;
     }
-    /* A script may override our settings, and start etcd with the member's data on the real ports. */
-    report(trial, RESTORE_TRIAL_SKIPPED, "", "");
-    trial->has_result = true;
+    reservation = reserve_port(&port);
+    if (reservation < 0) {
+        (void)fail(trial, "cannot open a loopback port");
+        return;
+    }
+    serve_data(trial, port);
+    close(reservation);
 }
 
 void run_restore_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal)
