@@ -18,7 +18,7 @@ static enum published_membership membership_of(const struct sidecar *sidecar)
 
 static bool is_stopping_for_restore(const struct sidecar *sidecar)
 {
-    return set_record_restore_phase(&sidecar->usher.record) == RESTORE_PHASE_STOPPING;
+    return set_record_restore_stops(&sidecar->usher.record, sidecar->usher.settings->join.slot_name);
 }
 
 /* Returns what keeps the pod unready, or REASON_UNKNOWN. A member that was ready since the sidecar started stays ready
