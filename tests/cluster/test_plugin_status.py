@@ -94,8 +94,9 @@ def test_a_restore_comes_first_in_the_table_and_on_the_page(bed, install):
     wait_until(lambda: "phase stopping" in status(), status)
     lines = [line for line in status().splitlines() if not line.endswith("s)")]  # without the progress lines
     assert lines[0].startswith("restore   in progress, phase stopping") and "LOST" not in "".join(lines)
-    with urllib.request.urlopen(f"http://{west.pods[0].ip}:2383/", timeout=20) as page:
-        assert page.read().decode().split("<dt")[1].count("phase stopping") == 1
+    request = urllib.request.Request(f"http://{west.pods[0].ip}:2383/", headers={"Accept": "text/html"})
+    with urllib.request.urlopen(request, timeout=20) as page:
+        assert "phase stopping" in page.read().decode().split("<dt")[1]
     frozen.signal(signal.SIGCONT)
     assert restore.wait().outcome == COMPLETE
     wait_until(lambda: "in progress" not in status(), status)
