@@ -49,12 +49,14 @@ $hint}" 3
     what=$found
 }
 
-# A failed read does not prove that the pods are gone. No pipe is used: kubectl writes incrementally, and fails if grep
-# exits early.
+# Counts all pods except those in --gone. A failed read does not prove that none is left.
 has_pods() {
-    local owners
-    owners=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{"\n"}{end}') || return 0
-    grep -q "^$to_set/" <<<"$owners"
+    local found name
+    found=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}{"\n"}{end}') || return 0
+    for name in $found; do
+        [ "${name%/*}" != "$to_set" ] || is_gone "${name#*/}" || return 0
+    done
+    return 1
 }
 
 # A pod on a failed node never finishes terminating, and one on a partitioned node may still be running.
@@ -80,9 +82,10 @@ record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
 
 # Ready pods do not prove success: they may have restarted the old cluster.
 await_new_cluster() { # OLD-ID REPLICAS
-    local ready id since=$SECONDS
+    local ready id since=$SECONDS awaited
+    awaited=$(($2 - $(tr , '\n' <<<"$gone" | sort -u | grep -c "^$to_set-[0-9]*$")))
     progress "waiting for the new cluster"
-    until ready=$(get new '{.status.readyReplicas}') && [ "${ready:-0}" -ge "$2" ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
+    until ready=$(get new '{.status.readyReplicas}') && [ "${ready:-0}" -ge $((awaited > 1 ? awaited : 1)) ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
         [ $((SECONDS - since)) -lt 30 ] || { show_log_of "$(first_pod)"; since=$((SECONDS + 30)); }
         sleep 1
     done

@@ -15,6 +15,7 @@ refuse_unsafe_settings() {
     [ "$bootstrap" != never ] || cause='no pod may bootstrap a cluster. Set USHER_BOOTSTRAP to record'
     [ -z "$(of_usher 'env[?(@.name=="USHER_EXPECT_CLUSTER_ID")].value')" ] || cause='the new cluster would be refused. Remove USHER_EXPECT_CLUSTER_ID'
     [ -z "$cause" ] || refuse_old_method "$cause, or upgrade etcd-usher"
+    ! has_migrated_away || refuse_old_method "the members of $to_set have migrated away, so it would create a second cluster. Run the command at the target"
     ! is_gone "$(first_pod)" || refuse_old_method "it bootstraps in $(first_pod), which --gone excludes. Start that pod, with a new volume if its own is lost, and remove it from --gone"
 }
 

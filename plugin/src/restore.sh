@@ -68,7 +68,7 @@ call_restore() { # FLAGS...; standard input is passed on
     status=$?
     answer_text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
     case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
-    case $status/$answer/$answer_text in 2//*etcd-usher*) fail_for_usage "$@" ;; esac
+    case $#/$status/$answer/$answer_text in 0/*) ;; */2//*etcd-usher*) fail_for_usage "$@" ;; esac
     case $(field_of reason) in restore-old-agent | restore-complete) return 0 ;; esac
     [ -z "$answer_text" ] || [ "$answer_text" = "$last_printed" ] || say "$answer_text"
     last_printed=$answer_text

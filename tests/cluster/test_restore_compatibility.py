@@ -71,7 +71,10 @@ def test_new_plugin_refuses_what_is_unsafe_with_old_pods(bed, deploy):
             for command in (["restore", "--from", snapshot], ["rescue"]):
                 refused = usher(*command, "--yes")
                 assert refused.code == 3 and setting in refused.output
-        west.spec, west.env = {}, template
+        west.spec, west.env, record = {}, template, west.record
+        west.api.write_record(record | {"moved-away": "true"})
+        assert "migrated away" in usher("restore", "--from", snapshot, "--yes").output
+        west.api.write_record(record)
         for arguments in (["--from", truncated], ["--from", "file:/nowhere"], ["--join"], ["--wait"], ["--cancel"],
                           ["--from", snapshot, "--reset-root-password"], ["--from", snapshot, "--gone=etcd-0"]):
             assert usher("restore", *arguments, "--yes").code == 3
@@ -113,10 +116,11 @@ def test_the_old_method_keeps_newer_data_unless_told_otherwise(bed, deploy):
         for flags, advice in ((["--allow-older"], "--gone=etcd-1"), (["--gone=etcd-1"], "--allow-older")):
             refused = usher(*restore, *flags)
             assert refused.code == 3 and advice in refused.output
-    west.replace_volumes(pods[1])
     west.kubectl.allowed_changes = CHANGES_OF_THE_OLD_SEQUENCE
-    assert usher(*restore, "--allow-older").code == 0
-    assert_replaced(original, pods, lacks=["later"])
+    assert usher(*restore, "--allow-older", "--gone=etcd-1").code == 0
+    assert_replaced(original, pods[:1], lacks=["later"])
+    west.return_nodes(pods[1])
+    west.wait_ready()
     with nothing_changes(west):
         repeated = usher(*restore)
         assert repeated.code == 3 and "--again" in repeated.output

@@ -111,7 +111,8 @@ def test_the_refusal_of_a_newer_agent_stands_although_the_first_pod_is_old(user_
     assert code == 3 and "restore-older" in err and "old restore method" not in out + err
 
 
-@pytest.mark.parametrize("flag, passed", [("--join", "--join"), ("--join=true", "--join"), ("--join=c0fe", "--join=c0fe")])
+@pytest.mark.parametrize("flag, passed", [
+    ("--join", "--join"), ("--join=true", "--join"), ("--join=c0fe", "--join=c0fe")])
 def test_join_with_and_without_a_cluster_id(user_with, flag, passed):
     user = user_with(COMPLETES)
     assert user.run(f"{flag} restore -y")[0] == 0 and requests(user) == [("etcd-0", f"--yes {passed}")]
