@@ -7,6 +7,7 @@
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/join/trial_protocol.h"
+#include "usher/disk/data_health.h"
 #include "usher/disk/password.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/launcher_link.h"
@@ -56,9 +57,12 @@ static enum tri has_credentials(const struct tls_settings *tls, const char *path
 
 void observe_snapshot_file(struct usher *usher, const char *path)
 {
+    const struct tls_settings *tls = &usher->settings->tls;
+
     snapshot_file_read(path, &usher->facts.snapshot);
-    usher->facts.has_credentials =
-        usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(&usher->settings->tls, path) : TRI_UNKNOWN;
+    usher->facts.has_credentials = usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(tls, path) : TRI_UNKNOWN;
+    usher->facts.can_reset_password = usher->facts.has_credentials == TRI_NO &&
+                                      data_file_password(path, tls->user, &(struct stored_password){0}) == TRI_YES;
     observe_quota_here(usher);
     observe_tool(usher);
 }
@@ -218,7 +222,7 @@ static void observe_configured(struct usher *usher)
         facts->restore = objection == OBJECTION_NONE      ? RESTORE_READY
                          : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW
                                                           : RESTORE_FAILED;
-        restore_describe_objection(facts, usher->observed.restore_status, sizeof usher->observed.restore_status);
+        restore_describe_configured(usher, usher->observed.restore_status, sizeof usher->observed.restore_status);
         describe_last_attempt(usher);
     } else {
         facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->observed.restore_status);

@@ -46,8 +46,11 @@ static void describe(const struct join_facts *facts, enum restore_objection obje
                "includes it";
         break;
     case OBJECTION_CREDENTIALS:
-        text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user "
-               "and --password-file (chart: auth.*) to the root password that was valid when the snapshot was taken";
+        text = facts->can_reset_password
+                   ? "authentication is enabled in the snapshot, and it does not accept the agent's password"
+                   : "authentication is enabled in the snapshot, and it has no password for the agent's user: set "
+                     "--user and --password-file (chart: auth.*) for a user that it has, such as root. If its root "
+                     "has no password, remove both, and use a client certificate with the common name root";
         break;
     case OBJECTION_VOLUME: text = describe_volume(facts); break;
     case OBJECTION_NONE: break;
@@ -58,6 +61,23 @@ static void describe(const struct join_facts *facts, enum restore_objection obje
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
 {
     describe(facts, restore_object(facts), out, out_bytes);
+}
+
+bool restore_needs_password_reset(const struct join_facts *facts)
+{
+    return facts->can_reset_password && restore_object(facts) == OBJECTION_CREDENTIALS;
+}
+
+/* A StatefulSet does not roll pods that were never ready, and gives a single deleted pod its old template again. */
+void restore_describe_configured(const struct usher *usher, char *out, size_t out_bytes)
+{
+    restore_describe_objection(&usher->facts, out, out_bytes);
+    if (restore_needs_password_reset(&usher->facts))
+        text_append(out, out_bytes, ". ", "To give root that password in the restored data, %s",
+                    usher->settings->in_kubernetes
+                        ? "upgrade the release with restore.resetRootPassword=true (without the chart, set "
+                          "USHER_RESET_ROOT_PASSWORD=true), and then delete all pods of this StatefulSet at once"
+                        : "restart the agent with --reset-root-password");
 }
 
 static void describe_unusable(const struct usher *usher, char *out, size_t out_bytes)

@@ -314,6 +314,9 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
                      "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
                      "without it. To start over, run it with --again",
                      decision->slot, decision->slot);
+    else if (reason == REASON_RESTORE_UNUSABLE && restore_needs_password_reset(&run->admin->usher.facts))
+        message_next(out, "to give root that password in the restored data, run the same command with "
+                          "--reset-root-password");
     else if (reason == REASON_CLUSTERS_DISAGREE)
         message_next(out, "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&

@@ -45,6 +45,10 @@ USHER_MUST_CHECK bool apply_restore_withdraw(struct usher *usher, enum reason re
 /* -- restore_text.c -- */
 /* Why restore_object() objects, with the figures and the remedy; "" if it does not. */
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes);
+/* True if that objection is a wrong password, which --reset-root-password corrects. */
+bool restore_needs_password_reset(const struct join_facts *facts);
+/* Like restore_describe_objection(), for the snapshot of --restore-from: it also names the setting to change. */
+void restore_describe_configured(const struct usher *usher, char *out, size_t out_bytes);
 /* The evidence for a decision of the restore rows; "" if there is none. */
 void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out,
                                size_t out_bytes);

@@ -176,6 +176,7 @@ struct join_facts {
     struct snapshot_file snapshot; /* to bootstrap from; this and the next two are read only where this member would */
     enum restore_tool restore_tool;
     enum tri has_credentials; /* the agent could log in to a cluster restored from it */
+    bool can_reset_password;  /* it could not, but would after --reset-root-password; only messages use this */
     struct {                  /* the cluster that has replaced ours, according to its agents; 0 = none, or not asked */
         struct cluster_id cluster;
         char address[URL_BYTES];
