@@ -13,10 +13,12 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "usher/util/deadline.h"
 #include "usher/util/text_file.h"
 
-/* Sync at intervals: flushing gigabytes at the end would stall the fsync of an etcd on the same disk. */
-enum { SYNC_EVERY_BYTES = 32 * 1024 * 1024 };
+/* Sync at intervals: flushing gigabytes at the end would stall the fsync of an etcd on the same disk. The interval
+ * grows only while syncs are fast, so that a slow volume does not look like a hung one. */
+enum { SYNC_LEAST_BYTES = 1024 * 1024, SYNC_DOUBLINGS_MAX = 5, SYNC_FAST_MS = 1000 };
 
 /* Rejects a symbolic link whatever its target, because the link itself would be replaced: for example /dev/stdout in a
  * container that runs as root. */
@@ -126,13 +128,22 @@ bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struc
 
 bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes, struct usher_error *err)
 {
+    int64_t began_ms;
+
     if (!text_file_write_all(file->fd, data, bytes))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     file->unsynced_bytes += bytes;
-    if (file->unsynced_bytes < SYNC_EVERY_BYTES)
+    if (file->unsynced_bytes < (uint64_t)SYNC_LEAST_BYTES << file->sync_doublings)
         return true;
     file->unsynced_bytes = 0;
-    return fdatasync(file->fd) == 0 || usher_error_errno(err, errno, "cannot write %s", file->path);
+    began_ms = monotonic_ms();
+    if (fdatasync(file->fd) != 0)
+        return usher_error_errno(err, errno, "cannot write %s", file->path);
+    if (monotonic_ms() - began_ms >= SYNC_FAST_MS)
+        file->sync_doublings /= 2;
+    else if (file->sync_doublings < SYNC_DOUBLINGS_MAX)
+        file->sync_doublings++;
+    return true;
 }
 
 static bool link_unnamed(const struct atomic_file *file, const char *path)

@@ -17,6 +17,7 @@ struct atomic_file {
     const char *path;  /* borrowed */
     char temporary[4096];
     uint64_t unsynced_bytes;
+    unsigned sync_doublings; /* sets the interval between syncs */
 };
 
 /* Creates the file with mode 0600. Also fails if `path` exists and is not a regular file, so that a device or directory
