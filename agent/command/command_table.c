@@ -157,7 +157,7 @@ const struct command command_table[] = {
                  "# Verify the newest snapshot in a bucket\n"
                  "etcd-usher snapshot --check s3://backups/prod",
      .settings = SETTINGS_FOR_SNAPSHOT,
-     .flags = "check list from-volume snapshot-keep output"},
+     .flags = "check list from-volume scheduled snapshot-keep output"},
     {.name = "restore",
      .group = backup,
      .summary = "replace the cluster's data with a snapshot or the newest volume",

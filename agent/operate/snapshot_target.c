@@ -126,6 +126,7 @@ bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t 
     }
     target->bytes += bytes;
     show_progress(target, left_bytes);
+    store_note_progress(&target->limits);
     return true;
 }
 

@@ -16,6 +16,8 @@ static const struct flag_help {
     {"other-side", "remove all members that are not in this pod's StatefulSet, according to --set-record"},
     {"check", "verify FILE, or the newest snapshot in LOCATION, instead of taking one"},
     {"list", "list the snapshots in LOCATION instead of taking one"},
+    {"scheduled", "for unattended runs: report progress, wait at most 20 s for etcd, and do not add an empty cluster's "
+                  "snapshot to another cluster's backups"},
     {"from-volume", "use the database in --data-dir as the source, after a loss of quorum"},
     {"gone", "members whose volumes are permanently lost, by name or ID; do not wait for them"},
     {"yes", "do not ask for confirmation"},

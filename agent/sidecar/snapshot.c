@@ -7,7 +7,7 @@
 #include "usher/join/apply.h"
 #include "usher/sidecar/task.h"
 
-/* A valid snapshot may outlast the interval. Stalled transfers end much earlier (store.h, maintenance.h). */
+/* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
 
 struct memory {
@@ -21,7 +21,8 @@ struct memory {
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
-    struct message failure; /* of our last attempt; empty = it succeeded, or there was none */
+    int64_t blocked_since_ms; /* since when a due snapshot cannot even be attempted; 0 = it can */
+    struct message failure;   /* of our last attempt; empty = it succeeded, or there was none */
 };
 
 /* --- the last known snapshot --- */
@@ -38,6 +39,8 @@ static void learn(struct memory *memory, const struct iteration *iteration, cons
         !schedule_is_newer(reported, &memory->last, every_ms, (int64_t)time(NULL)) ||
         !is_at_our_destination(iteration, reported))
         return;
+    if (memory->failures == 0) /* a whole round has passed without a failure of ours */
+        message_clear(&memory->failure);
     memory->last = *reported;
     memory->is_unwritten = false;
 }
@@ -150,6 +153,8 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
         return;
     }
     memory->is_taking = false;
+    if (progress == SNAPSHOT_DONE && err.message.text[0] != '\0')
+        usher_warn(iteration->usher, REASON_STORE_SHARED, "SnapshotLocationShared", &err.message);
     if (memory->etcd_is_unresponsive)
         describe_unresponsive(&err.message);
     if (progress == SNAPSHOT_DONE)
@@ -203,6 +208,35 @@ static struct schedule_decision decide(const struct memory *memory, const struct
     return schedule_decide(&facts);
 }
 
+/* Returns what keeps every member from even attempting a snapshot, as far as this one can tell; UNKNOWN = nothing. A
+ * lost quorum has its own reports. */
+static enum reason find_obstacle(const struct iteration *iteration)
+{
+    if (iteration->is_corrupt)
+        return REASON_SNAPSHOT_CORRUPT;
+    return may_take(iteration) ? REASON_UNKNOWN : iteration->access;
+}
+
+/* An obstacle that lasts counts as a failed attempt, with the same back-off. */
+static void note_obstacle(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct usher *usher = iteration->usher;
+    struct message cause;
+
+    if (memory->blocked_since_ms == 0)
+        memory->blocked_since_ms = now_ms;
+    if (!schedule_obstacle_is_failure(usher->settings->snapshot_every_ms, now_ms - memory->blocked_since_ms,
+                                      memory->failures, now_ms - memory->failed_at_ms))
+        return;
+    ask_others(memory, iteration);
+    if (!schedule_is_due(&memory->last, usher->settings->snapshot_every_ms, (int64_t)time(NULL)))
+        return;
+    message_set_reason(&cause, find_obstacle(iteration));
+    if (!iteration->is_corrupt && usher->view.endpoints[0].problem[0] != '\0')
+        message_seen(&cause, "%s", usher->view.endpoints[0].problem);
+    note_failure(memory, iteration, now_ms, &cause);
+}
+
 /* Returns true if a snapshot is due according to what is already known. Makes no requests. */
 static bool is_due(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
@@ -240,7 +274,12 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     if (memory->is_unwritten && now_ms >= memory->write_again_at_ms)
         write_record(memory, iteration, now_ms);
-    if (!is_due(memory, iteration, now_ms) || memory->is_taking || !may_take(iteration) || now_ms < memory->again_at_ms)
+    if (is_due(memory, iteration, now_ms) && !memory->is_taking && find_obstacle(iteration) != REASON_UNKNOWN) {
+        note_obstacle(memory, iteration, now_ms);
+        return;
+    }
+    memory->blocked_since_ms = 0;
+    if (!memory->is_due || memory->is_taking || !may_take(iteration) || now_ms < memory->again_at_ms)
         return;
     ask_others(memory, iteration);
     if (!is_due(memory, iteration, now_ms))

@@ -6,10 +6,17 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "store_parts.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
+
+static void note_progress(struct s3_call *call)
+{
+    call->last_progress_ms = monotonic_ms();
+    store_note_progress(call->limits);
+}
 
 /* --- encoding ----------------------------------------------------------------------------------------------------- */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out)
@@ -117,7 +124,7 @@ static size_t read_callback(char *buffer, size_t size, size_t count, void *self)
     call->piece += bytes;
     call->piece_bytes -= bytes;
     call->sent_bytes += bytes;
-    call->last_progress_ms = monotonic_ms();
+    note_progress(call);
     return bytes;
 }
 
@@ -138,7 +145,7 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     curl_off_t length = 0;
     long status = 0;
 
-    call->last_progress_ms = monotonic_ms();
+    note_progress(call);
     (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
     if (call->request.skips_body && status == 200)
         return 0;
@@ -274,6 +281,15 @@ bool s3_set_common_options(CURL *easy, const struct s3_access *access, char prob
            curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
 }
 
+static int note_socket(void *self, curl_socket_t socket, curlsocktype purpose)
+{
+    struct s3_call *call = self;
+
+    (void)purpose;
+    call->socket = socket;
+    return CURL_SOCKOPT_OK;
+}
+
 /* libcurl honors the standard proxy variables here, because the bucket may be outside the local network. */
 static bool set_transport_options(struct s3_call *call)
 {
@@ -281,6 +297,8 @@ static bool set_transport_options(struct s3_call *call)
 
     return s3_set_common_options(easy, call->access, call->problem) &&
            curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, note_socket) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, call) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S) == CURLE_OK &&
@@ -291,8 +309,11 @@ static bool set_transport_options(struct s3_call *call)
 bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const struct store_limits *limits,
                    const struct s3_request *request, struct usher_error *err)
 {
-    *call =
-        (struct s3_call){.access = access, .limits = limits, .request = *request, .last_progress_ms = monotonic_ms()};
+    *call = (struct s3_call){.access = access,
+                             .limits = limits,
+                             .request = *request,
+                             .socket = CURL_SOCKET_BAD,
+                             .last_progress_ms = monotonic_ms()};
     bounded_text_init(&call->reply, request->max_reply_bytes);
     call->multi = curl_multi_init();
     call->easy = curl_easy_init();
@@ -357,6 +378,18 @@ static bool may_continue(struct s3_call *call)
     return !call->has_local_error;
 }
 
+/* The kernel queues megabytes, which take minutes on a slow link. libcurl sees nothing of that progress. */
+static void check_send_queue(struct s3_call *call)
+{
+    int queued_bytes = 0;
+
+    if (call->socket == CURL_SOCKET_BAD || ioctl(call->socket, TIOCOUTQ, &queued_bytes) != 0)
+        return;
+    if (queued_bytes < call->queued_bytes)
+        note_progress(call);
+    call->queued_bytes = queued_bytes;
+}
+
 /* Runs one iteration of the transfer. Returns false if the call failed before libcurl completed it. */
 static bool step(struct s3_call *call)
 {
@@ -370,6 +403,7 @@ static bool step(struct s3_call *call)
     record_completion(call);
     if (call->is_over || (before > 0 && call->piece_bytes == 0))
         return true;
+    check_send_queue(call);
     return may_continue(call) && curl_multi_poll(call->multi, NULL, 0, POLL_MS, NULL) == CURLM_OK;
 }
 

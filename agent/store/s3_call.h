@@ -47,6 +47,8 @@ struct s3_call {
     bool has_stalled;    /* the idle timeout expired */
     bool is_unconfirmed; /* a 2xx response without proof that S3 carried the request out */
     int64_t last_progress_ms;
+    curl_socket_t socket; /* the last one that libcurl opened */
+    int queued_bytes;     /* in its send queue, when last checked */
     struct bounded_text reply;
     CURLcode result; /* valid once is_over is set */
     long status;

@@ -133,8 +133,10 @@ bool store_prune(struct store *store, const struct snapshot_retention *retention
         return usher_error_set(err, "out of memory");
     }
     snapshot_retention_decide(retention, list.names, list.count, deletes);
-    for (size_t i = 0; i < list.count && is_done; i++)
+    for (size_t i = 0; i < list.count && is_done; i++) {
         is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
+        store_note_progress(&store->limits);
+    }
     free(deletes);
     free(list.names);
     return is_done;

@@ -187,7 +187,7 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
                          "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
                          "data, or a clock was wrong",
                          other_location, location);
-        usher_error_next(err, "specify the snapshot to use");
+        usher_error_next(err, "specify the snapshot to use. For the old data, that is %s", other_location);
     }
     if (err != NULL)
         err->exit = USHER_EXIT_REFUSED;

@@ -12,6 +12,12 @@ bool store_should_abort(const struct store_limits *limits, struct usher_error *e
     return true;
 }
 
+void store_note_progress(const struct store_limits *limits)
+{
+    if (limits->on_progress != NULL)
+        limits->on_progress(limits->progress_self);
+}
+
 bool store_refuse(struct usher_error *err, const char *what, const char *next)
 {
     usher_error_set(err, "%s", what);

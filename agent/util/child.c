@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -140,6 +141,26 @@ bool child_has_exited(struct child *child)
     close(child->errors_fd);
     child->pid = 0;
     return true;
+}
+
+bool child_take_lines(struct child *child, const char *prefix, char *out, size_t out_bytes)
+{
+    size_t prefix_bytes = strlen(prefix);
+    bool has_line = false;
+
+    for (char *line = child->errors, *end; (end = strchr(line, '\n')) != NULL;) {
+        size_t line_bytes = (size_t)(end - line) + 1;
+
+        if (strncmp(line, prefix, prefix_bytes) != 0) {
+            line += line_bytes;
+            continue;
+        }
+        has_line = true;
+        snprintf(out, out_bytes, "%.*s", (int)(line_bytes - 1 - prefix_bytes), line + prefix_bytes);
+        child->errors_bytes -= line_bytes;
+        memmove(line, end + 1, child->errors_bytes - (size_t)(line - child->errors) + 1);
+    }
+    return has_line;
 }
 
 bool child_succeeded(const struct child *child)

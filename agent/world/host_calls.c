@@ -13,12 +13,16 @@
 
 #define OWN_PROGRAM "/proc/self/exe"
 
-enum { SLACK_MS = 5000, REAP_MS = 200, ARG_BYTES = 64, ARGS_MAX = 8, ERROR_LINE_BYTES = 3000 };
+enum { SLACK_MS = 5000, REAP_MS = 200, ARG_BYTES = 64, ARGS_MAX = 8, ACTIVITY_BYTES = 400, ERROR_LINE_BYTES = 3000 };
 
 struct admin_process {
     struct child child;
     const char *name; /* of the command */
     bool was_started;
+    /* -- of a snapshot -- */
+    char activity[ACTIVITY_BYTES]; /* from its last progress line */
+    int64_t progress_at_ms;
+    bool has_stalled;
 };
 
 static void admin_process_abandon(struct admin_process *process)
@@ -132,29 +136,66 @@ static bool begin_snapshot(void *self, struct member_id from, struct deadline de
 {
     struct real_world *real = self;
     char member[ID_TEXT_BYTES];
-    const char *const args[] = {"snapshot", real->settings->snapshot_to, member, "--output=json", NULL};
+    const char *const args[] = {"snapshot", real->settings->snapshot_to, member, "--output=json", "--scheduled", NULL};
 
     id_to_hex(from.value, member);
-    return admin_process_begin(&real->snapshot_process, real->settings, args, deadline, err);
+    if (!admin_process_begin(&real->snapshot_process, real->settings, args, deadline, err))
+        return false;
+    snprintf(real->snapshot_process->activity, ACTIVITY_BYTES, "connecting to etcd");
+    real->snapshot_process->progress_at_ms = monotonic_ms();
+    real->snapshot_process->has_stalled = false;
+    return true;
+}
+
+/* The child cannot watch itself: it may be blocked in the kernel. Returns false once a stalled child has had its time
+ * to exit with an error of its own. */
+static bool watch_progress(struct admin_process *process)
+{
+    int64_t idle_ms;
+
+    if (child_take_lines(&process->child, SNAPSHOT_PROGRESS_PREFIX, process->activity, sizeof process->activity) &&
+        !process->has_stalled)
+        process->progress_at_ms = monotonic_ms();
+    idle_ms = monotonic_ms() - process->progress_at_ms;
+    if (process->child.pid != 0 && idle_ms >= SNAPSHOT_STALL_MS) {
+        process->has_stalled = true;
+        child_terminate(&process->child);
+    }
+    return idle_ms < SNAPSHOT_STALL_MS + 2 * CHILD_KILL_AFTER_MS;
+}
+
+static void describe_stall(const struct admin_process *process, struct usher_error *err)
+{
+    usher_error_set(err, "it made no progress for %d s", SNAPSHOT_STALL_MS / 1000);
+    usher_error_seen(err, "it was %s", process->activity);
+    usher_error_next(err, "check that this server or volume responds. The agent retries");
 }
 
 static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
 {
     struct real_world *real = self;
     struct admin_process *process = real->snapshot_process;
+    const char *warning;
     json_t *line;
-    bool is_read;
+    bool has_exited, is_read;
 
     if (process == NULL || !process->was_started)
         return SNAPSHOT_PROGRESS_UNKNOWN;
-    switch (admin_process_poll(process, err)) {
-    case TRI_YES: break;
-    case TRI_NO: return SNAPSHOT_FAILED;
-    case TRI_UNKNOWN: return SNAPSHOT_RUNNING;
+    has_exited = child_has_exited(&process->child);
+    if (watch_progress(process) && !has_exited)
+        return SNAPSHOT_RUNNING;
+    if (admin_process_poll(process, err) != TRI_YES) {
+        admin_process_abandon(process);
+        if (process->has_stalled)
+            describe_stall(process, err);
+        return SNAPSHOT_FAILED;
     }
     log_warnings(process->child.errors);
     line = json_loads(process->child.output, JSON_DISABLE_EOF_CHECK, NULL);
     is_read = taken_snapshot_read(line, out);
+    warning = json_string_value(json_object_get(line, "location_warning"));
+    if (warning != NULL)
+        message_parse_line(&err->message, warning);
     json_decref(line);
     if (is_read)
         return SNAPSHOT_DONE;

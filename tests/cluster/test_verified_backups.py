@@ -116,10 +116,11 @@ def test_snapshots_of_a_replaced_cluster_age_out(bed):
         path.touch()
         return path
 
-    unrelated, expired, earlier, last = lay(0xf, 9_000_000), lay(0xa, 8 * 86400), lay(0xb, 200), lay(0xb, 100)
+    unrelated, expired, earlier, last = lay(0xf, 9_000_000), lay(0xa, 8 * 86400), lay(0xb, 3 * 86400), lay(0xb, 2 * 86400)
     pod.start_and_wait()
     pod.kill()
-    bed.record_path("west").write_text(json.dumps({**bed.record(), "forgotten": ["a", "b"], "replaced": ["a", "b"]}))
+    claim = {**bed.record()["claim"], "time": ""}  # without the time of the restore, that of each snapshot counts
+    bed.record_path("west").write_text(json.dumps({**bed.record(), "claim": claim, "forgotten": ["a", "b"], "replaced": ["a", "b"]}))
     pod.start_and_wait()
     wait_until(lambda: not expired.exists() and not earlier.exists(), "they age out")
     ours = set(snapshots(folder)) - {unrelated, last}

@@ -152,6 +152,15 @@ static void the_first_snapshot_does_not_wait_for_a_part_of_the_interval(void **s
     assert_int_equal(schedule_decide(&facts).action, SCHEDULE_TAKE);
 }
 
+static void an_obstacle_that_lasts_is_a_failure_with_backoff(void **state)
+{
+    (void)state;
+    assert_false(schedule_obstacle_is_failure(EVERY_MS, 19999, 0, 0));
+    assert_true(schedule_obstacle_is_failure(EVERY_MS, 20000, 0, 0));
+    assert_false(schedule_obstacle_is_failure(EVERY_MS, 90000, 2, 2 * SCHEDULE_RETRY_MS - 1));
+    assert_true(schedule_obstacle_is_failure(EVERY_MS, 90000, 2, 2 * SCHEDULE_RETRY_MS));
+}
+
 static void nothing_is_special(void) {}
 static void second_is_unresponsive(void) { cluster.health.is_healthy[1] = false; }
 static void second_lags(void) { view->endpoints[1].raft_applied_index = 10; }
@@ -287,6 +296,7 @@ int main(void)
         TEST(only_a_newer_snapshot_replaces_the_known_one),
         TEST(a_replaced_clusters_snapshot_is_not_current),
         TEST(the_first_snapshot_does_not_wait_for_a_part_of_the_interval),
+        TEST(an_obstacle_that_lasts_is_a_failure_with_backoff),
         TEST(members_start_in_order_with_the_leader_last),
         TEST(failures_are_retried_with_backoff),
         TEST(a_stalled_snapshot_is_aborted_after_ten_seconds),

@@ -283,6 +283,41 @@ static void ineligible_members_take_no_snapshot(void **state)
     }
 }
 
+static void an_agent_that_is_locked_out_reports_a_failure(void **state)
+{
+    (void)state;
+    sidecar.iteration.own = (struct own_etcd){0};
+    sidecar.iteration.access = REASON_ACCESS_LOGIN;
+    run_after(1000);
+    run_after(19 * 1000);
+    assert_int_equal(fake.events, 0);
+    run_after(1000);
+    run_after(1000);
+    assert_string_equal(fake.last_event, "SnapshotFailed");
+    assert_non_null(strstr(sidecar.report.snapshots.failure->text, reason_sentence(REASON_ACCESS_LOGIN)));
+    assert_true(begun == 0 && sidecar.usher.counters.snapshots_failed == 1);
+}
+
+static void being_locked_out_is_no_failure_if_another_member_takes_it(void **state)
+{
+    (void)state;
+    sidecar.iteration.own = (struct own_etcd){0};
+    sidecar.iteration.access = REASON_ACCESS_LOGIN;
+    run_after(1000);
+    fake.record.snapshot = taken_at((int64_t)time(NULL));
+    run_after(30 * 1000);
+    assert_int_equal(sidecar.usher.counters.snapshots_failed, 0);
+}
+
+static void a_corrupt_alarm_is_reported_as_the_cause(void **state)
+{
+    (void)state;
+    sidecar.iteration.is_corrupt = true;
+    run_after(1000);
+    run_after(20 * 1000);
+    assert_non_null(strstr(fake.last_event_text, "CORRUPT"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -298,6 +333,9 @@ int main(void)
         TEST(the_snapshot_of_a_blocked_member_is_cancelled),
         TEST(a_leave_request_cancels_the_snapshot),
         TEST(ineligible_members_take_no_snapshot),
+        TEST(an_agent_that_is_locked_out_reports_a_failure),
+        TEST(being_locked_out_is_no_failure_if_another_member_takes_it),
+        TEST(a_corrupt_alarm_is_reported_as_the_cause),
     };
     return cmocka_run_group_tests_name("sidecar_snapshot", tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -214,6 +215,46 @@ static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
     assert_true(newest == 4 && other == 3);
 }
 
+static void an_empty_cluster_does_not_follow_another_clusters_backups(void **state)
+{
+    static const struct {
+        const char *what, *series; /* 'c' is ours, '-' is no snapshot, and a capital letter has no data */
+        uint64_t revision;
+        enum location_verdict verdict;
+        size_t at;
+        bool was_restored, has_replaced;
+    } rows[] = {
+        {"a new location", "", 1, .verdict = LOCATION_OURS},
+        {"other files", "--", 1, .verdict = LOCATION_OURS},
+        {"another empty cluster", "Z", 1, .verdict = LOCATION_OURS},
+        {"reinstalled", "aa-", 1, LOCATION_FOREIGN, .at = 1},
+        {"reinstalled twice", "aZ", 1, LOCATION_FOREIGN, .at = 0},
+        {"reinstalled with the same ID", "cc", 1, LOCATION_FOREIGN, .at = 1},
+        {"a snapshot was added by hand", "aC", 1, .verdict = LOCATION_OURS},
+        {"it has data of its own", "aa", 2, LOCATION_SHARED, .at = 1},
+        {"its revision is unknown", "a", 0, LOCATION_SHARED, .at = 0},
+        {"it uses the location already, as after a migration", "ac", 2, .verdict = LOCATION_OURS},
+        {"created from a snapshot", "a", 2, LOCATION_OURS, .was_restored = true},
+        {"restored in place, to an empty snapshot", "a", 1, LOCATION_OURS, .has_replaced = true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct location_facts facts = {{'c'}, rows[i].revision, rows[i].was_restored, &record};
+        struct snapshot_name names[NAMES_MAX] = {0};
+        size_t count = strlen(rows[i].series), at = 0;
+
+        record.replaced_count = rows[i].has_replaced ? 1 : 0;
+        for (size_t n = 0; n < count; n++) {
+            int letter = (unsigned char)rows[i].series[n];
+            if (letter != '-')
+                names[n] = (struct snapshot_name){n, isupper(letter) ? 1 : 2, {(uint64_t)tolower(letter)}};
+        }
+        if (snapshot_series_judge(&facts, names, count, &at) != rows[i].verdict || at != rows[i].at)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -222,6 +263,7 @@ int main(void)
         cmocka_unit_test_setup(all_snapshots_from_before_a_restore_stay_for_a_day, set_up),
         cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
+        cmocka_unit_test_setup(an_empty_cluster_does_not_follow_another_clusters_backups, set_up),
         cmocka_unit_test_setup(only_our_own_record_counts, set_up),
         cmocka_unit_test_setup(cluster_ids_are_compared_in_full, set_up),
         cmocka_unit_test_setup(of_equal_revisions_the_later_snapshot_is_offered, set_up),

@@ -48,6 +48,25 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
     return SNAPSHOT_NEWEST_LACKS_WRITES;
 }
 
+/* A cluster that is bootstrapped again with the same token and URLs has the same ID, but a lower revision. */
+enum location_verdict snapshot_series_judge(const struct location_facts *facts, const struct snapshot_name *names,
+                                            size_t count, size_t *out_at)
+{
+    bool is_empty = facts->revision == EMPTY_REVISION;
+
+    if (facts->was_restored || (facts->record->state == RECORD_CLUSTER && facts->record->replaced_count > 0))
+        return LOCATION_OURS;
+    for (size_t at = count; at-- > 0;) {
+        if (cluster_id_equals(names[at].cluster, facts->cluster) && (!is_empty || names[at].revision <= EMPTY_REVISION))
+            return LOCATION_OURS;
+        if (names[at].revision > EMPTY_REVISION) {
+            *out_at = at;
+            return is_empty ? LOCATION_FOREIGN : LOCATION_SHARED;
+        }
+    }
+    return LOCATION_OURS;
+}
+
 /* --- retention ---------------------------------------------------------------------------------------------------- */
 /* The indexes of the held snapshots: at most one for each replaced cluster. */
 struct held {

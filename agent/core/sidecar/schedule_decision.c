@@ -4,7 +4,7 @@
 
 #include "usher/core/operate/snapshot_decision.h"
 
-enum { BLOCKED_MS = 10 * 1000, DOUBLINGS_MAX = 16 };
+enum { BLOCKED_MS = 10 * 1000, OBSTACLE_MS = 20 * 1000, DOUBLINGS_MAX = 16 };
 
 static bool is_credible(const struct taken_snapshot *snapshot, int64_t every_ms, int64_t now_s)
 {
@@ -132,6 +132,11 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
         return wait_for(backoff_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
                         REASON_SCHEDULE_FAILED);
     return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
+}
+
+bool schedule_obstacle_is_failure(int64_t every_ms, int64_t lasted_ms, unsigned failures, int64_t since_failure_ms)
+{
+    return lasted_ms >= OBSTACLE_MS && (failures == 0 || since_failure_ms >= backoff_ms(every_ms, failures));
 }
 
 bool schedule_must_abort(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= BLOCKED_MS; }

@@ -17,12 +17,18 @@ enum snapshot_progress {
 
 enum { RESTORE_STATUS_BYTES = 768 };
 
+/* `etcd-usher snapshot --scheduled` prints such a line while it makes progress. It fails after this long without one.
+ */
+#define SNAPSHOT_PROGRESS_PREFIX "progress: "
+enum { SNAPSHOT_STALL_MS = 45 * 1000 };
+
 struct host_api {
     /* Starts a child process that saves a snapshot of member `from` to --snapshot-to. The child exits with this
-     * process, or at the deadline. Only one runs at a time. */
+     * process, at the deadline, or when it stalls. Only one runs at a time. */
     USHER_MUST_CHECK bool (*begin_snapshot)(void *self, struct member_id from, struct deadline deadline,
                                             struct usher_error *err);
-    /* Does not block. DONE fills `out`, and FAILED sets err to the child's last error; each is returned once. */
+    /* Does not block. DONE fills `out`, and sets err if the location has an unrelated cluster's snapshots. FAILED sets
+     * err to the cause, even if a stalled child cannot be killed. Each is returned once. */
     enum snapshot_progress (*poll_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
     /* Tells the child to exit; its progress becomes FAILED shortly afterwards. */
     void (*end_snapshot)(void *self);

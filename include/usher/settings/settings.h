@@ -111,6 +111,7 @@ struct settings {
     bool from_volume;                                 /* snapshot --from-volume */
     bool only_checks;                                 /* snapshot --check */
     bool only_lists;                                  /* snapshot --list */
+    bool is_scheduled;                                /* snapshot --scheduled */
     char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: `dest_prefix` replaces `prefix` in the keys */
     bool has_dest_prefix;                             /* true even if it is set to "" */
     char transformer[PATH_BYTES];                     /* import-v2: a program; "" = none */

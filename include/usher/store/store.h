@@ -24,7 +24,13 @@ struct store_limits {
     bool (*is_over)(void *self);
     void *self;
     int64_t silence_ms; /* idle timeout; 0 = STORE_SILENCE_MS */
+    /* Called whenever the store has accepted or returned data. May be NULL. */
+    void (*on_progress)(void *progress_self);
+    void *progress_self;
 };
+
+/* Calls limits->on_progress, if that is set. */
+void store_note_progress(const struct store_limits *limits);
 
 /* Opens the location `text`. This validates its syntax and checks that credentials are configured, but does not access
  * the location. Only the S3 fields of `settings` are used. Secrets come from `environment` (a NULL-terminated KEY=VALUE

@@ -36,6 +36,9 @@ USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char
                                      struct deadline deadline, struct usher_error *err);
 /* Collects output without blocking. Returns true once the child has exited and all is read, or if there is none. */
 bool child_has_exited(struct child *child);
+/* Removes the complete lines that start with `prefix` from `errors`, and copies the rest of the last one to `out`.
+ * Returns false, and leaves `out` alone, if there is none. */
+bool child_take_lines(struct child *child, const char *prefix, char *out, size_t out_bytes);
 bool child_succeeded(const struct child *child); /* it exited normally with status 0 */
 void child_terminate(struct child *child);
 /* Sends SIGKILL and waits. False if the child is still there at the deadline. Safe on a zeroed or exited child. */

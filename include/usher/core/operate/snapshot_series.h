@@ -30,6 +30,28 @@ int snapshot_name_compare(const void *a, const void *b);
 enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
                                             size_t *out_other);
 
+enum { EMPTY_REVISION = 1 }; /* of a cluster in which no key was ever written */
+
+/* The cluster that is about to add a snapshot to a location. */
+struct location_facts {
+    struct cluster_id cluster;
+    uint64_t revision; /* 0 = unknown */
+    bool was_restored; /* it provably comes from a snapshot; false = unknown */
+    const struct set_record *record;
+};
+
+enum location_verdict {
+    LOCATION_UNKNOWN = 0,
+    LOCATION_OURS,    /* it has no backups with data, or this cluster already uses it, or continues its series */
+    LOCATION_SHARED,  /* it has an unrelated cluster's backups, but this cluster's own data needs a backup too */
+    LOCATION_FOREIGN, /* it has another cluster's backups, and this one is empty: write nothing */
+};
+
+/* Judges a location before a scheduled snapshot. `names` are sorted by time; those without a cluster are ignored.
+ * Unless the result is LOCATION_OURS, *out_at receives the index of the latest snapshot that has data. */
+enum location_verdict snapshot_series_judge(const struct location_facts *facts, const struct snapshot_name *names,
+                                            size_t count, size_t *out_at);
+
 enum { RETENTION_GRACE_S = 24 * 60 * 60, RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 
 struct snapshot_retention {

@@ -65,6 +65,10 @@ bool schedule_is_of_our_set(const struct set_record *record_or_null, struct memb
  * because a large database takes longer than a part. A cluster's first snapshot uses short parts. */
 struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 
+/* True if an obstacle to a due snapshot, such as rejected credentials, now counts as a failed attempt. A short one does
+ * not: a login or a certificate rotation takes a moment. */
+bool schedule_obstacle_is_failure(int64_t every_ms, int64_t lasted_ms, unsigned failures, int64_t since_failure_ms);
+
 /* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
  * defragmentation waits for all readers, and blocks all other requests meanwhile. */
 bool schedule_must_abort(int64_t since_quorum_read_ms);
