@@ -122,6 +122,39 @@ enum usher_exit command_check_auth(int argc, char *argv[])
     return command_run(SETTINGS_FOR_CHECK_AUTH, "check-auth", argc, argv, run_check_auth);
 }
 
+/* `etcd-usher enable-auth`: what --enable-auth does, without its wait for other sites. */
+static bool enable_auth(struct etcd_client *client, const char *address, struct usher_error *err)
+{
+    enum tri is_enabled = etcd_auth_is_enabled(client, address, deadline_in_ms(REQUEST_MS));
+
+    /* Enabling it sets the user's password, so an unknown state must change nothing. */
+    return is_enabled != TRI_NO || etcd_auth_enable(client, address, deadline_in_ms(REQUEST_MS), err);
+}
+
+static enum usher_exit run_enable_auth(const struct settings *settings, const char *name)
+{
+    struct etcd_client *client = calloc(1, sizeof *client);
+    struct usher_error err = {.text = "out of memory"};
+    enum usher_exit result = USHER_EXIT_FAILED;
+
+    command_harden();
+    if (settings->tls.user[0] == '\0') {
+        usher_error_set(&err, "missing --user and --password-file: they name the user that gets the root role");
+        result = USHER_EXIT_USAGE;
+    } else if (client != NULL && etcd_client_init(client, settings, -1, &err)) {
+        if (enable_auth(client, settings->local_endpoint, &err))
+            result = check_endpoint(client, settings->local_endpoint, &err);
+        etcd_client_done(client);
+    }
+    free(client);
+    return command_end(name, result, &err);
+}
+
+enum usher_exit command_enable_auth(int argc, char *argv[])
+{
+    return command_run(SETTINGS_FOR_CHECK_AUTH, "enable-auth", argc, argv, run_enable_auth);
+}
+
 /* `etcd-usher errand`: idles until a signal, to keep a pod for admin commands at a migration site without members. */
 enum usher_exit command_errand(int argc, char *argv[])
 {

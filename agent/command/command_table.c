@@ -88,6 +88,16 @@ const struct command command_table[] = {
                  "etcd-usher transfer-leader",
      .settings = SETTINGS_FOR_TRANSFER_LEADER,
      .flags = "leader-preference dry-run"},
+    {.name = "enable-auth",
+     .group = manage,
+     .summary = "enable etcd's authentication now",
+     .description = "Give --user its password and the role root, and enable authentication through the local etcd. "
+                    "Unlike the sidecar's --enable-auth, this does not wait for other sites: their agents and clients "
+                    "need credentials first. If authentication is enabled already, nothing changes.",
+     .usage = "[FLAGS]",
+     .examples = "etcd-usher enable-auth --user=root --password-file=/etc/etcd/password",
+     .settings = SETTINGS_FOR_CHECK_AUTH,
+     .flags = "local-endpoint"},
     {.name = "leave",
      .group = manage,
      .summary = "remove this pod's member from the cluster",

@@ -1,13 +1,15 @@
 /* The agent has credentials (--user), but etcd's authentication is disabled: enables it (--enable-auth), or warns. That
  * setting is part of the data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
 #include "usher/core/sidecar/auth_decision.h"
+#include "usher/join/apply.h"
 #include "usher/sidecar/task.h"
 
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
 struct memory {
     int64_t check_at_ms;
-    enum tri is_enabled; /* the last known state */
+    enum tri is_enabled;     /* the last known state */
+    enum auth_action action; /* the one that `warning` explains */
     struct message warning;
 };
 
@@ -35,29 +37,50 @@ static enum tri enable(const struct iteration *iteration, struct usher_error *pr
     return is_enabled;
 }
 
-/* Returns the state afterwards. If --enable-auth leaves it at TRI_NO, `problem` says why. */
-static enum tri decide_and_act(const struct iteration *iteration, const struct auth_facts *facts,
-                               struct usher_error *problem)
+/* A newer set record may end a wait, or show that there is one. */
+static enum auth_action decide(const struct iteration *iteration, const struct auth_facts *facts)
 {
     enum auth_action action = auth_decide(facts);
 
-    if (action == AUTH_POSTPONE && iteration->usher->record_store.read != NULL && iteration_read_record(iteration))
-        action = auth_decide(facts);
-    if (action == AUTH_POSTPONE)
-        usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
-    return action == AUTH_ENABLE ? enable(iteration, problem) : facts->is_enabled;
+    if (action == AUTH_NOTHING || action == AUTH_WARN || iteration->usher->record_store.read == NULL)
+        return action;
+    return iteration_read_record(iteration) ? auth_decide(facts) : action;
+}
+
+/* The record that is read here may have the next request, so it is judged again. */
+static void end_wait(const struct iteration *iteration, const struct auth_facts *facts)
+{
+    struct usher_error err = {0};
+
+    if (iteration_read_record(iteration) && auth_wait_is_over(facts) &&
+        !apply_record_sites_joined(iteration->usher, &err))
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot update the set record, will retry");
 }
 
 static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
 {
-    message_set(&memory->warning, "%s", reason_sentence(REASON_AUTH_DISABLED));
-    message_seen(&memory->warning, "--user is %.100s%s%.300s", usher->settings->tls.user,
-                 usher->settings->enables_auth ? "; --enable-auth has not succeeded, and is retried: " : "",
-                 problem->text);
-    message_next(&memory->warning, "%s",
-                 usher->settings->enables_auth ? "correct that cause; the agent keeps retrying (docs/security.md)"
-                                               : reason_remedy(REASON_AUTH_DISABLED));
-    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", &memory->warning);
+    struct message *warning = &memory->warning;
+
+    message_set(warning, "%s", reason_sentence(REASON_AUTH_DISABLED));
+    message_seen(warning, "--user is %.100s", usher->settings->tls.user);
+    if (memory->action == AUTH_WARN) {
+        message_next(warning, "%s", reason_remedy(REASON_AUTH_DISABLED));
+    } else if (memory->action == AUTH_AWAIT_SITES) {
+        message_seen(warning, "; --enable-auth waits for the other sites to join the restored cluster, which they "
+                              "could not do without credentials");
+        message_next(warning, "run `kubectl usher restore --join` at each other site. If those sites have credentials "
+                              "or will not return, run `etcd-usher enable-auth` in this pod");
+    } else {
+        message_seen(warning, "; --enable-auth has not succeeded, and is retried: %.300s",
+                     memory->action == AUTH_POSTPONE ? "not all voters are known to belong to this StatefulSet"
+                                                     : problem->text);
+        message_next(warning, "%s",
+                     memory->action == AUTH_POSTPONE
+                         ? "wait until the other sites have left. Or give their agents and clients credentials, then "
+                           "run `etcd-usher enable-auth` in this pod (docs/security.md)"
+                         : "correct that cause; the agent keeps retrying (docs/security.md)");
+    }
+    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", warning);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -71,18 +94,24 @@ static void run_iteration(void *own, const struct iteration *iteration)
         .may_enable = usher->settings->enables_auth,
         .is_voter = iteration->membership == MEMBERSHIP_VOTER,
         .has_quorum = iteration->own.has_quorum,
+        .has_seen_other_site = usher->has_seen_other_site,
         .view = &usher->view,
         .record = &usher->record,
     };
+    enum auth_action action;
     enum tri is_enabled;
 
     if (!auth_is_monitored(&facts) || now_ms < memory->check_at_ms)
         return;
     facts.is_enabled = check(usher);
-    is_enabled = decide_and_act(iteration, &facts, &problem);
+    if (auth_wait_is_over(&facts))
+        end_wait(iteration, &facts);
+    action = decide(iteration, &facts);
+    is_enabled = action == AUTH_ENABLE ? enable(iteration, &problem) : facts.is_enabled;
     memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
-    if (is_enabled == TRI_UNKNOWN || is_enabled == memory->is_enabled)
+    if (is_enabled == TRI_UNKNOWN || (is_enabled == memory->is_enabled && action == memory->action))
         return;
+    memory->action = action;
     if (is_enabled == TRI_NO) {
         warn(memory, usher, &problem);
     } else if (memory->is_enabled == TRI_NO) {

@@ -15,6 +15,7 @@ static const struct row {
     enum tri is_enabled;
     enum auth_action expected;
     bool lacks_credentials, lacks_flag, is_learner, lacks_quorum, lacks_list;
+    bool awaits_sites, was_withdrawn, has_seen_other_site, lacks_record, is_wait_over;
 } rows[] = {
     {"all voters are ours", "VVV", TRI_NO, .expected = AUTH_ENABLE},
     {"a single voter needs no set record", "v", TRI_NO, .expected = AUTH_ENABLE},
@@ -23,6 +24,15 @@ static const struct row {
     {"a voter of another site is listed first", "vVV", TRI_NO, .expected = AUTH_POSTPONE},
     {"several voters and no set record", "vv", TRI_NO, .expected = AUTH_POSTPONE},
     {"no member list from a linearizable read", "VVV", TRI_NO, AUTH_POSTPONE, .lacks_list = true},
+    {"the set record is unreadable", "v", TRI_NO, AUTH_POSTPONE, .lacks_record = true},
+    {"other sites have yet to join", "V", TRI_NO, AUTH_AWAIT_SITES, .awaits_sites = true},
+    {"another site is still a learner", "Vl", TRI_NO, AUTH_AWAIT_SITES, .awaits_sites = true},
+    {"another site has joined", "Vv", TRI_NO, AUTH_POSTPONE, .awaits_sites = true, .has_seen_other_site = true,
+     .is_wait_over = true},
+    {"it has joined and left", "V", TRI_NO, AUTH_ENABLE, .awaits_sites = true, .has_seen_other_site = true,
+     .is_wait_over = true},
+    {"enabled by hand during the wait", "V", TRI_YES, AUTH_NOTHING, .awaits_sites = true, .is_wait_over = true},
+    {"the restore was withdrawn", "V", TRI_NO, AUTH_ENABLE, .awaits_sites = true, .was_withdrawn = true},
     {"without --enable-auth", "VVV", TRI_NO, AUTH_WARN, .lacks_flag = true},
     {"already enabled", "VVV", TRI_YES, .expected = AUTH_NOTHING},
     {"etcd did not report the state", "VVV", TRI_UNKNOWN, .expected = AUTH_NOTHING},
@@ -44,13 +54,18 @@ static void check_row(void **state)
         .is_voter = !row->is_learner,
         .has_quorum = !row->lacks_quorum,
         .is_enabled = row->is_enabled,
+        .has_seen_other_site = row->has_seen_other_site,
         .view = &view,
         .record = &record,
     };
 
     view.live = row->lacks_list ? LIVE_NO_QUORUM : LIVE_REACHABLE;
     view.list.count = record.slot_count = 0;
-    record.state = RECORD_CLUSTER;
+    record.state = row->lacks_record ? RECORD_UNREADABLE : RECORD_CLUSTER;
+    record.cluster.value = view.cluster.value = 0xc1;
+    record.restore.awaits_sites = row->awaits_sites;
+    record.restore.replaces.value = record.replaced[0].value = 0xc0;
+    record.replaced_count = row->was_withdrawn ? 0 : 1;
     for (const char *letter = row->members; *letter != '\0'; letter++) {
         struct member *member = &view.list.members[view.list.count++];
         member->id.value = view.list.count;
@@ -59,6 +74,7 @@ static void check_row(void **state)
             record.slots[record.slot_count++].id = member->id;
     }
     assert_int_equal(auth_decide(&facts), row->expected);
+    assert_int_equal(auth_wait_is_over(&facts), row->is_wait_over);
     assert_int_equal(auth_is_monitored(&facts), !row->lacks_credentials && !row->is_learner && !row->lacks_quorum);
 }
 

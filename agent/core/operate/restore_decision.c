@@ -345,6 +345,11 @@ static uint64_t highest_revision(const struct restore_facts *facts)
     return highest;
 }
 
+static bool is_awaited_elsewhere(const struct restore_facts *facts, size_t index)
+{
+    return is_at_another_site(facts, index) && !facts->members.of[index].is_gone;
+}
+
 void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct restore_request *out)
 {
     const struct join_facts *local = facts->local;
@@ -364,6 +369,7 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
     memcpy(out->sha256, local->snapshot.sha256, sizeof out->sha256);
     out->snapshot_bytes = local->snapshot.bytes;
     out->is_for_outage = !has_quorum(facts);
+    out->awaits_sites = find(facts, is_awaited_elsewhere) != NULL;
     out->revision = facts->chosen.revision;
     out->min_revision = highest_revision(facts) + bump;
 }

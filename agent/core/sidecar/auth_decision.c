@@ -12,6 +12,20 @@ static bool has_only_our_voters(const struct auth_facts *facts)
     return facts->view->live == LIVE_REACHABLE;
 }
 
+/* A withdrawn request leaves the old cluster, in which the other sites are members. */
+static bool awaits_sites(const struct auth_facts *facts)
+{
+    const struct restore_request *restore = &facts->record->restore;
+
+    return restore->awaits_sites && set_record_replaced(facts->record, restore->replaces);
+}
+
+bool auth_wait_is_over(const struct auth_facts *facts)
+{
+    return awaits_sites(facts) && cluster_id_equals(facts->record->cluster, facts->view->cluster) &&
+           (facts->has_seen_other_site || facts->is_enabled == TRI_YES);
+}
+
 bool auth_is_monitored(const struct auth_facts *facts)
 {
     return facts->has_credentials && facts->is_voter && facts->has_quorum;
@@ -23,5 +37,9 @@ enum auth_action auth_decide(const struct auth_facts *facts)
         return AUTH_NOTHING;
     if (!facts->may_enable)
         return AUTH_WARN;
-    return has_only_our_voters(facts) ? AUTH_ENABLE : AUTH_POSTPONE;
+    /* Only the record can tell whether other sites are awaited. */
+    if (!has_only_our_voters(facts) || facts->record->state == RECORD_UNKNOWN ||
+        facts->record->state == RECORD_UNREADABLE)
+        return AUTH_POSTPONE;
+    return awaits_sites(facts) && !facts->has_seen_other_site ? AUTH_AWAIT_SITES : AUTH_ENABLE;
 }

@@ -49,6 +49,9 @@ USHER_MUST_CHECK bool apply_record_adopt(struct usher *usher, struct cluster_id 
  * this set then needs an operator's approval. Reads the record, and makes one compare-and-swap attempt. */
 USHER_MUST_CHECK bool apply_record_migrated(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
+/* Clears `awaits_sites` of the restore request in the record, which the caller has just read. Makes one attempt. */
+USHER_MUST_CHECK bool apply_record_sites_joined(struct usher *usher, struct usher_error *err);
+
 /* Stores the last successful snapshot in the record, which the caller has just read. Makes one compare-and-swap
  * attempt. If the record names another cluster, writes nothing and returns true. */
 USHER_MUST_CHECK bool apply_record_snapshot(struct usher *usher, const struct taken_snapshot *snapshot,

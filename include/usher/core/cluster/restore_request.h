@@ -42,6 +42,7 @@ struct restore_request {
     int64_t snapshot_bytes;  /* 0 = unknown */
     bool is_for_outage;      /* the cluster had no quorum when the user confirmed; false = it had, or unknown */
     bool accepts_newer_data; /* the user agreed to discard writes that are newer than the snapshot */
+    bool awaits_sites;       /* the replaced cluster had members at other sites, and none has joined the new one yet */
     size_t member_count;
     struct restore_member members[MEMBERS_MAX];
     size_t old_endpoint_count; /* client URLs of the cluster that was replaced last, to detect a split brain */
