@@ -192,6 +192,19 @@ static bool read_restore(const json_t *root, struct set_record *out, struct ushe
  * an empty cluster. Current agents ignore it. */
 static const char restore_claim[] = "restore-awaited";
 
+/* The oldest records lack the key `others`. More client URLs than members then suggest a member outside the set. */
+static bool read_others(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    size_t members = 0;
+
+    if (!is_absent(root, "others"))
+        return read_bool(root, "others", &out->has_others, err);
+    for (size_t i = 0; i < out->slot_count; i++)
+        members += member_id_is_known(out->slots[i].id) && !out->slots[i].has_left ? 1 : 0;
+    out->has_others = out->endpoint_count > members;
+    return true;
+}
+
 static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
 {
     json_t *claim = json_object_get(root, "claim");
@@ -215,10 +228,9 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
         memset(&out->claim, 0, sizeof out->claim);
     read_snapshot(root, out);
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
-           read_bool(root, "moved-away", &out->has_migrated_away, err) &&
-           read_bool(root, "others", &out->has_others, err) && read_marks(root, "left", out, true, err) &&
-           read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_replaced(root, out, err) &&
-           read_restore(root, out, err);
+           read_bool(root, "moved-away", &out->has_migrated_away, err) && read_marks(root, "left", out, true, err) &&
+           read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_others(root, out, err) &&
+           read_replaced(root, out, err) && read_restore(root, out, err);
 }
 
 bool record_json_read(const char *text, size_t length_bytes, struct set_record *out, struct usher_error *err)

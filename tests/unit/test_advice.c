@@ -147,7 +147,7 @@ static void forget_is_suggested_when_all_volumes_are_empty(void **state)
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true;
     assert_int_equal(decide_and_format(bench).would_help.kind, PERMIT_FORGET);
     assert_contains("abandon that cluster and bootstrap a new, empty one");
-    bench->record.endpoint_count = 4; /* a member outside the StatefulSet */
+    bench->record.has_others = true;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
     free(bench);
 }
@@ -161,7 +161,7 @@ static void a_member_known_only_by_address_may_hold_the_data(void **state)
     (void)state;
     bench_unreachable(bench);
     bench_recorded(bench);
-    bench->record.endpoint_count = 1;
+    bench->record.has_others = true;
     bench_set(bench->record.endpoints[0], URL_BYTES, bench->view.endpoints[1].address);
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
     bench_permit(bench, "forget=c1");

@@ -63,38 +63,60 @@ static void record_slots(struct bench *bench, const char *slots)
     }
 }
 
-static void a_cluster_may_be_forgotten_if_every_other_address_is_an_empty_volume(void **state)
+static void a_cluster_may_be_forgotten_if_no_other_slot_has_its_data(void **state)
 {
-    static const char *const polled[] = {"http://a:2379", "http://b:2379", "http://b:2379", "http://pod-0:2379",
-                                         "http://c:2379"};
+    static const struct {
+        const char *slots;
+        bool may_forget;
+    } rows[] = {{"o", true}, {"do", false}, {"eo", true}, {"oe", true}, {"oed", false}, {"ol", true}, {"on", true}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_new();
+        record_slots(bench, rows[i].slots);
+        if (join_may_forget(&bench->facts) != rows[i].may_forget)
+            fail_msg("row %zu", i);
+        bench->record.has_others = true;
+        if (join_may_forget(&bench->facts) || join_set_has_no_data(&bench->facts) != rows[i].may_forget)
+            fail_msg("row %zu, with members outside the set", i);
+        bench->facts.record = NULL;
+        assert_false(join_may_forget(&bench->facts));
+        free(bench);
+    }
+}
+
+static void an_unrecorded_member_counts_only_if_it_may_be_of_our_set(void **state)
+{
     static const struct {
         const char *slots, *remembered[2];
-        bool may_forget;
+        bool has_no_data;
     } rows[] = {
-        {"o", {"http://pod-0:2379"}, true},
-        {"o", {"http://a:2379"}, false},
-        {"o", {"http://c:2379"}, false},
-        {"do", {NULL}, false},
-        {"eo", {"http://a:2379"}, true},
-        {"oe", {"http://b:2379"}, true},
-        {"oe", {"http://a:2379", "http://b:2379"}, false},
-        {"ol", {"http://a:2379"}, false},
-        {"on", {"http://a:2379"}, false},
+        {"o", {"http://pod-0.here:2379"}, true},
+        {"o", {"http://pod-1.here:2379"}, false},
+        {"o", {"http://pod-1.there:2379", "http://other-1.here:2379"}, true},
+        {"o", {"http://configured:2379"}, false},
+        {"o", {"http://remembered:2379"}, true},
+        {"oe", {"http://pod-1.here:2379"}, true},
+        {"oe", {"http://pod-1.here:2379", "http://configured:2379"}, false},
+        {"ol", {"http://pod-2.here:2379"}, false},
+        {"on", {"http://pod-1.here:2379"}, false},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
         record_slots(bench, rows[i].slots);
-        bench->view.endpoint_count = bench->record.endpoint_count = 0;
-        for (size_t k = 0; k < sizeof polled / sizeof polled[0]; k++)
-            bench_set(bench_endpoint(bench, 0, 0, ENDPOINT_UNREACHABLE)->address, URL_BYTES, polled[k]);
+        bench_set(bench->facts.settings.peer_urls.url[0], URL_BYTES, "http://pod-0.here:2380");
+        bench_set(bench->view.endpoints[0].address, URL_BYTES, "http://configured:2379");
+        bench_set(bench->view.endpoints[1].address, URL_BYTES, "http://remembered:2379");
+        bench->view.endpoints[1].is_remembered = true;
+        bench->record.endpoint_count = 0;
         for (size_t k = 0; k < 2 && rows[i].remembered[k] != NULL; k++)
             bench_set(bench->record.endpoints[bench->record.endpoint_count++], URL_BYTES, rows[i].remembered[k]);
-        if (join_may_forget(&bench->facts) != rows[i].may_forget)
+        assert_true(join_set_has_no_data(&bench->facts));
+        bench->record.has_others = true;
+        if (join_set_has_no_data(&bench->facts) != rows[i].has_no_data)
             fail_msg("row %zu", i);
-        bench->facts.record = NULL;
-        assert_false(join_may_forget(&bench->facts));
         free(bench);
     }
 }
@@ -134,7 +156,8 @@ int main(void)
         cmocka_unit_test(a_suggested_name_is_truncated_and_terminated),
         cmocka_unit_test(a_list_needs_a_quorum_of_that_cluster),
         cmocka_unit_test(only_slots_with_a_member_identify_a_statefulset),
-        cmocka_unit_test(a_cluster_may_be_forgotten_if_every_other_address_is_an_empty_volume),
+        cmocka_unit_test(a_cluster_may_be_forgotten_if_no_other_slot_has_its_data),
+        cmocka_unit_test(an_unrecorded_member_counts_only_if_it_may_be_of_our_set),
         cmocka_unit_test(members_that_resolve_to_our_address_are_here),
         cmocka_unit_test(the_expected_size_is_the_leaders_or_else_the_largest),
     };

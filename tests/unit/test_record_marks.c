@@ -172,6 +172,29 @@ static void an_invalid_snapshot_entry_is_ignored(void **state)
     }
 }
 
+static void without_the_key_others_the_client_urls_are_counted(void **state)
+{
+    static const struct {
+        const char *more;
+        bool has_others;
+    } rows[] = {
+        {"\"endpoints\":[\"a\",\"b\"]", false},
+        {"\"endpoints\":[\"a\",\"b\",\"c\"]", true},
+        {"\"endpoints\":[\"a\",\"b\"],\"left\":[\"p1\"]", true},
+        {"\"endpoints\":[\"a\",\"b\",\"c\"],\"empty\":[\"p2\"]", true},
+        {"\"endpoints\":[\"a\",\"b\",\"c\"],\"others\":\"false\"", false},
+    };
+    struct usher_error err = {0};
+    char text[256];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(text, sizeof text, "{\"slots\":{\"p0\":\"a0\",\"p1\":\"a1\"},%s}", rows[i].more);
+        assert_true(record_json_read(text, strlen(text), &back, &err));
+        assert_int_equal(back.has_others, rows[i].has_others);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -179,6 +202,7 @@ int main(void)
         cmocka_unit_test(a_marker_applies_only_to_the_member_it_was_set_for),
         cmocka_unit_test(markers_of_the_wrong_type_are_rejected),
         cmocka_unit_test(the_last_snapshot_survives_a_round_trip),
+        cmocka_unit_test(without_the_key_others_the_client_urls_are_counted),
         cmocka_unit_test(an_invalid_snapshot_entry_is_ignored),
     };
     return cmocka_run_group_tests_name("record_marks", tests, NULL, NULL);

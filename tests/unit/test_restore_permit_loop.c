@@ -185,14 +185,14 @@ static void the_replaced_cluster_survives_serialization(void **state)
 }
 
 /* To undo a restore, an operator puts the old data back and names its cluster in the record. The agent does not archive
- * the data again, and waits for a permit. */
+ * the data again, and starts it. */
 static void data_of_a_cluster_that_is_recorded_again_is_not_archived(void **state)
 {
     (void)state;
     assert_true(set_record_replace(&fake.record));
     fake.record.cluster.value = OLD;
     set_record_update_state(&fake.record);
-    assert_int_equal(iterate(), REASON_FORGOTTEN_CLUSTER);
+    assert_int_equal(iterate(), REASON_START_UNSEEN);
     assert_true(has_data());
 }
 

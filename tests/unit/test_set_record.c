@@ -135,6 +135,12 @@ static void forgetting_remembers_the_id(void **state)
     assert_false(set_record_forgot(record, (struct cluster_id){0}));
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL));
     assert_true(set_record_adopt(record, (struct cluster_id){0xc2}, "pod-0", (struct member_id){0xb0}, NULL));
+    assert_true(set_record_forget(record));
+    record->cluster.value = 0xc1; /* an operator writes it back */
+    set_record_update_state(record);
+    assert_false(set_record_forgot(record, record->cluster));
+    assert_true(set_record_replace(record) && set_record_awaits_restore(record));
+    assert_int_equal(record->forgotten_count, 2);
 }
 
 static void a_forgotten_claim_leaves_no_id(void **state)
@@ -258,9 +264,8 @@ static void data_is_lost_only_if_every_other_slot_left_or_is_empty(void **state)
     assert_true(set_record_note_empty(record, "pod-2"));
     assert_true(set_record_is_orphaned(record, "pod-0", &no_permits));
     assert_false(set_record_is_orphaned(record, "pod-1", &no_permits)); /* pod-0 has not been seen */
-    record->endpoint_count = 4; /* three of our members, and one outside the StatefulSet */
-    assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
-    record->endpoint_count = 3;
+    record->endpoint_count = 6;                                         /* two client URLs for each member */
+    assert_true(set_record_is_orphaned(record, "pod-0", &no_permits));
     /* Its original volume is back. */
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-2", (struct member_id){0xa2}, NULL));
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
@@ -300,7 +305,8 @@ static void a_slot_without_a_recorded_member_can_be_empty(void **state)
     assert_true(set_record_note_empty(record, "pod-1") && !set_record_note_empty(record, "pod-1"));
     assert_true(record->slot_count == 2 && record->slots[1].is_empty && record->slots[1].id.value == 0);
     assert_true(set_record_note_empty(record, "pod-0"));
-    record->endpoint_count = 2; /* ours, and that of a member that may have the data */
+    record->endpoint_count = 2;
+    record->has_others = true; /* a member that may have the data */
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     (void)set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list);
     assert_false(record->slots[1].has_left);

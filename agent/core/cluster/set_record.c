@@ -65,11 +65,17 @@ static bool has_cluster(const struct cluster_id *list, size_t count, struct clus
     return false;
 }
 
-/* A full list drops its oldest entry. */
+/* The cluster becomes the newest entry. A full list drops its oldest. */
 static void add_cluster(struct cluster_id list[FORGOTTEN_MAX], size_t *count, struct cluster_id cluster)
 {
-    if (!cluster_id_is_known(cluster) || has_cluster(list, *count, cluster))
+    size_t kept = 0;
+
+    if (!cluster_id_is_known(cluster))
         return;
+    for (size_t i = 0; i < *count; i++)
+        if (!cluster_id_equals(list[i], cluster))
+            list[kept++] = list[i];
+    *count = kept;
     if (*count >= FORGOTTEN_MAX)
         memmove(&list[0], &list[1], (--*count) * sizeof list[0]);
     list[(*count)++] = cluster;
@@ -77,7 +83,8 @@ static void add_cluster(struct cluster_id list[FORGOTTEN_MAX], size_t *count, st
 
 bool set_record_forgot(const struct set_record *record, struct cluster_id cluster)
 {
-    return has_cluster(record->forgotten, record->forgotten_count, cluster);
+    return has_cluster(record->forgotten, record->forgotten_count, cluster) &&
+           !cluster_id_equals(record->cluster, cluster);
 }
 
 bool set_record_replaced(const struct set_record *record, struct cluster_id cluster)
@@ -124,8 +131,7 @@ bool set_record_is_orphaned(const struct set_record *record, const char *our_slo
 
     for (size_t i = 0; i < record->slot_count; i++)
         members += !record->slots[i].has_left && member_id_is_known(record->slots[i].id) ? 1 : 0;
-    /* More client URLs than members of our own imply a member outside the set, even in a record without has_others. */
-    return members > 0 && set_record_names_all(record) && record->endpoint_count <= members &&
+    return members > 0 && set_record_names_all(record) &&
            set_record_next_holder(record, our_slot, file_permits, &at) == NULL;
 }
 

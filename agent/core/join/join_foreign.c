@@ -174,6 +174,16 @@ static bool all_have_left(const struct join_facts *facts)
     return members > 0;
 }
 
+/* The operator wants a new cluster here, so the volumes that the migration left behind must not rejoin the old one. */
+static bool is_told_to_forget(const struct join_facts *facts)
+{
+    uint64_t cluster = facts->record->cluster.value;
+
+    return (facts->wal.state == WAL_NONE || join_data_is_stale(facts) || listing_of(facts) == LISTING_REMOVED) &&
+           (permit_find(&facts->record->permits, PERMIT_FORGET, cluster, NULL) != NULL ||
+            permit_find(&facts->file_permits, PERMIT_FORGET, cluster, NULL) != NULL);
+}
+
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
@@ -184,8 +194,9 @@ bool join_object_to_return(const struct join_facts *facts, struct join_decision 
         *out = join_wait(REASON_RECORD_UNREAD, JOIN_AGAIN_SOON_MS);
         return true;
     }
-    if (record == NULL || record->state != RECORD_CLUSTER || facts->wal.state != WAL_NONE || is_meant_to_join(facts) ||
-        !(record->has_migrated_away || all_have_left(facts)))
+    if (record == NULL || record->state != RECORD_CLUSTER || !(record->has_migrated_away || all_have_left(facts)))
+        return false;
+    if ((facts->wal.state != WAL_NONE || is_meant_to_join(facts)) && !is_told_to_forget(facts))
         return false;
     if (join_cluster_state(facts) == LIVE_REACHABLE && our_entry_find(facts).state != OUR_ENTRY_ABSENT)
         return false;

@@ -72,7 +72,7 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
         return facts->wal.state == WAL_NONE ? record_owner_find_forget(record, &record->permits) : NULL;
     if (blocked->reason == REASON_CLAIMED_BY_OTHER)
         return find_granted(facts, kind, 0, record->claim.nonce);
-    return blocked->reason == REASON_MOVED_AWAY || join_may_forget(facts)
+    return blocked->reason == REASON_MOVED_AWAY || join_set_has_no_data(facts)
                ? find_granted(facts, kind, record->cluster.value, NULL)
                : NULL;
 }

@@ -88,23 +88,38 @@ bool join_record_knows_our_set(const struct join_facts *facts)
     return !names_others;
 }
 
-/* Counts the other members whose addresses the record remembers. The poll covers every address except ours. */
-static size_t others_remembered(const struct join_facts *facts)
+/* The host differs from that of our peer URL at most in the pod's ordinal. */
+static bool is_named_like_us(const struct join_facts *facts, const char *url)
 {
-    size_t others = 0;
+    const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
+    char ours[URL_BYTES], theirs[URL_BYTES];
+    size_t pod_length;
 
-    for (size_t i = 0; i < facts->record->endpoint_count; i++)
-        for (size_t k = 0; facts->view != NULL && k < facts->view->endpoint_count; k++)
-            if (url_equals(facts->view->endpoints[k].address, facts->record->endpoints[i])) {
-                others += join_is_on_our_host(facts, facts->record->endpoints[i]) ? 0 : 1;
-                break;
-            }
-    return others;
+    (void)url_span_copy(url_split(facts->settings.peer_urls.url[0]).host, ours, sizeof ours);
+    (void)url_span_copy(url_split(url).host, theirs, sizeof theirs);
+    pod_length = strcspn(theirs, ".");
+    if (strcmp(ours + strcspn(ours, "."), theirs + pod_length) != 0)
+        return false;
+    theirs[pod_length] = '\0';
+    return stateful_set_ordinal(set.name, theirs) >= 0;
 }
 
-/* Any remembered address beyond the slots with empty volumes may hold the data: a member that bootstrapped or joined
- * but could not record its slot, or a member of another set. */
-bool join_may_forget(const struct join_facts *facts)
+/* Counts the record's client URLs that lead to other slots of this set, by their names or by --endpoints. */
+static size_t count_set_addresses(const struct join_facts *facts)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < facts->record->endpoint_count; i++) {
+        const char *url = facts->record->endpoints[i];
+        bool is_of_set = is_named_like_us(facts, url);
+        for (size_t k = 0; facts->view != NULL && k < facts->view->endpoint_count; k++)
+            is_of_set |= !facts->view->endpoints[k].is_remembered && url_equals(facts->view->endpoints[k].address, url);
+        count += is_of_set && !join_is_on_our_host(facts, url) ? 1 : 0;
+    }
+    return count;
+}
+
+bool join_set_has_no_data(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
     size_t at = 0, without_data = 0;
@@ -116,7 +131,13 @@ bool join_may_forget(const struct join_facts *facts)
         if (!record->slots[i].has_left && member_id_is_known(record->slots[i].id) &&
             strcmp(record->slots[i].name, facts->settings.slot_name) != 0)
             without_data++;
-    return others_remembered(facts) <= without_data;
+    /* A member without a slot may be one of ours that could not write the record. */
+    return !record->has_others || count_set_addresses(facts) <= without_data;
+}
+
+bool join_may_forget(const struct join_facts *facts)
+{
+    return join_set_has_no_data(facts) && !facts->record->has_others;
 }
 
 bool join_is_here(const struct join_facts *facts, const struct member *member)

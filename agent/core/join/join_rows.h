@@ -29,7 +29,10 @@ struct cluster_id join_known_cluster(const struct join_facts *facts);
  * have arbitrary names, so there our own must be recorded. */
 bool join_record_knows_our_set(const struct join_facts *facts);
 
-/* Returns true if our volume is empty and no other member is known to hold the recorded cluster's data. */
+/* Returns true if our volume is empty and no other slot is known to hold the recorded cluster's data. The permit
+ * forget= then applies: it does not affect members outside the set. */
+bool join_set_has_no_data(const struct join_facts *facts);
+/* Likewise, and there is no member outside the set. Only then does a message advise giving the cluster up. */
 bool join_may_forget(const struct join_facts *facts);
 
 enum live_cluster join_cluster_state(const struct join_facts *facts);

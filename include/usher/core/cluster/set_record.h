@@ -84,8 +84,9 @@ struct member_id set_record_slot(const struct set_record *record, const char *sl
 bool set_record_has_id(const struct set_record *record, struct member_id id);
 /* Returns the first slot with this member ID, or NULL. */
 const struct record_slot *set_record_find(const struct set_record *record, struct member_id id);
+/* Returns true if `cluster` was abandoned, unless an operator has since written it back into the record. */
 bool set_record_forgot(const struct set_record *record, struct cluster_id cluster);
-/* Returns true if a restore replaced `cluster`, unless an operator has since written it back into the record. */
+/* Likewise, if it was a restore that replaced `cluster`. */
 bool set_record_replaced(const struct set_record *record, struct cluster_id cluster);
 /* True if the last cluster was abandoned for a restore and no new one is recorded. This forbids an empty bootstrap. */
 bool set_record_awaits_restore(const struct set_record *record);

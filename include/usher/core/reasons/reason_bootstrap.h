@@ -14,7 +14,7 @@
     X(204, RECORD_HAS_CLUSTER, "record-has-cluster", "J16",                                                            \
       "the set record names an existing cluster, but none of its members responds",                                    \
       "start the members that have data; this pod then joins automatically. If they run at other addresses, add one "  \
-      "to --endpoints")                                                                                                \
+      "to --endpoints. If the cluster was migrated away, the permit forget=CLUSTER_ID bootstraps a new one here")      \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                \
       "the set record shows that a member with a different volume began to bootstrap the cluster",                     \
       "start that pod with its original volume. If that volume is permanently lost, grant the permit forget=NONCE to " \
