@@ -65,9 +65,13 @@ void observe_record(struct usher *usher)
     }
     usher->observed.record_problem.text[0] = '\0';
     usher->observed.record_read_at_ms = world_now_ms(usher->world);
-    /* A failed read does not lift a refusal. */
-    if (!read_and_judge(usher, &before, &usher->observed.record_problem))
+    if (!read_and_judge(usher, &before, &usher->observed.record_problem)) {
+        /* A refusal outlasts a failed read. A presumption does not, or it would hold up the tasks of an etcd that has
+         * started on it. */
         usher->record = (struct set_record){.state = RECORD_UNREADABLE, .ownership = before};
+        if (before.verdict == OWNERSHIP_PRESUMED)
+            usher->record.ownership.verdict = OWNERSHIP_UNKNOWN;
+    }
     if (usher->record.state != RECORD_UNREADABLE)
         usher->observed.record_unread_since_ms = -1;
     else if (usher->observed.record_unread_since_ms < 0)

@@ -7,7 +7,6 @@
 #include "usher/join/apply.h"
 #include "usher/join/message.h"
 #include "usher/join/observe.h"
-#include "usher/store/location.h"
 #include "usher/util/bounded_text.h"
 
 enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };
@@ -18,13 +17,6 @@ void admin_init(struct admin_command *admin, const struct settings *settings, co
     admin->settings = settings;
     admin->world = world;
     usher_init(&admin->usher, settings, world, store_or_null);
-}
-
-/* Reading backups, and copying our own volume to a file, affect neither the original's members nor its backups. */
-static bool is_harmless(const struct settings *settings)
-{
-    return settings->only_checks || settings->only_lists ||
-           (settings->from_volume && settings->operand_count > 0 && !store_location_is_intended(settings->operands[0]));
 }
 
 bool admin_may_act(struct admin_command *admin, struct usher_error *err)
@@ -44,8 +36,7 @@ bool admin_may_act(struct admin_command *admin, struct usher_error *err)
     message_for_owner(&usher->record, admin->settings->set_record, &message);
     usher_error_message(err, &message);
     err->exit = USHER_EXIT_REFUSED;
-    admin_redirect_progress(admin,
-                            admin->settings->operand_count > 0 && strcmp(admin->settings->operands[0], "-") == 0);
+    admin_redirect_progress(admin, false);
     admin_print_result(admin, err->exit, record_owner_reason(&usher->record), err, NULL);
     return false;
 }
@@ -269,7 +260,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *o
     enum reason last_reported = REASON_UNKNOWN;
     bool has_simulated = false;
 
-    if (!(ops == &admin_snapshot_ops && is_harmless(settings)) && !admin_may_act(admin, err))
+    if (!admin_may_act(admin, err))
         return err->exit;
     if (ops->run != NULL)
         return ops->run(admin, err);

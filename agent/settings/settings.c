@@ -304,6 +304,26 @@ static void fill_local_defaults(struct settings *settings, char *const environme
         settings->leave = settings->in_kubernetes ? LEAVE_PROVEN : LEAVE_ASKED;
 }
 
+/* Some commands read the set record only to check its owner. They must also work where the Kubernetes API cannot be
+ * used, and in a copied namespace as long as they write neither to etcd nor to a backup location. */
+static bool uses_record(enum settings_command command, const struct settings *settings)
+{
+    bool is_snapshot = command == SETTINGS_FOR_SNAPSHOT;
+    const char *target = settings->operand_count > 0 ? settings->operands[0] : "";
+    char token[PATH_BYTES + 16];
+
+    if (!is_snapshot && command != SETTINGS_FOR_TRANSFER_LEADER && command != SETTINGS_FOR_DEFRAG &&
+        command != SETTINGS_FOR_IMPORT_V2)
+        return true;
+    if (is_snapshot && (settings->only_checks || settings->only_lists ||
+                        (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))
+        return false;
+    if (is_snapshot && settings->snapshot_keep > 0 && !settings->from_volume) /* retention needs it */
+        return true;
+    snprintf(token, sizeof token, "%s/token", settings->service_account_dir);
+    return strncmp(settings->set_record, "configmap:", 10) == 0 && settings->in_kubernetes && access(token, R_OK) == 0;
+}
+
 /* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled.
  * Two flags, or two variables, that spell the same setting must agree. */
 static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[],
@@ -363,11 +383,9 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     }
     given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
                              find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
-    /* Only retention reads the record. No other use of `snapshot` may depend on the Kubernetes API. */
-    if (command == SETTINGS_FOR_SNAPSHOT &&
-        (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
-        settings->set_record[0] = '\0';
     fill_local_defaults(settings, environment, &problems);
+    if (!uses_record(command, settings))
+        settings->set_record[0] = '\0';
     settings_check(command, settings, &given, &problems);
     if (problems.text[0] != '\0' && err != NULL)
         *err = problems;

@@ -72,6 +72,7 @@ def assert_original_is_untouched(production, copy, reason):
     """Neither by admin commands, nor while one of its pods is down, nor when the copy is scaled down."""
     pods, before, record = production.pods, members(production.pods[0]), dict(copy.record)
     backups = production.bed.folder / "backups"
+    backups.mkdir()
     production.lose_nodes(pods[2])
     until = time.monotonic() + TEMPTATION_S
     for command in (["replace", "etcd-2"], ["remove-member", before[pods[2].peer]], ["transfer-leader"], ["defrag"],
@@ -84,7 +85,8 @@ def assert_original_is_untouched(production, copy, reason):
     time.sleep(max(0, until - time.monotonic()))
     copy.replicas = 1
     wait_until(lambda: len(copy.running) == 1, "the copy is scaled down")
-    assert members(pods[0]) == before and copy.record == record and not copy.kubectl.changes and not backups.exists()
+    assert members(pods[0]) == before and copy.record == record and not copy.kubectl.changes
+    assert not list(backups.iterdir())
     assert all(pod.launch()["state"] != "start" for pod in copy.pods)
     production.return_nodes(pods[2])
     production.wait_ready()
@@ -171,6 +173,7 @@ def test_a_namespace_is_restored_with_its_volumes(bed, install, copy_of):
 def test_a_namespace_is_restored_without_its_volumes(bed, install, copy_of):
     production = await_owner(install(bed.set(3, "production")))
     put(production.pods[0], "saved")
+    (bed.folder / "backups").mkdir()
     location = f"file:{bed.folder / 'backups'}"
     assert production.exec(production.pods[0], "snapshot", location).returncode == 0
     lose_namespace(production)
