@@ -7,14 +7,37 @@
 #include "usher/core/operate/replace_decision.h"
 #include "usher/join/observe.h"
 
-enum { SET_READ_MS = 3000 };
+enum { SET_READ_MS = 3000, FREE_SPACE_MS = 1000 };
 
 struct run {
     struct maintenance_lock lock;
     struct stateful_set_facts set;
+    bool keeps_volume;
+    int64_t free_bytes, quota_bytes;   /* as in struct replace_facts */
     struct member_id confirmed, found; /* `found` is the pod's member in the first list */
     const char *found_state;           /* NULL until that list and the set record were read */
 };
+
+static void observe_volume(struct admin_command *admin)
+{
+    struct run *run = admin->state;
+    const struct world *world = admin->world;
+    const struct member_list *list = &admin->usher.view.list;
+    const struct member *member = replace_member_of(&admin->facts, admin->settings->operands[0]);
+    int64_t free_bytes[MEMBERS_MAX];
+    struct pod_facts pod = {0};
+
+    run->free_bytes = -1;
+    run->quota_bytes = member != NULL ? usher_read_quota(&admin->usher) : 0;
+    if (member == NULL || admin->settings->has_new_volume)
+        return;
+    world->kube.read_pod(world->self, admin->settings->operands[0], deadline_in_ms(SET_READ_MS), &pod, NULL);
+    run->keeps_volume = pod.data_volume != VOLUME_EPHEMERAL;
+    for (size_t i = 0; i < MEMBERS_MAX; i++)
+        free_bytes[i] = -1;
+    world->agents.read_free_space(world->self, list, deadline_in_ms(FREE_SPACE_MS), free_bytes);
+    run->free_bytes = free_bytes[member - list->members];
+}
 
 /* The set record is read after the member list, so it is at least as new. */
 static void observe(struct admin_command *admin)
@@ -28,6 +51,7 @@ static void observe(struct admin_command *admin)
         world->kube.read_set(world->self, named.name, deadline_in_ms(SET_READ_MS), &run->set, NULL);
     observe_record(&admin->usher);
     admin->facts.set = &run->set;
+    observe_volume(admin);
 }
 
 static const char *state_of(const struct cluster_facts *facts, const struct member *member)
@@ -65,6 +89,10 @@ static struct admin_decision decide(const struct admin_command *admin)
     const struct replace_facts facts = {.cluster = &admin->facts,
                                         .pod = admin->settings->operands[0],
                                         .may_rejoin = admin->settings->join.rejoin != REJOIN_NEVER,
+                                        .keeps_volume = run->keeps_volume,
+                                        .has_wal_dir = admin->settings->wal_dir[0] != '\0',
+                                        .free_bytes = run->free_bytes,
+                                        .quota_bytes = run->quota_bytes,
                                         .holds_lock = maintenance_lock_is_fresh(&run->lock, admin),
                                         .confirmed = run->confirmed};
 
@@ -95,6 +123,9 @@ static enum usher_exit run_steps(struct admin_command *admin, struct usher_error
     admin_redirect_progress(admin, false);
     admin->state = &run;
     result = admin_run(admin, &steps, err);
+    if (admin->decision.reason == REASON_REPLACEMENT_NO_SPACE)
+        usher_error_seen(err, "%.1f MB are free; the database has %.1f MB, and a new WAL takes 128 MB",
+                         (double)run.free_bytes / 1e6, (double)join_expected_db_bytes(&admin->usher.view) / 1e6);
     maintenance_lock_release(&run.lock, admin);
     admin->state = NULL;
     admin->facts.set = NULL;

@@ -25,6 +25,7 @@ static const struct flag_help {
     {"again", "restore even if this cluster was restored from the same source"},
     {"join", "stop this site, and join the cluster that another site restores"},
     {"cancel", "cancel a restore whose members are still stopping"},
+    {"new-volume", "the pod will get a new volume: do not check the free space on its present one"},
     {"expect-plan", "refuse unless the JSON field `plan` still equals ID"},
     {"delete", "delete this archive, even if the member cannot start"},
     {"delete-replaced", "delete the data that restores replaced"},

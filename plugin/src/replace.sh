@@ -9,7 +9,7 @@ usage: kubectl usher replace POD [-n NAMESPACE] [FLAGS]
 Removes the pod's member from the cluster, deletes the pod, and waits until it has joined as a new
 member. The old data is archived on its volume, unless --new-volume deletes that.
 Refuses without a quorum, for the only voter, and for a healthy member while another one is down,
-missing or joining.
+missing or joining. Also refuses if the volume has no space for the new database.
 
 examples:
   kubectl usher replace etcd-1 -n prod --dry-run
@@ -45,6 +45,12 @@ enter_for_replace() {
     }
 }
 can_replace() { run_in_either_container "$1" replace --help; }
+
+# An older agent has no flag --new-volume, and does not check the free space either.
+ask_to_replace() { # FLAG...
+    if [ -n "$new_volume" ] && usher replace --help </dev/null 2>/dev/null | grep -E '^ +--new-volume' >/dev/null; then set -- "$@" --new-volume; fi
+    call_agent replace "$subject" "$@" </dev/null
+}
 
 uid_of() { new get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
 
@@ -132,7 +138,7 @@ remove_member() { # PLAN
     state="The member of $subject may have been removed, but the pod was not deleted. To continue: $(same_command)"
     while :; do
         progress "removing the member of $subject"
-        call_agent replace "$subject" --expect-plan="$1" --dry-run=false </dev/null || agent_failed "The pod was not deleted. To try again: $(same_command)"
+        ask_to_replace --expect-plan="$1" --dry-run=false || agent_failed "The pod was not deleted. To try again: $(same_command)"
         asked_about=$pod_uid
         pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
         [ "$pod_uid" != "$asked_about" ] || return 0
@@ -143,7 +149,7 @@ remove_member() { # PLAN
 remove_and_delete() {
     local plan pod_uid
     progress "checking whether $subject can be replaced"
-    call_agent replace "$subject" --dry-run --timeout=15s </dev/null || agent_failed "$state"
+    ask_to_replace --dry-run --timeout=15s || agent_failed "$state"
     plan=$(json_field "$answer" plan) old_member=$(json_field "$answer" member)
     [ -z "$new_volume" ] || find_claims
     delete_subject --dry-run=server || fail "a dry run of deleting the pod or its PersistentVolumeClaims failed, so the replacement was not started. $state" 3

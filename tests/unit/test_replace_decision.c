@@ -164,6 +164,59 @@ static void test_unknown_is_not_absent(void **state)
     }
 }
 
+static void test_a_pod_that_the_record_lacks(void **state)
+{
+    static const struct {
+        const char *what, *pods, *requested;
+        uint64_t replaces;
+        enum admin_action action;
+        enum reason reason;
+    } rows[] = {
+        {"all members are other pods'", "-Lv", "etcd-1", 0, ADMIN_DONE, REASON_REPLACEMENT_REMOVED},
+        {"a member is unrecorded", "-Lu", "etcd-1", 0xc0, ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED},
+        {"a restore dropped its slot", "-Lu", "etcd-0", 0xc0, ADMIN_DONE, REASON_REPLACEMENT_REMOVED},
+        {"that restore was withdrawn", "-Lu", "etcd-0", CLUSTER, ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        make(rows[i].pods);
+        strcpy(record.slots[0].name, "etcd-9");
+        record.replaced[record.replaced_count++].value = 0xc0;
+        record.restore.replaces.value = rows[i].replaces;
+        assert_non_null(restore_request_add(&record.restore, rows[i].requested));
+        expect(rows[i].what, rows[i].action, rows[i].reason, 0);
+    }
+}
+
+static void test_the_successor_must_fit(void **state)
+{
+    enum { MB = 1000 * 1000 };
+    static const struct {
+        const char *what;
+        int64_t free_bytes, quota_bytes;
+        bool keeps_volume, has_wal_dir;
+        enum reason reason;
+    } rows[] = {
+        {"enough", 328 * MB, 201 * MB, true, false, REASON_REPLACEMENT_REMOVE},
+        {"too little", 327 * MB, 0, true, false, REASON_REPLACEMENT_NO_SPACE},
+        {"the WAL is elsewhere", 200 * MB, 0, true, true, REASON_REPLACEMENT_REMOVE},
+        {"unknown", -1, 0, true, false, REASON_REPLACEMENT_REMOVE},
+        {"a new volume", 0, 0, false, false, REASON_REPLACEMENT_REMOVE},
+        {"a small quota", 0, 200 * MB, false, false, REASON_QUOTA_TOO_SMALL},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        make("vLv");
+        view.endpoints[1].db_size_bytes = 200 * MB;
+        facts.free_bytes = rows[i].free_bytes, facts.quota_bytes = rows[i].quota_bytes;
+        facts.keeps_volume = rows[i].keeps_volume, facts.has_wal_dir = rows[i].has_wal_dir;
+        expect(rows[i].what, rows[i].reason == REASON_REPLACEMENT_REMOVE ? ADMIN_REMOVE : ADMIN_REFUSE, rows[i].reason,
+               1);
+    }
+}
+
 static void test_only_the_confirmed_member_is_removed(void **state)
 {
     (void)state;
@@ -278,6 +331,8 @@ int main(void)
         cmocka_unit_test(test_the_step_depends_on_the_state_of_the_members),
         cmocka_unit_test(test_unknown_is_not_absent),
         cmocka_unit_test(test_a_scale_down_finishes_first),
+        cmocka_unit_test(test_a_pod_that_the_record_lacks),
+        cmocka_unit_test(test_the_successor_must_fit),
         cmocka_unit_test(test_only_the_confirmed_member_is_removed),
         cmocka_unit_test(test_only_changes_need_the_lock),
         cmocka_unit_test(test_a_single_voter_at_another_site_is_not_enough),

@@ -1,6 +1,9 @@
 #include "usher/core/operate/replace_decision.h"
 
+#include <string.h>
+
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/join_decision.h"
 
 static bool has_record(const struct cluster_facts *cluster)
 {
@@ -36,6 +39,24 @@ static const struct member *unrecorded_member(const struct cluster_facts *cluste
             return member;
     }
     return NULL;
+}
+
+/* A pod without a member ID has never joined this cluster if a restore has dropped its slot, or if every member belongs
+ * to another pod. Two slots with one ID identify neither. */
+static bool is_identified(const struct cluster_facts *cluster, const char *pod)
+{
+    const struct set_record *record = cluster->record;
+    const struct member_list *list = &cluster->view->list;
+
+    for (size_t i = 0; i < record->slot_count; i++)
+        if (strcmp(record->slots[i].name, pod) == 0 && member_id_is_known(record->slots[i].id))
+            return member_id_is_known(set_record_slot(record, pod));
+    if (set_record_replaced(record, record->restore.replaces) && restore_request_find(&record->restore, pod) != NULL)
+        return true;
+    for (size_t i = 0; i < list->count; i++)
+        if (!set_record_has_id(record, list->members[i].id))
+            return false;
+    return true;
 }
 
 /* Otherwise the replacement would begin while another one has removed its member and not yet added the new one. */
@@ -109,8 +130,20 @@ static bool is_another_corrupt(const struct cluster_view *view, struct member_id
     return has_alarm;
 }
 
-static struct admin_decision remove_voter(const struct cluster_facts *cluster, const struct member *member)
+/* The checks that would keep the recreated pod from joining, after the cluster has lost its voter. */
+static enum reason successor_objection(const struct replace_facts *facts)
 {
+    const struct join_facts successor = {
+        .view = facts->cluster->view, .free_bytes = facts->free_bytes, .has_wal_dir = facts->has_wal_dir};
+
+    if (facts->keeps_volume && join_volume_is_too_small(&successor))
+        return REASON_REPLACEMENT_NO_SPACE;
+    return join_quota_is_too_small(successor.view, facts->quota_bytes) ? REASON_QUOTA_TOO_SMALL : REASON_UNKNOWN;
+}
+
+static struct admin_decision remove_voter(const struct replace_facts *facts, const struct member *member)
+{
+    const struct cluster_facts *cluster = facts->cluster;
     enum quorum_verdict verdict = quorum_judge_removal(cluster->view, &cluster->health, member->id);
     struct admin_decision objection = {0};
 
@@ -124,6 +157,8 @@ static struct admin_decision remove_voter(const struct cluster_facts *cluster, c
         return objection;
     if (verdict != QUORUM_ALLOWED)
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED);
+    if (successor_objection(facts) != REASON_UNKNOWN)
+        return admin_decided_for(ADMIN_REFUSE, successor_objection(facts), member->id);
     if (!member_id_equals(cluster->leader, member->id))
         return admin_decided_for(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     return admin_replace_leader(cluster, REASON_HANDOVER_MOVE);
@@ -143,7 +178,7 @@ static struct admin_decision next_step(const struct replace_facts *facts)
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED);
     if (!facts->may_rejoin)
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NO_REJOIN);
-    if (!has_record(cluster) || !member_id_is_known(set_record_slot(cluster->record, facts->pod)))
+    if (!has_record(cluster) || !is_identified(cluster, facts->pod))
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED);
     if (member == NULL) {
         const struct member *unrecorded = unrecorded_member(cluster, facts->pod);
@@ -154,7 +189,7 @@ static struct admin_decision next_step(const struct replace_facts *facts)
         return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_CHANGED, member->id);
     if (member->is_learner && !cluster_view_may_vote(cluster->view, cluster->view->cluster, member))
         return admin_decided_for(ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
-    return remove_voter(cluster, member);
+    return remove_voter(facts, member);
 }
 
 struct admin_decision replace_decide(const struct replace_facts *facts)

@@ -110,6 +110,7 @@ struct settings {
     char delete_archive[NAME_BYTES];                  /* archives --delete; "" = none */
     bool from_volume;                                 /* snapshot --from-volume */
     bool only_checks;                                 /* snapshot --check */
+    bool has_new_volume;                              /* replace --new-volume */
     bool only_lists;                                  /* snapshot --list */
     bool is_scheduled;                                /* snapshot --scheduled */
     char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: `dest_prefix` replaces `prefix` in the keys */

@@ -17,7 +17,7 @@ from .process import Process, wait_until
 
 RECORD = "etcd-usher"
 # In Kubernetes the agent accepts only a data directory on a mounted volume.
-MOUNT = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"']
+MOUNT = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount", "sh", "-c", 'mount --rbind "$0" "$0" && exec "$@"']
 
 
 @functools.cache

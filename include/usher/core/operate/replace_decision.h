@@ -11,6 +11,10 @@ struct replace_facts {
     const struct cluster_facts *cluster;
     const char *pod;
     bool may_rejoin;
+    bool keeps_volume; /* the old data is archived on the volume that receives the new database */
+    bool has_wal_dir;
+    int64_t free_bytes;         /* on that volume; -1 = unknown */
+    int64_t quota_bytes;        /* of this StatefulSet's etcd; 0 = unknown */
     bool holds_lock;            /* the maintenance lock, taken before `cluster` was polled */
     struct member_id confirmed; /* the only member that may be removed; unknown = none may */
 };

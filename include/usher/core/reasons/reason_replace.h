@@ -33,4 +33,8 @@
       "if a member of a third site is being replaced, wait until it has joined. Otherwise add a member first")         \
     X(1510, REPLACEMENT_LOCK, "replacement-lock", "Replacing a member",                                                \
       "acquiring the maintenance lock, so that only one member is replaced at a time",                                 \
-      "wait until the other `etcd-usher replace` or `defrag` has finished")
+      "wait until the other `etcd-usher replace` or `defrag` has finished")                                            \
+    X(1511, REPLACEMENT_NO_SPACE, "replacement-no-space", "Replacing a member",                                        \
+      "the pod's volume has no space for a new database beside the old data",                                          \
+      "add --new-volume, which deletes the old data. To keep it, expand the volume, or delete older archives with "    \
+      "`etcd-usher archives` in that pod")
