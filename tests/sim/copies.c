@@ -6,6 +6,8 @@
 
 #include "sim.h"
 
+enum { FIRST_START_MS = 15 * 1000 };
+
 static bool has_volumes;
 
 static void copy_volumes(const struct sim_set *original, const struct sim_set *copy)
@@ -16,6 +18,17 @@ static void copy_volumes(const struct sim_set *original, const struct sim_set *c
         stale_state_copy_folder(from->settings.data_dir, to->settings.data_dir);
         to->data_minor = from->data_minor;
     }
+}
+
+/* Data starts without the record (I10), so a copy that looks like the original needs one successful read of it. */
+static void let_pods_read_record(struct sim_set *copy)
+{
+    copy->api_until_ms = 0;
+    copy->controller_is_down = false;
+    memset(sim_pods.cut_off, 0, sizeof sim_pods.cut_off);
+    sim_is_calm = true;
+    faults_pass_ms(FIRST_START_MS);
+    sim_is_calm = false;
 }
 
 /* A member that is down looks like the lost predecessor of the copy's pod with the same name. */
@@ -52,6 +65,8 @@ void copy_namespace(void)
     if (has_volumes)
         copy_volumes(original, copy);
     owner_scales(copy, 0, rng_between(1, copy->slot_count));
+    if (has_volumes && !copy->has_other_namespace)
+        let_pods_read_record(copy);
     interrupt_original(original);
 }
 
