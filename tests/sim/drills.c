@@ -9,7 +9,7 @@ enum moment {
     MOMENT_NEVER = 0,
     MOMENT_BEFORE,    /* the agents may have reported it when the command starts */
     MOMENT_REQUESTED, /* the checks have passed */
-    MOMENT_STOPPING,  /* a member other than the bootstrap member has stopped */
+    MOMENT_STOPPING,  /* the trial has passed */
 };
 
 struct drill {
@@ -35,7 +35,7 @@ static int count_wanted(void)
 static struct sim_set *requesting_site(void)
 {
     for (struct sim_set *site = sim_pods.sets; site < sim_pods.sets + SETS; site++)
-        if (site->record.restore.state == REQUEST_PENDING && !restore_request_joins(&site->record.restore))
+        if (set_record_restore_is_pending(&site->record) && !restore_request_joins(&site->record.restore))
             return site;
     return NULL;
 }
@@ -46,11 +46,9 @@ static bool has_come(enum moment moment)
 {
     const struct sim_set *site = requesting_site();
 
-    for (size_t i = 0; site != NULL && moment == MOMENT_STOPPING && i < site->record.restore.member_count; i++)
-        if (site->record.restore.members[i].has_stopped &&
-            plugin_slot_named(site, site->record.restore.members[i].slot) != bootstrap_slot(site))
-            return true;
-    return site != NULL && moment == MOMENT_REQUESTED;
+    return site != NULL &&
+           (moment == MOMENT_REQUESTED ||
+            (moment == MOMENT_STOPPING && set_record_restore_phase(&site->record) == RESTORE_PHASE_STOPPING));
 }
 
 /* Once its trial has passed, the loss of the bootstrap member is a new disaster, which may need the operator. */
@@ -99,7 +97,7 @@ static bool has_ended(void)
     for (int slot = 0; slot < SLOTS; slot++) {
         if (!pod_is_wanted(slot) || waits_for_silent_site(pod_set(slot)))
             continue;
-        if (pod_set(slot)->record.restore.state == REQUEST_PENDING)
+        if (set_record_restore_is_pending(&pod_set(slot)->record))
             return false;
         if (defect_of(slot) != DEFECT_NONE)
             continue;

@@ -17,10 +17,17 @@
 #include "usher/join/plan.h"
 #include "usher/util/text_file.h"
 
-enum { POLL_MS = 200, FLUSH_MS = 2000, BACK_OFF_MS = 3000, RESTORE_MS = 4000, FIRST_MINOR_THAT_BUMPS = 5 };
+enum {
+    POLL_MS = 200,
+    FLUSH_MS = 2000,
+    BACK_OFF_MS = 3000,
+    RESTORE_MS = 4000,
+    LARGE_RESTORE_MS = 60 * 1000,
+    FIRST_MINOR_THAT_BUMPS = 5
+};
 
 static struct launcher {
-    bool is_restoring;
+    bool is_restoring, start_trial_failed;
     int snapshot_lock;
     struct sim_data snapshot;
     uint64_t bump;
@@ -43,6 +50,8 @@ void launcher_kill(int slot)
         close(launchers[slot].snapshot_lock);
     launchers[slot].is_restoring = false;
     launchers[slot].exits_at_ms = 0;
+    if (launchers[slot].trial_ends_at_ms != 0)
+        launchers[slot].trial_token[0] = '\0';
 }
 
 static int open_stop_socket(int slot)
@@ -59,9 +68,12 @@ static int open_stop_socket(int slot)
 
 static bool plan_says_start(int slot, bool *out_bootstraps)
 {
+    struct pod *pod = &sim_pods.of[slot];
     enum plan_state state = PLAN_UNKNOWN;
 
-    return plan_read(&sim_pods.of[slot].settings, &state, out_bootstraps) == PLAN_FILE_READ && state == PLAN_START;
+    if (!pod->plan_is_idle)
+        pod->plan_is_idle = plan_read(&pod->settings, &state, out_bootstraps) != PLAN_FILE_READ || state != PLAN_START;
+    return !pod->plan_is_idle;
 }
 
 static void start_etcd(int slot, bool bootstraps)
@@ -96,7 +108,8 @@ static void begin_restore(int slot, const char *path)
     launcher->snapshot_lock = open(path, O_RDONLY | O_CLOEXEC);
     launcher->is_restoring = launcher->snapshot_lock >= 0;
     launcher->restored_at_ms = sim_now_ms() + rng_between(POLL_MS, RESTORE_MS);
-    if (launcher->snapshot.cluster == NULL || flock(launcher->snapshot_lock, LOCK_EX | LOCK_NB) != 0 ||
+    if (launcher->snapshot.cluster == NULL || !defects_let_etcd_start(slot, path) ||
+        flock(launcher->snapshot_lock, LOCK_EX | LOCK_NB) != 0 ||
         !etcd_plan_value(slot, "\nrestore-bump=", bump, sizeof bump)) {
         sim_trace("launcher of slot %d: the snapshot was not restored", slot);
         launcher_kill(slot);
@@ -127,12 +140,16 @@ static void finish_restore(int slot)
 static void answer_trial(int slot)
 {
     const struct pod *pod = &sim_pods.of[slot];
+    bool repeats = launchers[slot].start_trial_failed && !defect_stops_etcd(defect_of(slot));
+    const char *result =
+        defect_stops_etcd(defect_of(slot)) ? ETCD_TRIAL_FAILS "\netcd exited with code 1" : ETCD_TRIAL_WORKS;
     char path[PATH_BYTES + 32];
 
-    if (pod->sidecar == NULL || pod->sidecar_state->usher.progress.waiting_for != REASON_ETCD_IS_TRIED)
+    if (pod->sidecar == NULL || (pod->sidecar_state->usher.progress.waiting_for != REASON_ETCD_IS_TRIED && !repeats))
         return;
+    launchers[slot].start_trial_failed = defect_stops_etcd(defect_of(slot));
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, pod->settings.plan_dir);
-    if (!text_file_write(path, ETCD_TRIAL_WORKS, strlen(ETCD_TRIAL_WORKS), 0640, false, NULL))
+    if (!text_file_write(path, result, strlen(result), 0640, false, NULL))
         rules_broken("the simulator cannot write %s", path);
 }
 
@@ -160,7 +177,8 @@ static void run_restore_trial(int slot)
     if (launcher->trial_life != sim_pods.of[slot].life || strcmp(launcher->trial_token, token) != 0) {
         memcpy(launcher->trial_token, token, sizeof token);
         launcher->trial_life = sim_pods.of[slot].life;
-        launcher->trial_ends_at_ms = sim_now_ms() + rng_between(POLL_MS, RESTORE_MS);
+        launcher->trial_ends_at_ms =
+            sim_now_ms() + rng_between(POLL_MS, rng_percent(10) ? LARGE_RESTORE_MS : RESTORE_MS);
     }
     if (launcher->trial_ends_at_ms == 0 || sim_now_ms() < launcher->trial_ends_at_ms)
         return;

@@ -29,7 +29,7 @@ static struct {
     [SCHEDULE_MIXED_VERSIONS] = {"mixed-versions", false},
     [SCHEDULE_SCALED_IN_RESTORE] = {"scaled-in-restore", false},
     [SCHEDULE_TWO_RESCUES] = {"two-rescues", false},
-    [SCHEDULE_OWN_BACKUP] = {"own-backup", false},
+    [SCHEDULE_OWN_BACKUP] = {"own-backup", true},
     [SCHEDULE_DRILL] = {"drill", false},
 };
 
