@@ -414,6 +414,7 @@ bool restore_request_read(const json_t *object, struct restore_request *out)
     out->at_s = json_integer_value(json_object_get(object, "time"));
     out->snapshot_bytes = json_integer_value(json_object_get(object, "bytes"));
     out->is_for_outage = json_is_true(json_object_get(object, "outage"));
+    out->awaits_sites = json_is_true(json_object_get(object, "awaits-sites"));
     out->accepts_newer_data = json_is_true(json_object_get(object, "accepts-newer-data"));
     /* The ID becomes part of a file name. */
     return read_state(object, &out->state) && json_read_text(object, "id", out->id, sizeof out->id) &&
@@ -457,7 +458,8 @@ json_t *restore_request_new(const struct restore_request *request)
 
     if (!cluster_id_is_known(request->replaces)) /* only min-revision is recorded, and "0" is not a valid ID */
         (void)json_object_del(object, "replaces");
-    if (object != NULL && put_request_lists(object, request))
+    if (object != NULL && put_request_lists(object, request) &&
+        (!request->awaits_sites || json_object_set_new(object, "awaits-sites", json_true()) == 0))
         return object;
     json_decref(object);
     return NULL;

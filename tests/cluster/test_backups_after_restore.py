@@ -31,6 +31,7 @@ def test_each_restored_cluster_is_backed_up_at_once_and_the_earlier_snapshots_st
     taken = [wait_for_backup(pods, backups)]
     for key in ("first", "second"):
         put(pods[0], key)
-        assert west.kubectl.usher("restore", "--from", f"file:{taken[-1]}", "--allow-older", "--yes").outcome == COMPLETE
+        restored = west.kubectl.usher("restore", "--from", f"file:{taken[-1]}", "--allow-older", "--yes")
+        assert restored.outcome == COMPLETE
         taken.append(wait_for_backup(pods, backups))
     assert all(path.exists() for path in taken) and len(set(taken)) == 3, sorted(backups.iterdir())
