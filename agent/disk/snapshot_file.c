@@ -73,19 +73,35 @@ bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_erro
            usher_error_errno(err, errno, "cannot link the snapshot %s to %s", staged, offered);
 }
 
-void snapshot_file_discard_staged(const char *data_dir, const char *keep_id)
+static bool find_staged(const char *data_dir, const char *keep_id, bool discards)
 {
     DIR *directory = opendir(data_dir);
     const struct dirent *entry;
     size_t prefix_bytes = strlen(STAGED_PREFIX);
+    bool is_found = false;
 
     if (directory == NULL)
-        return;
-    while ((entry = readdir(directory)) != NULL)
-        if (strncmp(entry->d_name, STAGED_PREFIX, prefix_bytes) == 0 &&
-            (keep_id[0] == '\0' || strncmp(entry->d_name + prefix_bytes, keep_id, strlen(keep_id)) != 0))
+        return false;
+    while ((entry = readdir(directory)) != NULL) {
+        if (strncmp(entry->d_name, STAGED_PREFIX, prefix_bytes) != 0 ||
+            (keep_id[0] != '\0' && strncmp(entry->d_name + prefix_bytes, keep_id, strlen(keep_id)) == 0))
+            continue;
+        is_found = true;
+        if (discards)
             (void)unlinkat(dirfd(directory), entry->d_name, 0);
+    }
     closedir(directory);
+    return is_found;
+}
+
+void snapshot_file_discard_staged(const char *data_dir, const char *keep_id)
+{
+    (void)find_staged(data_dir, keep_id, true);
+}
+
+bool snapshot_file_has_staged(const char *data_dir, const char *keep_id)
+{
+    return find_staged(data_dir, keep_id, false);
 }
 
 bool snapshot_file_discard_tried(const char *data_dir, const char *wal_dir, struct usher_error *err)

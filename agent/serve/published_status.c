@@ -39,7 +39,7 @@ void published_status_init(struct published_status *published)
 void published_status_add_warning(struct published_status *published, const struct message *warning)
 {
     if (published->warning_count < PUBLISHED_WARNINGS_MAX)
-        message_copy_line(warning, published->warnings[published->warning_count++], PUBLISHED_TEXT_BYTES);
+        message_copy_line(warning, published->warnings[published->warning_count++], PUBLISHED_WARNING_BYTES);
 }
 
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,

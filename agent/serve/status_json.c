@@ -388,7 +388,7 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     json_t *root = json_object();
     put(&root, "version", json_string(version));
     put(&root, "commit", text_or_null(build_commit()));
-    put(&root, "capabilities", json_pack("[s]", CAPABILITY_RESTORE_REQUEST));
+    put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
     put(&root, "name", text_or_null(published->name));
     put(&root, "slot", text_or_null(published->slot));
     put(&root, "member_id", id_or_null(published->member.value));
@@ -396,6 +396,8 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "client_url", text_or_null(published->client_url));
     put(&root, "volume", json_string(volume_name(published->volume)));
     put(&root, "volume_free_bytes", count_if(published->has_free_bytes, published->free_bytes));
+    put(&root, "volume_is_writable", tri_or_null(published->volume_is_writable));
+    put(&root, "etcd_version", text_or_null(published->etcd_version));
     put(&root, "stands_first", tri_or_null(published->is_first_endpoint));
     put(&root, "record_reader", text_or_null(published->reader));
     put(&root, "membership", json_string(published_membership_name(published->membership)));

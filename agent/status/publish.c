@@ -378,6 +378,8 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->is_first_endpoint = usher->observed.is_first_endpoint;
     memcpy(out->reader, usher->observed.reader, sizeof out->reader);
     out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
+    out->volume_is_writable = sidecar->report.volume_is_writable;
+    memcpy(out->etcd_version, usher->facts.etcd_version, sizeof out->etcd_version);
     out->has_free_bytes = free_bytes >= 0;
     out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
     out->membership = membership_of(sidecar);

@@ -18,6 +18,8 @@ void snapshot_file_staged_path(const char *data_dir, const char *id, char out[ST
 USHER_MUST_CHECK bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_error *err);
 /* Deletes every staged file except that of the request `keep_id` ("" = all). Best effort. */
 void snapshot_file_discard_staged(const char *data_dir, const char *keep_id);
+/* True if that would delete a file. */
+bool snapshot_file_has_staged(const char *data_dir, const char *keep_id);
 /* Deletes the data of a restore's trial (RESTORE_TRIED). Call it only while no request is in progress. */
 USHER_MUST_CHECK bool snapshot_file_discard_tried(const char *data_dir, const char *wal_dir, struct usher_error *err);
 

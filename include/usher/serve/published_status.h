@@ -28,6 +28,7 @@
 
 enum {
     PUBLISHED_TEXT_BYTES = 512,
+    PUBLISHED_WARNING_BYTES = 1024, /* one may end in a command with several URLs */
     PUBLISHED_MESSAGE_BYTES = 2048,
     PUBLISHED_WARNINGS_MAX = 8,
     ROUND_EVERY_MS = 5000,
@@ -110,6 +111,8 @@ struct published_status {
     uint16_t listen_port;       /* of this sidecar's HTTP server; 0 = none */
     char client_url[URL_BYTES]; /* of our etcd, from --client-url; "" = not set */
     enum wal_state volume;      /* what the volume holds; read by an agent that is about to bootstrap */
+    enum tri volume_is_writable;
+    char etcd_version[VERSION_BYTES]; /* in etcd's container, even if it does not run; "" = unknown */
     bool has_free_bytes;
     uint64_t free_bytes;        /* on the data volume; read by `shrink` */
     enum tri is_first_endpoint; /* we are first in --endpoints; unknown = not checked yet, or not needed */
@@ -176,7 +179,7 @@ struct published_status {
 
     int64_t certificate_until_s; /* earliest expiry, in Unix seconds; 0 = unknown */
     size_t warning_count;
-    char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_TEXT_BYTES];
+    char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_WARNING_BYTES];
 
     struct published_counters counters;
 };

@@ -38,6 +38,7 @@ struct report {
     const struct message *other_cluster_warning; /* empty or NULL = none */
 
     struct archive_usage archives; /* archives.c */
+    enum tri volume_is_writable;   /* volume.c */
 
     /* -- alarms.c and inherited_alarms.c -- */
     struct alarm_list alarms;
