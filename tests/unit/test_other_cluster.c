@@ -47,10 +47,24 @@ static void the_same_name_and_peer_url_identify_a_member_except_at_a_pod_ip(void
     }
 }
 
+static void two_successors_of_one_cluster_are_related(void **state)
+{
+    struct other_cluster_facts facts = {.ours = {0xc1},
+                                        .theirs = {0xc2},
+                                        .our_former = {true, 1, {{0xc0}}},
+                                        .their_former = {true, 2, {{0xc9}, {0xc0}}}};
+
+    (void)state;
+    assert_true(other_cluster_is_related(&facts));
+    facts.their_former.count = 1;
+    assert_false(other_cluster_is_related(&facts));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_two_known_and_different_clusters_are_related),
+        cmocka_unit_test(two_successors_of_one_cluster_are_related),
         cmocka_unit_test(the_same_name_and_peer_url_identify_a_member_except_at_a_pod_ip),
     };
     return cmocka_run_group_tests_name("other_cluster", tests, NULL, NULL);

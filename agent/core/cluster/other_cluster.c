@@ -19,6 +19,15 @@ static bool contains(const struct former_clusters *former, struct cluster_id clu
     return false;
 }
 
+/* Two sites that were each rescued without the other have given up the same cluster. */
+static bool share_an_ancestor(const struct other_cluster_facts *facts)
+{
+    for (size_t i = 0; i < facts->their_former.count; i++)
+        if (contains(&facts->our_former, facts->their_former.ids[i]))
+            return true;
+    return false;
+}
+
 static bool has_ip_host(const char *url)
 {
     struct url_parts parts = url_split(url);
@@ -42,5 +51,5 @@ bool other_cluster_is_related(const struct other_cluster_facts *facts)
     if (!cluster_id_differs(facts->ours, facts->theirs))
         return false;
     return facts->was_related || facts->is_fixed_endpoint || contains(&facts->our_former, facts->theirs) ||
-           contains(&facts->their_former, facts->ours) || replaces_our_member(facts);
+           contains(&facts->their_former, facts->ours) || share_an_ancestor(facts) || replaces_our_member(facts);
 }

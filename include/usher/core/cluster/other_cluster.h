@@ -36,6 +36,6 @@ struct other_cluster_facts {
 /* Unknown unless the record was read and names a cluster. */
 struct former_clusters former_clusters_of(const struct set_record *record);
 
-/* True if one of the two clusters replaced the other, or the other one has taken the place of one of our members or
- * endpoints. */
+/* True if one of the two clusters replaced the other, both replaced the same one, or the other one has taken the place
+ * of one of our members or endpoints. */
 bool other_cluster_is_related(const struct other_cluster_facts *facts);
