@@ -5,6 +5,8 @@
 #include <time.h>
 
 #include "client_parts.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/plan.h"
 #include "usher/record/record_json.h"
 #include "usher/util/json_fields.h"
 
@@ -299,6 +301,43 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
     out->applied_index = (uint64_t)applied;
 }
 
+static bool is_text(const json_t *object, const char *key, const char *expected)
+{
+    const char *text = json_get_text(object, key);
+
+    return text != NULL && strcmp(text, expected) == 0;
+}
+
+static void parse_abilities(const json_t *status, struct member_abilities *out)
+{
+    const json_t *capabilities = json_object_get(status, "capabilities");
+    const json_t *free_bytes = json_object_get(status, "volume_free_bytes");
+    const json_t *is_writable = json_object_get(status, "volume_is_writable");
+    const char *version = json_get_text(status, "etcd_version");
+
+    for (size_t i = 0; i < json_array_size(capabilities); i++) {
+        const char *name = json_string_value(json_array_get(capabilities, i));
+        out->tries_restores |= name != NULL && strcmp(name, CAPABILITY_RESTORE_TRIAL) == 0;
+    }
+    out->has_free_bytes = json_is_integer(free_bytes);
+    out->free_bytes = json_integer_value(free_bytes);
+    out->is_writable = json_is_boolean(is_writable) ? tri_from_json(is_writable) : TRI_UNKNOWN;
+    out->etcd_version = version_parse(version != NULL ? version : "");
+}
+
+static void parse_join_problem(const json_t *status, struct volume_report *out)
+{
+    const json_t *waiting = json_object_get(status, "waiting");
+    const char *text;
+
+    out->is_refused = is_text(json_object_get(status, "plan"), "state", plan_state_name(PLAN_REFUSED));
+    for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++)
+        if (is_text(waiting, "reason", reason_name(reason_at(i))))
+            out->waits_for = reason_at(i);
+    text = json_get_text(json_is_object(waiting) ? waiting : json_object_get(status, "last_decision"), "text");
+    snprintf(out->join_problem, sizeof out->join_problem, "%s", text != NULL ? text : "");
+}
+
 static void parse_restore(const json_t *restore, struct volume_report *out)
 {
     json_int_t min_revision = json_integer_value(json_object_get(restore, "min_revision"));
@@ -307,6 +346,7 @@ static void parse_restore(const json_t *restore, struct volume_report *out)
     out->min_revision = min_revision > 0 && min_revision < INT64_MAX / 2 ? (uint64_t)min_revision : 0;
     out->takes_requests = json_is_object(restore);
     out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
+    out->is_restoring = out->bootstraps || is_text(restore, "phase", restore_phase_name(RESTORE_PHASE_STOPPING));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
     out->replaced_count = read_cluster_ids(replaced, out->replaced);
 }
@@ -328,7 +368,8 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
     parse_last_data(json_object_get(status, "last_data"), &reported.data);
     if (json_is_number(quorum_age) && json_number_value(quorum_age) >= 0 && json_number_value(quorum_age) < INT32_MAX)
         reported.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);
-    reported.free_bytes = json_integer_value(json_object_get(status, "volume_free_bytes"));
+    parse_abilities(status, &reported.abilities);
+    parse_join_problem(status, &reported);
     reported.has_agent = json_is_string(json_object_get(status, "version"));
     parse_restore(json_object_get(status, "restore"), &reported);
     if (member_id_is_known(reported.member) ? reported.data.applied_index >= out->data.applied_index

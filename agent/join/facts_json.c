@@ -284,6 +284,8 @@ static void write_restore(const struct join_facts *facts, json_t *root)
                                   (int)facts->is_record_denied, "trial", (int)facts->trial.state, "trial-revision",
                                   (json_int_t)facts->trial.revision, "trial-was-raised", (int)facts->trial.was_raised,
                                   "restored-cluster", cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
+    if (facts->restored.is_given_up)
+        json_object_set_new(json_object_get(root, "restore-facts"), "join-is-given-up", json_true());
 }
 
 bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text, struct usher_error *err)
@@ -427,6 +429,7 @@ static bool read_restore(const json_t *root, struct set_record *record, struct j
     record->snapshot.at_s = json_integer_value(json_object_get(object, "backup-time"));
     out->volume.is_stopped_for_restore = json_is_true(json_object_get(object, "stopped"));
     out->is_cluster_restored = json_is_true(json_object_get(object, "cluster-is-restored"));
+    out->restored.is_given_up = json_is_true(json_object_get(object, "join-is-given-up"));
     out->is_record_denied = json_is_true(json_object_get(object, "record-is-denied"));
     out->snapshot.bytes = json_integer_value(json_object_get(object, "snapshot-bytes"));
     out->snapshot.has_auth = (enum tri)read_enum_number(object, "snapshot-auth", TRI_YES);

@@ -79,16 +79,22 @@ static void add_urls(struct asked_volumes *asked, const char urls[][URL_BYTES], 
 }
 
 /* An old endpoint may belong to an unrelated pod by now, whose answer must not be taken for a member's. */
-static void keep_successors(struct asked_volumes *asked, size_t first_old, struct cluster_id ours)
+static void keep_relatives(struct asked_volumes *asked, size_t first_old, const struct set_record *record)
 {
     size_t kept = first_old;
 
     for (size_t i = first_old; i < asked->count; i++)
-        if (volume_report_replaced(&asked->volumes[i], ours)) {
+        if (volume_report_replaced(&asked->volumes[i], record->cluster) ||
+            volume_report_is_relative(&asked->volumes[i], record)) {
             asked->urls[kept] = asked->urls[i];
             asked->volumes[kept++] = asked->volumes[i];
         }
     asked->count = kept;
+}
+
+static bool waits_to_join(const struct set_record *record)
+{
+    return set_record_restore_phase(record) == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore);
 }
 
 void observe_volumes(const struct usher *usher, struct asked_volumes *out)
@@ -103,12 +109,12 @@ void observe_volumes(const struct usher *usher, struct asked_volumes *out)
     add_urls(out, record->endpoints, record->endpoint_count);
     first_old = out->count;
     /* The cluster that we restored may have been lost, and replaced by another site, before we saw that site join. */
-    if (!record->has_others)
+    if (!record->has_others || usher->settings->restore.joins || waits_to_join(record))
         add_urls(out, record->restore.old_endpoints, record->restore.old_endpoint_count);
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
     if (out->count > 0)
         world->agents.read_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
-    keep_successors(out, first_old, record->cluster);
+    keep_relatives(out, first_old, record);
     for (size_t i = 0; i < out->count; i++)
         snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
 }
@@ -147,17 +153,49 @@ static void find_successor(struct usher *usher, struct cluster_id ours)
     free(asked);
 }
 
+void observe_survey(const struct usher *usher, struct site_survey *out)
+{
+    struct asked_volumes *asked = &out->asked;
+    static const bool is_our_pod[ASKED_VOLUMES_MAX] = {false};
+    static const struct wanted_pods wanted = {0};
+    struct agent_answers answers = {.urls = asked->urls, .volumes = asked->volumes, .is_our_pod = is_our_pod};
+
+    observe_volumes(usher, asked);
+    answers.count = asked->count;
+    rescue_gather(asked->volumes, asked->count, &usher->record, &out->volumes);
+    restore_members_gather(&usher->record, &usher->view, &out->volumes, &answers, &wanted, &out->members);
+}
+
+static void find_cluster_to_join(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+    struct site_survey *survey = calloc(1, sizeof *survey);
+
+    if (survey == NULL)
+        return;
+    observe_survey(usher, survey);
+    for (size_t i = 0; i < survey->asked.count; i++)
+        if (restore_join_accepts(&usher->record, &survey->asked.volumes[i])) {
+            facts->restored.cluster = survey->asked.volumes[i].cluster;
+            snprintf(facts->restored.address, sizeof facts->restored.address, "%s", survey->asked.urls[i]);
+        }
+    facts->restored.is_given_up = restore_join_gives_up(&usher->observed.join_wait, &usher->record.restore,
+                                                        &survey->members, world_now_ms(usher->world)) &&
+                                  !cluster_id_is_known(facts->restored.cluster);
+    free(survey);
+}
+
 void observe_restored_cluster(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
 
     facts->restored.cluster = (struct cluster_id){0};
+    facts->restored.is_given_up = false;
     facts->is_cluster_restored = usher->record.state == RECORD_UNREADABLE && cluster_view_was_restored(&usher->view);
     facts->is_record_denied =
         usher->record.state == RECORD_UNREADABLE && usher->observed.record_problem.exit == USHER_EXIT_REFUSED;
-    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING &&
-        restore_request_joins(&usher->record.restore))
-        find_successor(usher, usher->record.cluster);
+    if (waits_to_join(&usher->record))
+        find_cluster_to_join(usher);
     else if (usher->record.state == RECORD_UNREADABLE && another_cluster_responds(usher, facts->wal.cluster))
         find_successor(usher, facts->wal.cluster);
 }

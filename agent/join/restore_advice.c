@@ -1,27 +1,26 @@
 /* During an outage: which source is the newest, and which command restores it. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/restore_objection.h"
+#include "usher/core/operate/restore_members.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
+#include "usher/store/store.h"
 #include "usher/util/log.h"
 
-enum { ASK_EVERY_MS = 10 * 1000, SOURCE_TEXT_BYTES = 400 };
+enum { ASK_EVERY_MS = 10 * 1000, LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };
 /* A restart or an election is over by then, and every agent reports its volume. */
-enum { ADVISE_AFTER_MS = 3 * LAST_DATA_AFTER_MS, ADVICE_LINE_EVERY_MS = 60 * 1000 };
-
-struct survey {
-    struct asked_volumes asked;
-    struct rescue_facts volumes;
-    struct restore_sources sources;
-};
+enum { ADVISE_AFTER_MS = LAST_DATA_AFTER_MS + 5000, ADVICE_LINE_EVERY_MS = 60 * 1000 };
 
 /* A location comes from the set record, and the command is copied into a shell. */
 static void add_quoted(struct bounded_text *text, const char *word)
 {
-    bool is_plain = word[strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:/._-")] == '\0';
+    bool is_plain = word[strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:/._-,")] == '\0';
 
     bounded_text_add_c(text, is_plain ? "" : "'");
     for (; *word != '\0'; word++)
@@ -42,9 +41,8 @@ static void end_command(struct bounded_text *text, const struct settings *settin
     bounded_text_add_c(text, "`");
 }
 
-/* Omits --gone: the command itself reports which members need that flag, and what it implies. */
 void restore_add_command(struct bounded_text *text, const struct settings *settings,
-                         const struct restore_source *source)
+                         const struct restore_source *source, const char *gone)
 {
     bool has_plugin = uses_plugin(settings);
 
@@ -54,62 +52,168 @@ void restore_add_command(struct bounded_text *text, const struct settings *setti
         bounded_text_add_c(text, has_plugin ? "`kubectl usher restore --from " : "`etcd-usher restore ");
         add_quoted(text, source->name);
     }
+    if (gone[0] != '\0') {
+        bounded_text_add_c(text, " --gone=");
+        add_quoted(text, gone);
+    }
     end_command(text, settings);
 }
 
-static size_t count_unknown(const struct rescue_facts *volumes)
+void restore_add_join_command(struct bounded_text *text, const struct settings *settings, struct cluster_id cluster)
 {
-    size_t count = 0;
-
-    for (size_t i = 0; i < volumes->list.count; i++)
-        count += volumes->statuses[i] == VOLUME_UNRESPONSIVE || volumes->statuses[i] == VOLUME_UNREAD ? 1 : 0;
-    return count;
+    bounded_text_add_c(text, uses_plugin(settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
+    if (cluster_id_is_known(cluster))
+        bounded_text_printf(text, "=%" PRIx64, cluster.value);
+    end_command(text, settings);
 }
 
-static void write_advice(struct usher *usher, const struct survey *survey)
+/* The record knows only the last scheduled snapshot, which may be of a replaced cluster. The location may be shared, so
+ * snapshots of clusters that never ran here do not count. The loop waits for this, hence the short deadline. */
+static void list_backups(struct usher *usher)
 {
-    const struct restore_source *newest = restore_sources_newest(&survey->sources, &usher->record);
-    size_t unknown = count_unknown(&survey->volumes);
-    char source[SOURCE_TEXT_BYTES];
-    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
+    const struct store_limits limits = {.deadline = deadline_in_ms(LIST_MS)};
+    struct taken_snapshot *newest = &usher->advice.listed;
+    struct store_entry *entries = NULL;
+    struct usher_error err = {0};
+    struct store *store = NULL;
+    size_t count = 0;
 
-    if (newest == NULL || survey->volumes.has_quorum)
+    *newest = (struct taken_snapshot){0};
+    if (!store_open(usher->settings->snapshot_to, usher->settings, environ, &store, &err) ||
+        !store_list(store, &limits, &entries, &count, &err))
+        count = 0; /* the credentials may be write-only; the command reports that */
+    for (size_t i = 0; i < count; i++) {
+        const struct snapshot_name *name = &entries[i].name;
+        const struct restore_source source = {.cluster = name->cluster, .revision = name->revision};
+        const struct restore_source best = {.cluster = newest->cluster, .revision = newest->revision};
+        if (!(cluster_id_equals(name->cluster, usher->record.cluster) ||
+              set_record_replaced(&usher->record, name->cluster)) ||
+            strlen(entries[i].location) >= sizeof newest->location ||
+            (newest->revision > 0 && restore_source_is_newer(&usher->record, &best, &source)))
+            continue;
+        *newest =
+            (struct taken_snapshot){.cluster = name->cluster, .revision = name->revision, .at_s = entries[i].time_s};
+        memcpy(newest->location, entries[i].location, strlen(entries[i].location) + 1);
+    }
+    free(entries);
+    store_close(store);
+}
+
+/* The command refuses until --gone names these. In an init container, our own agent has no port to answer on. */
+static bool needs_gone(const struct usher *usher, const struct restore_members *members, size_t index)
+{
+    const struct member_facts *member = &members->of[index];
+
+    if (member->is_ours && (member->abilities.is_writable == TRI_NO || member_lacks_space(member, RESTORE_LOG_BYTES)))
+        return true;
+    return member->presence == PRESENCE_UNRESPONSIVE && !member->is_empty &&
+           index != restore_members_find(members, usher->settings->join.slot_name);
+}
+
+/* Writes the value of --gone. Returns false if it does not fit. */
+static bool list_gone(const struct usher *usher, struct site_survey *survey, struct bounded_text *out)
+{
+    for (size_t i = 0; i < survey->members.list.count; i++) {
+        const struct member *volume = member_list_find(&survey->volumes.list, survey->members.list.members[i].id);
+        char id[ID_TEXT_BYTES];
+        if (!needs_gone(usher, &survey->members, i))
+            continue;
+        bounded_text_printf(out, "%s%s", bounded_text_c(out)[0] != '\0' ? "," : "",
+                            restore_members_name(&survey->members, i, id));
+        if (volume == NULL)
+            continue;
+        survey->volumes.is_gone[volume - survey->volumes.list.members] = true;
+        survey->volumes.revisions[volume - survey->volumes.list.members] = 0; /* it is no source */
+    }
+    return !out->overflowed;
+}
+
+static void gather_sources(const struct usher *usher, const struct site_survey *survey, struct restore_sources *out)
+{
+    const struct taken_snapshot *listed = &usher->advice.listed;
+    struct restore_source backup = {.cluster = listed->cluster, .revision = listed->revision, .at_s = listed->at_s};
+
+    memcpy(backup.name, listed->location, sizeof backup.name);
+    restore_sources_gather(&survey->volumes, &usher->record, out);
+    restore_sources_add(out, &backup);
+}
+
+static void describe_newest(struct bounded_text *text, const struct usher *usher, const struct restore_source *newest)
+{
+    char age[24];
+
+    restore_age_text(newest->at_s, age);
+    if (newest->is_volume)
+        bounded_text_printf(text, "the newest known data is the volume of %s (revision %" PRIu64 ", age %s)",
+                            newest->name, newest->revision, age);
+    else
+        bounded_text_printf(text, "the newest known data is a snapshot%s (revision %" PRIu64 ", age %s)",
+                            cluster_id_differs(newest->cluster, usher->record.cluster) ? " from before the last restore"
+                                                                                       : "",
+                            newest->revision, age);
+}
+
+/* While the volumes of a quorum remain, starting their members loses nothing, and a rescue would be refused. */
+static void write_advice(const struct usher *usher, struct site_survey *survey, struct bounded_text *text)
+{
+    struct bounded_text gone USHER_CLEANUP(bounded_text_done) = {.max_bytes = RESTORE_ADVICE_BYTES};
+    struct restore_sources sources;
+    const struct restore_source *newest;
+
+    if (!list_gone(usher, survey, &gone) || rescue_decide(&survey->volumes).reason == REASON_RESCUE_NOT_NEEDED)
         return;
-    restore_describe_source(newest, source, sizeof source);
-    bounded_text_printf(&text, "the newest known data is %s", source);
-    if (unknown > 0)
-        bounded_text_printf(&text, "; %zu volume%s not reported, and may be newer", unknown,
-                            unknown == 1 ? " has" : "s have");
-    bounded_text_add_c(&text, ". If the missing members cannot be brought back, run ");
-    restore_add_command(&text, usher->settings, newest);
-    if (!text.overflowed) /* half a command is worse than none */
-        snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
+    gather_sources(usher, survey, &sources);
+    newest = restore_sources_newest(&sources, &usher->record);
+    if (newest == NULL)
+        return;
+    describe_newest(text, usher, newest);
+    if (newest->is_volume && strstr(newest->name, "://") != NULL) {
+        bounded_text_add_c(text, ". The status at that site names the command that restores it");
+        return;
+    }
+    bounded_text_add_c(text,
+                       bounded_text_c(&gone)[0] == '\0'
+                           ? ". If the missing members cannot be brought back, run "
+                           : ". Bring the missing members back if you can. --gone asserts that they are down, and "
+                             "gives up their data, which may be newer; if they still run, you get a split brain. "
+                             "If you are sure, run ");
+    restore_add_command(text, usher->settings, newest, bounded_text_c(&gone));
 }
 
 /* Another restore at this site would create a second successor, and with it a split brain. */
-static bool write_advice_to_join(struct usher *usher, const struct asked_volumes *asked)
+static bool write_advice_to_join(const struct usher *usher, const struct site_survey *survey, struct bounded_text *text)
+{
+    const struct asked_volumes *asked = &survey->asked;
+    const char *url = survey->members.relative_count > 0 ? survey->members.relatives[0].url : NULL;
+
+    for (size_t i = 0; i < asked->count && url == NULL; i++)
+        if (volume_report_replaced(&asked->volumes[i], usher->record.cluster))
+            url = asked->urls[i];
+    if (url == NULL)
+        return false;
+    bounded_text_printf(text,
+                        "another site (%s) has continued with a cluster of its own. To archive the data here and join "
+                        "that one, run ",
+                        url);
+    restore_add_join_command(text, usher->settings, (struct cluster_id){0});
+    return true;
+}
+
+static void advise(struct usher *usher, struct site_survey *survey)
 {
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
-    size_t at = 0;
 
-    while (at < asked->count && !volume_report_replaced(&asked->volumes[at], usher->record.cluster))
-        at++;
-    if (at == asked->count)
-        return false;
-    bounded_text_printf(&text,
-                        "a restore at another site (%s) has replaced this cluster. To archive the data here and join "
-                        "the new one, run %s",
-                        asked->urls[at],
-                        uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
-    end_command(&text, usher->settings);
-    snprintf(usher->advice.text, sizeof usher->advice.text, "%s", text.overflowed ? "" : bounded_text_c(&text));
-    return true;
+    observe_survey(usher, survey);
+    if (!write_advice_to_join(usher, survey, &text))
+        write_advice(usher, survey, &text);
+    if (!text.overflowed) /* half a command is worse than none */
+        snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
 }
 
 const char *restore_advice(struct usher *usher)
 {
     int64_t now_ms = world_now_ms(usher->world);
-    struct survey *survey;
+    struct site_survey *survey;
 
     if (usher->record.state != RECORD_CLUSTER)
         return "";
@@ -117,14 +221,13 @@ const char *restore_advice(struct usher *usher)
         return usher->advice.text;
     usher->advice.again_at_ms = now_ms + ASK_EVERY_MS;
     usher->advice.text[0] = '\0';
-    survey = calloc(1, sizeof *survey);
-    if (survey != NULL) {
-        observe_volumes(usher, &survey->asked);
-        rescue_gather(survey->asked.volumes, survey->asked.count, &usher->record, &survey->volumes);
-        restore_sources_gather(&survey->volumes, &usher->record, &survey->sources);
-        if (!write_advice_to_join(usher, &survey->asked))
-            write_advice(usher, survey);
+    if (usher->settings->snapshot_to[0] != '\0' && now_ms >= usher->advice.list_at_ms) {
+        usher->advice.list_at_ms = now_ms + LIST_EVERY_MS;
+        list_backups(usher);
     }
+    survey = calloc(1, sizeof *survey);
+    if (survey != NULL)
+        advise(usher, survey);
     free(survey);
     return usher->advice.text;
 }

@@ -54,15 +54,6 @@ static struct admin_decision decide(struct admin_command *admin, struct rescue *
     return rescue_decide(&rescue->facts);
 }
 
-/* A member that --gone names may still be about to report its volume. */
-static bool is_settled(const struct rescue *rescue, const struct admin_decision *decision)
-{
-    for (size_t i = 0; i < rescue->facts.list.count; i++)
-        if (rescue->facts.statuses[i] == VOLUME_UNREAD)
-            return false;
-    return decision->action != ADMIN_REFUSE;
-}
-
 /* Waits for the agents that have not reported yet. */
 static struct admin_decision await(struct admin_command *admin, struct rescue *rescue)
 {
@@ -71,7 +62,7 @@ static struct admin_decision await(struct admin_command *admin, struct rescue *r
 
     for (;;) {
         struct admin_decision decision = decide(admin, rescue);
-        if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
+        if (decision.action != ADMIN_REFUSE || decision.reason == REASON_UNKNOWN ||
             rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || admin_is_interrupted(admin))
             return decision;
         if (!was_printed)
@@ -98,14 +89,13 @@ static void print_member(const struct admin_command *admin, const struct rescue_
                                            [VOLUME_LOST] = "lost"};
     const struct member *member = &facts->list.members[index];
     const char *role = index >= facts->listed_count ? "-" : member->is_learner ? "learner" : "voter";
-    bool is_gone = facts->is_gone[index] && facts->statuses[index] != VOLUME_PRESENT;
     char name[NAME_BYTES], id[ID_TEXT_BYTES], applied[CELL_BYTES], revision[CELL_BYTES];
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
     admin_print(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
-                is_gone ? "marked gone" : statuses[facts->statuses[index]], number_text(facts->applied[index], applied),
-                number_text(facts->revisions[index], revision));
+                facts->is_gone[index] ? "marked gone" : statuses[facts->statuses[index]],
+                number_text(facts->applied[index], applied), number_text(facts->revisions[index], revision));
 }
 
 /* Sorted by name, like all member tables. */

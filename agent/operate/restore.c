@@ -1,6 +1,5 @@
 /* `etcd-usher restore`: checks while the cluster still runs, writes the request into the set record, and follows it. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +11,14 @@
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/disk/snapshot_file.h"
+#include "usher/disk/volume_probe.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };
+/* Kubernetes marks the pods of a silent node as unready after 50 s by default (node-monitor-grace-period). */
+enum { NODE_WAIT_MS = 60 * 1000 };
 
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
@@ -111,18 +113,27 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
 }
 
 /* --- Checks --- */
-/* The plugin asks for confirmation between two runs. The second must request exactly what the first has shown. */
-static bool is_as_expected(const struct restore_run *run, struct usher_error *err)
+/* The plan of a run that redirected the command has no checksum: CLUSTER--STATE. */
+static bool plan_matches(const char *expected, const char *actual)
 {
-    const char *expected = run->admin->settings->restore.expected;
+    const char *gap = strstr(expected, "--");
+
+    return gap == NULL ? strcmp(expected, actual) == 0
+                       : strncmp(expected, actual, (size_t)(gap - expected) + 1) == 0 &&
+                             strcmp(gap + 1, strrchr(actual, '-')) == 0;
+}
+
+/* A confirmation, here or between two runs of the plugin, covers exactly what was shown. "" = nothing was. */
+static bool is_as_expected(const struct restore_run *run, const char *expected, struct usher_error *err)
+{
     char actual[RESTORE_PLAN_ID_BYTES];
 
     restore_plan_id(run, actual);
-    if (expected[0] == '\0' || strcmp(expected, actual) == 0)
+    if (expected[0] == '\0' || plan_matches(expected, actual))
         return true;
     usher_error_set(err, "the snapshot, the cluster or its quorum has changed since the restore was confirmed");
     usher_error_seen(err, "the confirmed plan was %.100s, and the current plan is %s", expected, actual);
-    return usher_error_next(err, "run the command again");
+    return usher_error_next(err, "%s", reason_remedy(REASON_RESTORE_CHANGED));
 }
 
 static bool fail_to_settle(struct restore_decision *out, enum reason reason)
@@ -131,19 +142,47 @@ static bool fail_to_settle(struct restore_decision *out, enum reason reason)
     return false;
 }
 
+static void print_wait(const struct restore_run *run, const struct restore_decision *decision)
+{
+    const struct restore_members *members = &run->facts.members;
+    size_t at = decision->slot != NULL ? restore_members_find(members, decision->slot) : members->list.count;
+
+    if (at < members->list.count && members->of[at].is_gone && members->of[at].presence == PRESENCE_READY)
+        admin_print(run->admin, "waiting up to %d s for Kubernetes to report %s as not ready", NODE_WAIT_MS / 1000,
+                    decision->slot);
+    else
+        admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
+                    decision->reason == REASON_RECORD_NOT_READABLE ? "the set record"
+                                                                   : "all members to report their volumes");
+}
+
+/* These two can be decided before anything is staged, but depend on the backups. */
+static bool needs_backups(const struct restore_decision *decision)
+{
+    return decision->reason == REASON_RESCUE_NOTHING_LEFT || decision->reason == REASON_RESTORE_OLD_AGENT;
+}
+
 /* Observes, waits and stages until a decision needs neither. On failure `out` has the reason, and err the message. */
 static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
 {
-    struct deadline report_deadline = deadline_in_ms(REPORT_WAIT_MS);
+    struct deadline report_deadline = deadline_in_ms(REPORT_WAIT_MS), node_deadline = deadline_in_ms(NODE_WAIT_MS);
     bool has_printed = false;
 
     for (;;) {
         run->facts.is_wait_over |= deadline_is_over(report_deadline);
+        run->facts.is_node_wait_over |= deadline_is_over(node_deadline);
         if (!restore_observe(run, err))
             return fail_to_settle(out, REASON_ORDER_NO_SUCH_MEMBER);
         if (is_interrupted(run, err))
             return fail_to_settle(out, REASON_COMMAND_FAILED);
+        run->facts.is_outage_confirmed |= run->admin->settings->restore.is_confirmed && run->facts.live_revision == 0 &&
+                                          run->admin->usher.record.state == RECORD_CLUSTER &&
+                                          !run->facts.volumes.has_quorum;
         *out = restore_decide(&run->facts);
+        if (needs_backups(out) && !run->has_listed) {
+            restore_list_backups(run);
+            *out = restore_decide(&run->facts);
+        }
         if (out->step == STEP_STAGE && !restore_stage(run, err))
             return fail_to_settle(out, admin_is_interrupted(run->admin) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
         if (out->step == STEP_STAGE)
@@ -151,9 +190,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
         if (out->step != STEP_WAIT)
             return true;
         if (!has_printed)
-            admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
-                        out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
-                                                                  : "all members to report their volumes");
+            print_wait(run, out);
         has_printed = true;
         (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
     }
@@ -161,11 +198,6 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
 
 static enum usher_exit end_refused(struct restore_run *run, struct restore_decision decision, struct usher_error *err)
 {
-    if (decision.reason == REASON_RESCUE_NOTHING_LEFT) { /* the message names the snapshot to use instead */
-        restore_list_backups(run);
-        for (size_t i = 0; i < run->backup_count; i++)
-            restore_sources_add(&run->facts.sources, &run->backups[i]);
-    }
     if (decision.step == STEP_REFUSE && decision.reason != REASON_RESTORE_OLD_AGENT)
         restore_report_sources(run);
     return end_with(run, decision, USHER_EXIT_REFUSED, err);
@@ -177,9 +209,9 @@ static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_r
     const struct set_record *record = &run->admin->usher.record;
     struct restore_decision decision;
     struct usher_error write_problem = {0};
-    bool was_confirmed = false, had_quorum = false;
+    char confirmed[RESTORE_PLAN_ID_BYTES] = "";
 
-    for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES; tries++) {
+    for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES;) {
         bool is_settled = settle(run, &decision, err);
         if (tries > 0 && (!is_settled || record->state == RECORD_UNREADABLE))
             break;
@@ -190,17 +222,18 @@ static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_r
             return USHER_EXIT_DONE;
         if (decision.step != STEP_REQUEST)
             return end_refused(run, decision, err);
-        if (!is_as_expected(run, err))
+        if (!is_as_expected(run, confirmed[0] != '\0' ? confirmed : run->admin->settings->restore.expected, err))
             return end_with_error(run, REASON_RESTORE_CHANGED, err);
-        /* A quorum that has returned since would widen the consent to all its new writes. */
-        if (!was_confirmed || (run->facts.live_revision > 0 && !had_quorum)) {
+        if (confirmed[0] == '\0') {
             restore_report_sources(run);
             restore_report_plan(run);
-            had_quorum = run->facts.live_revision > 0;
-            was_confirmed = is_confirmed(run);
+            if (!is_confirmed(run))
+                return end_unconfirmed(run, &decision, err);
+            restore_plan_id(run, confirmed);
+            if (!run->admin->settings->restore.is_confirmed) /* the prompt may have waited for hours */
+                continue;
         }
-        if (!was_confirmed)
-            return end_unconfirmed(run, &decision, err);
+        tries++;
         *out_is_requested = write_request(run, &write_problem);
         if (*out_is_requested)
             return USHER_EXIT_DONE;
@@ -214,14 +247,13 @@ static enum usher_exit check_and_request(struct restore_run *run, bool *out_is_r
 /* Returns the lock, or -1. A lost `kubectl exec` leaves its command downloading, so a second one may arrive. */
 static int lock_staging(const struct restore_run *run, struct usher_error *err)
 {
-    char path[PATH_BYTES + 32];
-    int fd;
+    const char *plan_dir = run->admin->settings->plan_dir;
+    int fd = volume_open_staging_lock(plan_dir);
 
-    snprintf(path, sizeof path, "%s/restore.lock", run->admin->settings->plan_dir);
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
-        usher_error_errno(err, errno, "cannot open %s: run this command with the settings and the user of the agent",
-                          path);
+        usher_error_errno(err, errno,
+                          "cannot open %s/restore.lock: run this command with the settings and the user of the agent",
+                          plan_dir);
         return -1;
     }
     for (bool has_printed = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_printed = true) {
@@ -321,6 +353,7 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
     run->admin = admin;
     admin_redirect_progress(admin, false);
     run->facts.allows_older = settings->restore.allows_older;
+    run->facts.joins = settings->restore.joined_cluster;
     run->facts.is_again = settings->restore.is_again;
     run->facts.mode = settings->operand_count > 0 ? RESTORE_FROM_SNAPSHOT
                       : settings->from_volume     ? RESTORE_FROM_VOLUME

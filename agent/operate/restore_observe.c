@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "restore_parts.h"
@@ -10,6 +11,8 @@
 #include "usher/disk/data_health.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/observe.h"
+
+enum { RECENT_S = 60 * 60 };
 
 void restore_observe_cluster(struct restore_run *run)
 {
@@ -20,6 +23,11 @@ void restore_observe_cluster(struct restore_run *run)
     if (!cluster_id_equals(admin->facts.cluster, recorded))
         admin->member_url_count = 0;
     admin->facts.cluster = recorded;
+    /* Without any member URL, admin_poll() first searches for a quorum, and waits 5 s for each node that is down. */
+    if (admin->member_url_count == 0 && admin->usher.record.endpoint_count > 0 &&
+        (run->has_observed || admin->settings->gone_count > 0))
+        memcpy(admin->member_urls[admin->member_url_count++], admin->usher.record.endpoints[0], URL_BYTES);
+    run->has_observed = true;
     admin_poll(admin);
 }
 
@@ -67,6 +75,8 @@ static void add_own_answer(struct restore_run *run)
     if (!settings->in_kubernetes || asked->count == ASKED_VOLUMES_MAX)
         return;
     *own = (struct volume_report){.has_agent = true, .takes_requests = true, .is_empty = local->wal.state == WAL_NONE};
+    own->abilities =
+        (struct member_abilities){.tries_restores = true, .etcd_version = version_parse(local->etcd_version)};
     memcpy(own->slot, settings->join.slot_name, sizeof own->slot);
     if (local->wal.state == WAL_IDS) {
         own->cluster = local->wal.cluster;
@@ -163,6 +173,7 @@ static void observe_files(struct restore_run *run)
     observe_record(usher);
     snapshot_file_staged_path(usher->settings->data_dir, usher->record.restore.id, path);
     run->facts.has_request_file = access(path, F_OK) == 0;
+    run->facts.is_request_recent = time(NULL) - usher->record.restore.at_s < RECENT_S;
     if (!run->facts.is_staged)
         return;
     snapshot_file_staged_path(usher->settings->data_dir, run->id, path);

@@ -21,9 +21,11 @@ struct restore_run {
     struct asked_volumes asked;
     struct wanted_pods wanted;
     struct restore_facts facts;
+    bool has_observed, has_listed;
     size_t backup_count; /* the newest snapshots in the backup locations, listed once */
     struct restore_source backups[4];
     struct restore_progress progress;
+    struct deadline ask_agents_at;     /* while following a request */
     struct set_record verified;        /* the record on which a success was decided */
     char write_problem[PROBLEM_BYTES]; /* etcd's answer to a write that it did not accept */
 };

@@ -10,7 +10,8 @@
 #include "usher/disk/snapshot_file.h"
 #include "usher/util/atomic_file.h"
 
-enum { LIST_MS = 30 * 1000 };
+/* The object store may have been on the lost nodes, and a rescue lists it only for comparison. */
+enum { LIST_MS = 30 * 1000, RESCUE_LIST_MS = 10 * 1000 };
 
 static bool name_source(struct restore_run *run, const char *location, struct usher_error *err)
 {
@@ -88,12 +89,14 @@ static void add_backup(struct restore_run *run, const struct store_entry *entry)
         .cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s};
     memcpy(source->name, entry->location, strlen(entry->location) + 1);
     run->backup_count++;
+    restore_sources_add(&run->facts.sources, source);
 }
 
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed. */
 static void list_location(struct restore_run *run, struct store *store, const char *location)
 {
-    const struct store_limits limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
+    const struct store_limits limits =
+        snapshot_limits(run->admin, deadline_in_ms(run->facts.mode == RESTORE_FROM_VOLUME ? RESCUE_LIST_MS : LIST_MS));
     struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
     const struct store_entry *newest = NULL, *highest = NULL;
     struct store_entry *entries = NULL;
@@ -124,6 +127,7 @@ void restore_list_backups(struct restore_run *run)
     char text[STORE_TEXT_BYTES];
 
     run->backup_count = 0;
+    run->has_listed = true;
     if (run->store != NULL)
         list_location(run, run->store, run->folder);
     if (settings->snapshot_to[0] == '\0')

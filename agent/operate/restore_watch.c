@@ -10,6 +10,8 @@
 
 /* PAUSE_AFTER_MS: where the other site's cluster serves already, the members find it within this time. */
 enum { RETRY_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS = 5000 };
+/* GIVE_UP_MS: a member that reports for this long that it cannot join has observed the new cluster several times. */
+enum { ASK_AGENTS_MS = 2000, GIVE_UP_MS = 10 * 1000 };
 
 static void find_unwanted(struct restore_run *run)
 {
@@ -25,34 +27,41 @@ static void find_unwanted(struct restore_run *run)
 }
 
 /* Other sites' pods have the same names. A slot without a member in the record has not joined the new cluster yet. */
-static bool agent_answers(struct restore_run *run, const char *slot)
+static const struct volume_report *find_report(const struct restore_run *run, const char *slot)
 {
     const struct set_record *record = &run->admin->usher.record;
     struct member_id id = set_record_slot(record, slot);
 
-    observe_volumes(&run->admin->usher, &run->asked);
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct volume_report *volume = &run->asked.volumes[i];
         if (volume->has_agent && strcmp(volume->slot, slot) == 0 &&
-            (member_id_is_known(id) ? member_id_equals(volume->member, id)
-                                    : !cluster_id_equals(volume->cluster, record->cluster)))
-            return true;
+            (member_id_equals(volume->member, id) || !cluster_id_equals(volume->cluster, record->cluster)))
+            return volume;
     }
-    return false;
+    return NULL;
 }
 
-/* --gone also applies to a request that was made without it, but never to a member whose agent answers. */
+static void ask_agents(struct restore_run *run)
+{
+    const struct restore_request *request = &run->admin->usher.record.restore;
+
+    if (deadline_is_over(run->ask_agents_at)) {
+        observe_volumes(&run->admin->usher, &run->asked);
+        run->ask_agents_at = deadline_in_ms(ASK_AGENTS_MS);
+    }
+    for (size_t i = 0; i < request->member_count; i++)
+        run->progress.reports[i] = find_report(run, request->members[i].slot);
+}
+
+/* --gone also applies to a request that was made without it. */
 static void note_lost(struct restore_run *run)
 {
     struct usher *usher = &run->admin->usher;
 
-    for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++) {
-        if (!set_record_note_lost(apply_record_edit(usher), usher->settings->gone[i]))
-            continue;
-        restore_observe_cluster(run); /* its endpoints locate the agents */
-        if (!agent_answers(run, usher->settings->gone[i]) && apply_record_swap(usher, deadline_never(), NULL))
+    for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++)
+        if (set_record_note_lost(apply_record_edit(usher), usher->settings->gone[i]) &&
+            apply_record_swap(usher, deadline_never(), NULL))
             observe_record(usher);
-    }
 }
 
 /* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and leaves no trace. */
@@ -90,6 +99,10 @@ static struct restore_decision decide(struct restore_run *run)
         find_unwanted(run);
     }
     decision = restore_follow(progress);
+    if (decision.reason == REASON_RESTORE_JOINING && decision.slot != NULL) {
+        ask_agents(run);
+        return restore_follow(progress);
+    }
     if (decision.step != STEP_PROBE)
         return decision;
     progress->accepts_writes = probe_write(run);
@@ -123,19 +136,24 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
     struct deadline by = admin_timeout(run->admin);
     struct deadline report_by =
         admin_wants_json(run->admin) || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
-    struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
+    struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS), give_up_at = deadline_in_ms(GIVE_UP_MS);
     struct message message, last = {0};
 
+    run->ask_agents_at = deadline_in_ms(0);
     for (;;) {
         struct restore_decision decision = decide(run);
+        bool is_blocked = decision.reason == REASON_RESTORE_CANNOT_JOIN;
         restore_explain(run, &decision, &message);
         if (decision.step == STEP_DONE)
             note_verified(run);
         if (decision.step != STEP_PAUSE)
             pause_at = deadline_in_ms(PAUSE_AFTER_MS);
-        if (decision.step == STEP_FAIL)
+        if (!is_blocked)
+            give_up_at = deadline_in_ms(GIVE_UP_MS);
+        if (decision.step == STEP_FAIL && (!is_blocked || deadline_is_over(give_up_at)))
             return restore_finish(run, &decision, &message, USHER_EXIT_FAILED, err);
-        if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
+        if (decision.step == STEP_DONE ||
+            (!is_blocked && deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by)))
             return restore_finish(run, &decision, &message, USHER_EXIT_DONE, err);
         if (deadline_is_over(by) || admin_is_interrupted(run->admin)) {
             message_prepend(

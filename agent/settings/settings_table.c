@@ -207,6 +207,21 @@ static const struct choice s3_identities[] = {
     {"ec2", S3_IDENTITY_EC2},      {"gke", S3_IDENTITY_GKE},          {0}};
 static const struct choice s3_encryptions[] = {{"AES256", S3_ENCRYPTION_AES256}, {"aws:kms", S3_ENCRYPTION_KMS}, {0}};
 
+/* A switch, or a cluster ID. */
+static bool set_join(struct settings *settings, const char *text, struct usher_error *err)
+{
+    struct restore_settings *restore = &settings->restore;
+
+    for (const struct choice *choice = booleans; choice->name != NULL; choice++)
+        if (strcasecmp(text, choice->name) == 0) {
+            restore->joins = choice->value != 0;
+            return true;
+        }
+    restore->joins = id_from_hex(text, &restore->joined_cluster.value) && cluster_id_is_known(restore->joined_cluster);
+    return restore->joins ||
+           usher_error_set(err, "a cluster ID in hexadecimal, as `etcd-usher status` shows it, or no value");
+}
+
 /* The position of a field in struct settings. It does not compile unless the field has the given type. */
 #define FIELD_OF(name) (((struct settings *)NULL)->name)
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): a type name cannot be in parentheses here */
@@ -273,7 +288,12 @@ const struct setting settings_table[] = {
     {"ghost-after", {NULL}, DURATION(ghost_after_ms), "5m", "DURATION", FOR_SIDECAR},
     {"janitor-after", {NULL}, CUSTOM(set_janitor_after), "off", "DURATION", FOR_SIDECAR},
     {"min-voters", {NULL}, NUMBER(min_voters, 100), "3", "N", FOR_SIDECAR},
-    {"listen", {NULL}, TEXT(listen), ":2383", "ADDR", FOR_AGENT | FOR_REMOVE_MEMBER | FOR_PREFLIGHT | FOR_DEFRAG},
+    {"listen",
+     {NULL},
+     TEXT(listen),
+     ":2383",
+     "ADDR",
+     FOR_AGENT | FOR_REMOVE_MEMBER | FOR_PREFLIGHT | FOR_DEFRAG | FOR_RESCUE},
     {"timeout", {NULL}, DURATION(timeout_ms), "0", "DURATION", FOR_ETCD},
     {"dry-run", {NULL}, SWITCH(is_dry_run), "false", NULL, FOR_ADMIN | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE},
     {"other-side", {NULL}, SWITCH(other_side), "false", NULL, FOR_REMOVE_MEMBER},
@@ -285,7 +305,7 @@ const struct setting settings_table[] = {
     {"yes", {NULL}, SWITCH(restore.is_confirmed), "false", NULL, FOR_RESTORE},
     {"allow-older", {NULL}, SWITCH(restore.allows_older), "false", NULL, FOR_RESTORE},
     {"again", {NULL}, SWITCH(restore.is_again), "false", NULL, FOR_RESTORE},
-    {"join", {NULL}, SWITCH(restore.joins), "false", NULL, FOR_RESTORE},
+    {"join", {NULL}, CUSTOM(set_join), "false", NULL, FOR_RESTORE},
     {"cancel", {NULL}, SWITCH(restore.cancels), "false", NULL, FOR_RESTORE},
     {"expect-plan", {NULL}, TEXT(restore.expected), NULL, "ID", FOR_RESTORE | FOR_REPLACE},
     {"new-volume", {NULL}, SWITCH(has_new_volume), "false", NULL, FOR_REPLACE},

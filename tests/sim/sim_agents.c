@@ -45,6 +45,12 @@ static void fill_volume_report(const struct published_status *status, struct vol
     out->has_agent = out->takes_requests = true;
     out->is_stopped = status->restore.is_stopped;
     out->bootstraps = status->restore.bootstraps;
+    out->is_restoring = out->bootstraps || status->restore.phase == RESTORE_PHASE_STOPPING;
+    out->abilities = (struct member_abilities){.tries_restores = true,
+                                               .is_writable = status->volume_is_writable,
+                                               .etcd_version = version_parse(status->etcd_version)};
+    out->is_refused = status->plan == PLAN_REFUSED;
+    out->waits_for = status->waiting_for;
     out->min_revision = status->restore.min_revision;
     out->replaced_count = status->restore.replaced_count;
     memcpy(out->replaced, status->restore.replaced, sizeof out->replaced);

@@ -387,6 +387,21 @@ static void only_a_pending_request_to_join_records_the_other_sites_cluster(void 
     assert_int_equal(record->endpoint_count, 3); /* the address is listed once */
 }
 
+static void a_site_returns_to_a_cluster_that_its_request_names(void **state)
+{
+    const struct cluster_id original = {0xca}, older = {0xcb};
+
+    (void)state;
+    scene_request(bench, "");
+    assert_true(set_record_note_replaced(record, original) && set_record_note_replaced(record, older));
+    restore_request_name_cluster(&record->restore, original);
+    assert_false(set_record_join_restored(record, older, "http://west:2379", 0));
+    assert_true(set_record_join_restored(record, original, "http://west:2379", 0));
+    assert_false(set_record_forgot(record, original) || set_record_replaced(record, original));
+    assert_true(set_record_replaced(record, older) && set_record_replaced(record, (struct cluster_id){BENCH_CLUSTER}));
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_JOINING);
+}
+
 static void the_cause_of_a_withdrawal_is_truncated_to_valid_utf8(void **state)
 {
     static const struct {
@@ -430,6 +445,7 @@ int main(void)
         TEST(a_permitted_restore_leaves_no_successor_until_one_is_recorded),
         TEST(noting_a_replaced_cluster_leaves_room_for_our_own),
         TEST(only_a_pending_request_to_join_records_the_other_sites_cluster),
+        TEST(a_site_returns_to_a_cluster_that_its_request_names),
         TEST(the_cause_of_a_withdrawal_is_truncated_to_valid_utf8),
     };
 

@@ -46,8 +46,7 @@ static const struct row {
      1}, /* a StatefulSet that was scaled to 0 */
     {"HQX", "300", LIVE_UNREACHABLE, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED,
      0}, /* the etcd with a quorum is unreachable from this pod */
-    {"HYE", "390", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST,
-     2}, /* its etcd will never start again, but its data is still a source */
+    {"HYE", "390", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
     {"HYE", "930", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
     {"XXE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
 };
@@ -221,7 +220,8 @@ static void the_choice_does_not_depend_on_the_order_of_the_reports(void **state)
     facts.live = LIVE_NO_QUORUM;
     for (unsigned pass = 0; pass < 2; pass++) {
         rescue_gather(volumes, 5, &record, &facts);
-        memset(facts.is_gone, true, sizeof facts.is_gone);
+        for (size_t k = 0; k < facts.list.count; k++)
+            facts.is_gone[k] = facts.applied[k] == 0;
         assert_int_equal(rescue_decide(&facts).target.value, 2);
         first = volumes[1];
         volumes[1] = volumes[2];
@@ -277,7 +277,7 @@ static void the_list_has_the_members_of_the_newest_volume_then_all_others_as_lea
                 facts.statuses[2] == VOLUME_LOST);
     assert_int_equal(facts.quorum_at_s[0], 70);
     facts.is_gone[0] = facts.is_gone[1] = true;
-    assert_int_equal(rescue_decide(&facts).target.value, 1);
+    assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_NOTHING_LEFT);
 }
 
 /* The cluster 0xC2 comes from a restore that did not finish. */

@@ -66,7 +66,10 @@ static struct restore_decision decide(void)
     restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &wanted, &facts.members);
     restore_sources_gather(&facts.volumes, &bench->record, &facts.sources);
     for (size_t i = 0; i < facts.members.list.count && i < AGENTS; i++) {
+        const struct member *volume = member_list_find(&facts.volumes.list, facts.members.list.members[i].id);
         facts.members.of[i].is_gone |= is_gone[i];
+        if (volume != NULL)
+            facts.volumes.is_gone[volume - facts.volumes.list.members] = is_gone[i];
         if (facts.members.of[i].presence == PRESENCE_UNRESPONSIVE)
             facts.members.of[i].presence = by_api[i];
     }
@@ -157,7 +160,7 @@ static void second_disaster(void) { bench_unreachable(bench), lose_volume(0), lo
 
 static void foreign_snapshot(void) { facts.chosen.cluster.value = 0xc9, facts.chosen.revision = 999; }
 static void foreign_endpoint(void) { bench_endpoint(bench, 9, 0xc9, ENDPOINT_SERVING); }
-static void third_is_full(void) { reports[2].free_bytes = SCENE_BYTES; }
+static void third_is_full(void) { reports[2].abilities = (struct member_abilities){.has_free_bytes = true}; }
 static void third_has_not_joined(void) { bench->record.slot_count = 2; }
 static void third_has_rejoined(void)
 {
@@ -170,6 +173,41 @@ static void same_name_answers(void)
 static void replaced_elsewhere(void)
 {
     reports[EAST] = (struct volume_report){.replaced_count = 1, .replaced = {bench->record.cluster}};
+}
+
+static void second_is_gone(void) { is_gone[1] = true; }
+static void third_is_read_only(void) { reports[2].abilities.is_writable = TRI_NO; }
+static void third_is_newer(void) { report_data(2, SCENE_REVISION + 1); }
+static void third_is_newer_and_old(void) { third_is_newer(), third_is_old(), lose_volume(0); }
+static void third_runs_old_etcd(void) { reports[2].abilities.etcd_version = version_parse("3.5.21"); }
+static void first_is_gone(void) { is_gone[0] = true; }
+static void node_wait_is_over(void) { facts.is_node_wait_over = true; }
+static void confirmed_in_outage(void) { facts.is_outage_confirmed = true; }
+static void written_since(void) { bench->view.endpoints[0].revision++; }
+static void recent(void) { facts.is_request_recent = true; }
+static void all_try(void)
+{
+    for (size_t n = 0; n < 3; n++)
+        reports[n].abilities = (struct member_abilities){.tries_restores = true, .etcd_version = {3, 6, 1}};
+}
+static void east_succeeds(void)
+{
+    replaced_elsewhere(), reports[EAST].cluster.value = 0xc5, reports[EAST].has_quorum = true;
+}
+static void east_has_no_quorum(void) { reports[EAST].has_quorum = false; }
+static void east_joins(void) { reports[EAST].is_restoring = true; }
+static void we_replaced_c0(void) { bench->record.replaced[bench->record.replaced_count++].value = 0xc0; }
+static void east_is_sibling(void) { east_succeeds(), we_replaced_c0(), reports[EAST].replaced[0].value = 0xc0; }
+static void east_is_ancestor(void)
+{
+    we_replaced_c0(), reports[EAST] = (struct volume_report){.cluster.value = 0xc0, .has_quorum = true};
+}
+static void east_is_unrelated(void) { east_succeeds(), reports[EAST].replaced[0].value = 0xc9; }
+static void join_c5(void) { join(), facts.joins.value = 0xc5; }
+static void two_relatives(void)
+{
+    east_is_ancestor(), reports[2] = (struct volume_report){
+                            .cluster.value = 0xc5, .has_quorum = true, .replaced_count = 1, .replaced = {{0xc0}}};
 }
 
 static void restored(void)
@@ -214,6 +252,10 @@ static const struct row {
     {"--gone", {third_is_unresponsive, third_is_gone, still_waiting}, PASSES},
     {"--gone against a ready pod",
      {third_is_unresponsive, third_is_gone, third_is_ready},
+     STEP_WAIT,
+     REASON_RESTORE_UNREACHABLE},
+    {"--gone against a pod that stays ready",
+     {third_is_unresponsive, third_is_gone, third_is_ready, node_wait_is_over},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
     {"a pod that is down may have newer data",
@@ -240,9 +282,68 @@ static const struct row {
      {third_is_unresponsive, same_name_answers},
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
-    {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"an old agent", {healthy, third_is_old}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"an old agent hides no newer data", {third_is_newer_and_old}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"an old agent hides no unread volume", {third_is_unread, third_is_old}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"an old agent hides no objection", {healthy, third_is_old, small_quota}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},
+    {"rescue from an old agent", {rescue, third_is_newer_and_old}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"the same with a newer backup",
+     {rescue, only_third_has_data, third_is_old, newer_backup},
+     STEP_REFUSE,
+     REASON_RESTORE_OLDER},
     {"an old agent without data", {third_is_old}, PASSES},
-    {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--gone does not stop that etcd",
+     {healthy, second_has_no_agent, second_is_gone},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
+    {"a read-only volume", {healthy, third_is_read_only, unstaged}, STEP_REFUSE, REASON_RESTORE_READ_ONLY},
+    {"a read-only volume and --gone", {healthy, third_is_read_only, third_is_gone}, PASSES},
+    {"a full volume and --gone", {healthy, third_is_full, third_is_gone}, PASSES},
+    {"--join with a read-only volume",
+     {join, east_is_listed, third_is_read_only},
+     STEP_REFUSE,
+     REASON_RESTORE_READ_ONLY},
+    {"--gone is not waited for", {third_is_unread, third_is_gone, still_waiting}, PASSES},
+    {"--gone does not accept older data", {rescue, third_is_newer, third_is_gone}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"--gone is no source", {rescue, third_is_newer, third_is_gone, allow_older}, PASSES},
+    {"--gone does not bootstrap", {healthy, all_try, first_is_gone}, STEP_ELSEWHERE, REASON_RESTORE_OTHER_MEMBER},
+    {"no redirection to an agent without a trial", {healthy, first_is_gone}, STEP_REFUSE, REASON_RESTORE_NO_MEMBER},
+    {"the oldest etcd bootstraps",
+     {healthy, all_try, third_runs_old_etcd},
+     STEP_ELSEWHERE,
+     REASON_RESTORE_OTHER_MEMBER},
+    {"an older etcd could not join", {healthy, third_runs_old_etcd}, STEP_REFUSE, REASON_RESTORE_OLDER_ETCD},
+    {"the same in a rescue", {rescue, all_try, third_runs_old_etcd}, STEP_REFUSE, REASON_RESTORE_OLDER_ETCD},
+    {"an older etcd and --gone", {rescue, third_runs_old_etcd, third_is_gone}, PASSES},
+    {"the claimant is not redirected",
+     {begun, other_snapshot, all_try, third_runs_old_etcd},
+     STEP_REFUSE,
+     REASON_RESTORE_OLDER_ETCD},
+    {"--allow-older covers a snapshot against an unread volume", {third_is_unread, allow_older}, PASSES},
+    {"but not a rescue", {rescue, third_is_unread, allow_older}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"nor a rescue without a pod",
+     {rescue, third_is_unresponsive, third_is_down, allow_older},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
+    {"the outage has ended", {confirmed_in_outage, healthy, allow_older}, STEP_REFUSE, REASON_RESTORE_CHANGED},
+    {"the outage lasts", {confirmed_in_outage}, PASSES},
+    {"a successor runs", {rescue, east_succeeds, still_waiting}, STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS},
+    {"a successor has data", {east_succeeds, east_has_no_quorum}, STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS},
+    {"a successor has stopped to join", {east_succeeds, east_joins}, PASSES},
+    {"a sibling runs", {east_is_sibling}, STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS},
+    {"an ancestor without a quorum", {east_is_ancestor, east_has_no_quorum}, PASSES},
+    {"an unrelated cluster", {east_is_unrelated}, PASSES},
+    {"--join to a sibling", {join, east_is_sibling}, PASSES},
+    {"--join to the original cluster", {join, east_is_ancestor}, PASSES},
+    {"--join with two candidates", {join, two_relatives}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
+    {"--join=ID with two candidates", {join_c5, two_relatives}, PASSES},
+    {"--join=ID of another cluster", {join_c5, east_is_ancestor}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
+    {"--join=ID of an unrelated cluster", {join_c5, east_is_unrelated}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
+    {"restored: written since", {restored, verified, recent, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"restored: interrupted, and written since", {restored, recent, written_since}, FOLLOWS},
+    {"restored: never verified", {restored, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"restored: written while members join", {restored, third_has_not_joined, written_since}, FOLLOWS},
     {"another site is unresponsive", {east_is_listed}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"another site is gone", {east_is_listed, east_is_gone}, PASSES},
     {"another site runs", {east_is_listed, east_runs, east_is_gone}, STEP_REFUSE, REASON_RESTORE_SITE_RUNS},
@@ -275,7 +376,7 @@ static const struct row {
     {"pending: another", {pending, other_snapshot}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"pending: a rescue is another", {pending, rescue}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"pending: its pod is gone", {pending, third_is_unresponsive, third_is_gone}, PASSES},
-    {"pending: its pod answers despite --gone", {pending, third_is_gone}, FOLLOWS},
+    {"pending: its pod answers despite --gone", {pending, third_is_gone}, PASSES},
     {"bootstrapping: the same", {begun}, FOLLOWS},
     {"bootstrapping: superseded by another", {begun, other_snapshot}, PASSES},
     {"bootstrapping: its snapshot is lost", {begun, request_file_lost}, PASSES},
@@ -323,7 +424,7 @@ static void the_request_holds_what_was_decided(void **state)
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_true(request.replaces.value == BENCH_CLUSTER && request.revision == SCENE_REVISION &&
                 !request.accepts_newer_data);
-    assert_true(request.member_count == 3 && !request.members[0].is_lost && !request.members[1].is_lost &&
+    assert_true(request.member_count == 3 && !request.members[0].is_lost && request.members[1].is_lost &&
                 request.members[2].is_lost);
     assert_int_equal(request.min_revision, SCENE_REVISION + SCENE_BUMP);
     assert_string_equal(request.slot, "pod-0");
@@ -344,6 +445,43 @@ static void the_request_holds_what_was_decided(void **state)
     (void)decide();
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 9000 + SCENE_BUMP);
+    free(bench);
+}
+
+static void allow_older_waives_the_last_comparison_only_for_known_data(void **state)
+{
+    static struct restore_request request;
+
+    (void)state;
+    set_scene();
+    allow_older();
+    newer_backup();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_false(request.accepts_newer_data);
+    newer_volume();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_true(request.accepts_newer_data);
+    free(bench);
+}
+
+static void a_request_to_join_names_the_running_cluster(void **state)
+{
+    static struct restore_request request;
+
+    (void)state;
+    set_scene();
+    join();
+    east_is_ancestor();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    bench_set(request.id, NONCE_BYTES, SCENE_ID);
+    assert_int_equal(restore_request_joined_cluster(&request).value, 0xc0);
+    assert_true(set_record_request_restore(&bench->record, &request));
+    assert_int_equal(decide().step, STEP_FOLLOW);
+    join_c5();
+    assert_int_equal(decide().step, STEP_REFUSE);
     free(bench);
 }
 
@@ -389,9 +527,11 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
 
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 3 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 5 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
+        cmocka_unit_test(allow_older_waives_the_last_comparison_only_for_known_data),
+        cmocka_unit_test(a_request_to_join_names_the_running_cluster),
         cmocka_unit_test(a_learner_at_another_site_gets_the_url_of_its_agent),
         cmocka_unit_test(a_site_cancels_only_while_no_other_relies_on_it),
     };

@@ -117,10 +117,33 @@ static void raised_revisions_are_expected_from_etcd_3_5_10(void **state)
     assert_int_equal(follow().step, STEP_FAIL);
 }
 
+static void a_member_that_cannot_join_ends_the_wait(void **state)
+{
+    static struct volume_report report = {.waits_for = REASON_ETCD_CANNOT_START, .replaced = {{BENCH_CLUSTER}}};
+
+    (void)state;
+    scene_restored(bench, 2);
+    progress.reports[2] = &report;
+    assert_int_equal(follow().step, STEP_WAIT); /* the report is from before the restore */
+    report.replaced_count = 1;
+    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_CANNOT_JOIN);
+    assert_string_equal(follow().slot, "pod-2");
+    report.waits_for = REASON_LEARNER_BEFORE_US;
+    assert_int_equal(follow().step, STEP_WAIT);
+    report.abilities.is_writable = TRI_NO;
+    assert_int_equal(follow().step, STEP_FAIL);
+    report.abilities.is_writable = TRI_YES;
+    report.is_refused = true;
+    assert_int_equal(follow().step, STEP_FAIL);
+    bench->view.list.members[1].is_learner = true;
+    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-1") == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_request_is_followed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_that_cannot_join_ends_the_wait, set_up, tear_down),
         cmocka_unit_test_setup_teardown(success_is_verified, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unread_record_is_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_stopped_set_waits_for_its_own_bootstrap_member, set_up, tear_down),

@@ -82,7 +82,7 @@ static void gather(void)
  * preceded by "@". The result is valid until the next call. */
 static const char *gathered(void)
 {
-    static const char *const presences[] = {"", " down", " ready", " old", " agent", " stopped"};
+    static const char *const presences[] = {"", " down", " ready", " etcd", " old", " agent", " stopped"};
     static char text[2048];
     size_t length = 0;
 
@@ -118,10 +118,10 @@ static void an_agent_reports_for_its_member(void **state)
     (void)state;
     record.slots[1].is_empty = true;
     answer("http://a", "a", 0xa0, true)->takes_requests = false;
-    answer("http://b", "b", 0xb0, true)->free_bytes = 700;
+    answer("http://b", "b", 0xb0, true)->abilities.free_bytes = 700;
     reports[1].data.applied_index = 40;
     assert_string_equal(gathered(), "a=a0 old, b=b0 agent");
-    assert_true(members.of[1].free_bytes == 700 && members.of[1].applied_index == 40);
+    assert_true(members.of[1].abilities.free_bytes == 700 && members.of[1].applied_index == 40);
     reports[0].cluster.value = OTHER;
     reports[1].is_stopped = true;
     assert_string_equal(gathered(), "a=a0, b=b0 stopped");
@@ -135,7 +135,7 @@ static void an_empty_volume_is_matched_by_name_unless_the_member_answers(void **
     reports[0].has_agent = true;
     assert_string_equal(gathered(), "a=a0 agent empty, b=b0");
     etcd_answers("http://other", CLUSTER, 0xa0);
-    assert_string_equal(gathered(), "a=a0 old, b=b0");
+    assert_string_equal(gathered(), "a=a0 etcd, b=b0");
     answer("http://other", "a", 0xa0, false);
     assert_string_equal(gathered(), "a=a0 agent, b=b0");
     answer("http://third", "a", 0, false);
@@ -226,9 +226,9 @@ static void recorded_urls_stand_for_other_sites_without_a_member_list(void **sta
     assert_string_equal(gathered(), "a=a0, b=b0, @=3, @=4");
     etcd_answers("http://x", CLUSTER, 0xe0);
     etcd_answers("http://y", OTHER, 0xe1);
-    assert_string_equal(gathered(), "a=a0, b=b0, @=e0 old, @=4");
+    assert_string_equal(gathered(), "a=a0, b=b0, @=e0 etcd, @=4");
     view.endpoints[1].cluster.value = CLUSTER;
-    assert_string_equal(gathered(), "a=a0, b=b0, @=e0 old, @=e1 old");
+    assert_string_equal(gathered(), "a=a0, b=b0, @=e0 etcd, @=e1 etcd");
     add_listed(&volumes.list, "", 0xa0);
     assert_string_equal(gathered(), "a=a0, b=b0");
 }
@@ -243,7 +243,7 @@ static void a_url_that_is_accounted_for_adds_no_member(void **state)
     answers.count = 0;
     no_answer("http://x");
     etcd_answers("http://x", CLUSTER, 0xb0);
-    assert_string_equal(gathered(), "a=a0, b=b0 old");
+    assert_string_equal(gathered(), "a=a0, b=b0 etcd");
     view.endpoints[0].member.value = 0; /* its etcd reports no member ID, but its agent does */
     answers.count = 0;
     answer("http://x", "a", 0xa0, true);
@@ -278,6 +278,10 @@ static void an_abandoned_cluster_has_the_members_of_the_earlier_request(void **s
     answer("http://b", "b", 0xb0, true)->cluster.value = OTHER;
     answer("http://c", "c", 0xc0, true);
     assert_string_equal(gathered(), "a=a0 agent, b=2 gone, c=c0 agent");
+    reports[1].cluster.value = CLUSTER; /* it has returned */
+    assert_string_equal(gathered(), "a=a0 agent, b=b0 agent, c=c0 agent");
+    record.restore.slot[0] = 'e';
+    assert_string_equal(gathered(), "a=a0 agent, b=b0 agent, c=c0 agent, e=4");
 }
 
 static void members_beyond_the_limit_make_the_list_incomplete(void **state)

@@ -318,10 +318,10 @@ static void a_long_outage_names_the_command(void **state)
     sidecar.iteration.own.has_quorum = false;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(fake.world.self);
-    fake.jumped_ms += 20 * 1000;
+    fake.jumped_ms += 10 * 1000;
     fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");
-    fake.jumped_ms += 20 * 1000;
+    fake.jumped_ms += 6 * 1000;
     fake_world_take(&sidecar, &task_restore);
     assert_non_null(strstr(sidecar.report.restore_advice,
                            "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));

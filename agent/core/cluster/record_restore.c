@@ -10,6 +10,8 @@ enum { TRIAL_PATIENCE_MS = 6 * 60 * 1000, TRIAL_BYTES_PER_MS = 10 * 1000 };
  * slow calls to the API server. Clients are not served meanwhile. */
 enum { STOP_PATIENCE_MS = 60 * 1000 };
 
+#define CLUSTER_PREFIX "cluster "
+
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
 
 static void copy_truncated(char *out, size_t out_bytes, const char *text)
@@ -126,6 +128,22 @@ bool set_record_has_superseded(const struct set_record *record, const char *slot
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected)
 {
     return record->state >= RECORD_EMPTY && set_record_replaced(record, expected) ? record->cluster : expected;
+}
+
+struct cluster_id restore_request_joined_cluster(const struct restore_request *request)
+{
+    struct cluster_id cluster = {0};
+    bool is_named = restore_request_joins(request) &&
+                    strncmp(request->location, CLUSTER_PREFIX, strlen(CLUSTER_PREFIX)) == 0 &&
+                    id_from_hex(request->location + strlen(CLUSTER_PREFIX), &cluster.value);
+
+    return is_named ? cluster : (struct cluster_id){0};
+}
+
+void restore_request_name_cluster(struct restore_request *request, struct cluster_id cluster)
+{
+    memcpy(request->location, CLUSTER_PREFIX, sizeof CLUSTER_PREFIX);
+    id_to_hex(cluster.value, request->location + strlen(CLUSTER_PREFIX));
 }
 
 /* Carry over the fields of the previous request that outlive it. */
@@ -253,13 +271,27 @@ static void remember_after_join(struct set_record *record, const char *address)
             memcpy(record->endpoints[record->endpoint_count++], request->old_endpoints[i], URL_BYTES);
 }
 
+static void remove_cluster(struct cluster_id *list, size_t *count, struct cluster_id cluster)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < *count; i++)
+        if (!cluster_id_equals(list[i], cluster))
+            list[kept++] = list[i];
+    *count = kept;
+}
+
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address,
                               uint64_t min_revision)
 {
+    bool is_named = cluster_id_equals(restored, restore_request_joined_cluster(&record->restore));
+
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||
-        !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) ||
+        !cluster_id_differs(restored, record->cluster) || (set_record_forgot(record, restored) && !is_named) ||
         !abandon_cluster(record))
         return false;
+    remove_cluster(record->forgotten, &record->forgotten_count, restored);
+    remove_cluster(record->replaced, &record->replaced_count, restored);
     record->cluster = restored;
     record->has_others = true;
     record->restore.min_revision = higher(record->restore.min_revision, min_revision);

@@ -93,6 +93,8 @@ static struct join_decision begin(const struct join_facts *facts)
 
 static struct join_decision join_other_site(const struct join_facts *facts)
 {
+    if (facts->restored.is_given_up)
+        return about_old_cluster(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_NOTHING_TO_JOIN));
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);
     if (!cluster_id_is_known(facts->restored.cluster))

@@ -12,10 +12,25 @@ bool volume_report_replaced(const struct volume_report *volume, struct cluster_i
     return false;
 }
 
+bool volume_report_serves(const struct volume_report *volume)
+{
+    return volume->has_quorum && !volume->bootstraps && !volume->is_restoring && cluster_id_is_known(volume->cluster) &&
+           !volume_report_replaced(volume, volume->cluster);
+}
+
 bool volume_report_succeeds(const struct volume_report *volume, struct cluster_id old)
 {
-    return volume_report_replaced(volume, old) && volume->has_quorum && !volume->bootstraps &&
-           cluster_id_is_known(volume->cluster) && !volume_report_replaced(volume, volume->cluster);
+    return volume_report_replaced(volume, old) && volume_report_serves(volume);
+}
+
+bool volume_report_is_relative(const struct volume_report *volume, const struct set_record *record)
+{
+    bool is_related = volume_report_replaced(volume, record->cluster) || set_record_replaced(record, volume->cluster);
+
+    for (size_t i = 0; i < volume->replaced_count; i++)
+        is_related |= set_record_replaced(record, volume->replaced[i]);
+    return is_related && cluster_id_differs(volume->cluster, record->cluster) &&
+           !volume_report_replaced(volume, volume->cluster);
 }
 
 static bool is_of(const struct volume_report *volume, struct cluster_id wanted)
@@ -145,7 +160,7 @@ static struct member_id find_highest(const struct rescue_facts *facts)
 
     for (size_t i = 0; i < facts->list.count; i++) {
         struct member_id id = facts->list.members[i].id;
-        if (facts->applied[i] < most ||
+        if (facts->is_gone[i] || facts->applied[i] < most ||
             (facts->applied[i] == most && member_id_is_known(newest) && id.value > newest.value))
             continue;
         most = facts->applied[i];

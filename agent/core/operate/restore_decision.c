@@ -4,6 +4,8 @@
 
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
+#include "usher/core/operate/restore_choice.h"
+#include "usher/core/operate/restore_join.h"
 
 static struct restore_decision step(enum restore_step next, enum reason reason, const char *slot)
 {
@@ -15,7 +17,14 @@ static struct restore_decision refuse(enum reason reason) { return step(STEP_REF
 static bool has_quorum(const struct restore_facts *facts) { return facts->live_revision > 0; }
 
 /* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
-static bool accepts_newer_data(const struct restore_facts *facts) { return has_quorum(facts) || facts->allows_older; }
+static bool accepts_older_source(const struct restore_facts *facts) { return has_quorum(facts) || facts->allows_older; }
+
+/* What an unknown volume holds cannot change the choice of a source that the user has named, and accepts as older. A
+ * rescue promises the newest volume, so there each unknown one has to be named with --gone. */
+static bool ignores_unknown_data(const struct restore_facts *facts)
+{
+    return accepts_older_source(facts) && facts->mode != RESTORE_FROM_VOLUME;
+}
 
 static bool is_abandoned(const struct restore_facts *facts) { return facts->local->record->state != RECORD_CLUSTER; }
 
@@ -31,12 +40,7 @@ static bool is_gone(const struct restore_facts *facts, const char *slot)
     return at < facts->members.list.count && facts->members.of[at].is_gone;
 }
 
-static bool responds(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
-
-static bool is_unresponsive_and_gone(const struct restore_facts *facts, const char *slot)
-{
-    return is_gone(facts, slot) && !responds(&facts->members.of[restore_members_find(&facts->members, slot)]);
-}
+static bool responds(const struct member_facts *member) { return member->presence >= PRESENCE_ETCD_ONLY; }
 
 /* --- an earlier request ------------------------------------------------------------------------------------------- */
 static bool came_from_folder(const struct restore_facts *facts)
@@ -54,7 +58,8 @@ static enum tri is_same_restore(const struct restore_facts *facts)
     bool is_same = false;
 
     if (facts->mode == RESTORE_BY_JOINING || restore_request_joins(request))
-        is_same = facts->mode == RESTORE_BY_JOINING && restore_request_joins(request);
+        is_same = facts->mode == RESTORE_BY_JOINING && restore_request_joins(request) &&
+                  !cluster_id_differs(facts->joins, restore_request_joined_cluster(request));
     else if (facts->mode == RESTORE_FROM_VOLUME)
         is_same = strncmp(request->location, RESTORE_VOLUME, strlen(RESTORE_VOLUME)) == 0;
     else if (came_from_folder(facts))
@@ -91,24 +96,45 @@ static bool all_have_joined(const struct set_record *record)
     return true;
 }
 
-/* A folder with a newer snapshot, or --join, may also mean a second restore, which exit 0 would report as done. */
+/* The restored cluster starts at the snapshot's revision, or at the request's minimum if revisions were raised. */
+static bool was_written_since(const struct restore_facts *facts)
+{
+    const struct restore_request *request = &facts->local->record->restore;
+
+    if (request->state != REQUEST_VERIFIED && facts->is_request_recent) /* this run completes an interrupted one */
+        return false;
+    return facts->live_revision != request->revision && facts->live_revision != request->min_revision;
+}
+
+/* Exit 0 would report a second restore as done, although the cluster does not have the data that the user named. */
 static bool is_ambiguous(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
 
-    return (facts->mode == RESTORE_BY_JOINING ||
-            (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0)) &&
-           (record->restore.state == REQUEST_VERIFIED || all_have_joined(record));
+    if (record->restore.state != REQUEST_VERIFIED && !all_have_joined(record))
+        return false;
+    if (facts->mode == RESTORE_BY_JOINING)
+        return !cluster_id_equals(facts->joins, record->cluster);
+    return facts->mode == RESTORE_FROM_SNAPSHOT &&
+           (was_written_since(facts) ||
+            (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0));
+}
+
+static bool has_cluster_to_join(const struct restore_facts *facts)
+{
+    return facts->members.is_replaced_elsewhere ||
+           (facts->mode == RESTORE_BY_JOINING && facts->members.relative_count > 0 &&
+            !cluster_id_equals(facts->joins, facts->local->record->cluster));
 }
 
 /* STEP_UNKNOWN: this is a new restore. */
 static struct restore_decision with_earlier_request(const struct restore_facts *facts)
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
-    bool is_pending = set_record_restore_is_pending(facts->local->record) &&
-                      !is_unresponsive_and_gone(facts, facts->local->record->restore.slot);
+    bool is_pending =
+        set_record_restore_is_pending(facts->local->record) && !is_gone(facts, facts->local->record->restore.slot);
     bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) &&
-                       !facts->is_again && !facts->members.is_replaced_elsewhere;
+                       !facts->is_again && !has_cluster_to_join(facts);
     enum tri is_same = is_same_restore(facts);
 
     if (is_abandoned(facts))
@@ -124,13 +150,17 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
 }
 
 /* --- the members -------------------------------------------------------------------------------------------------- */
+/* Without its agent, nothing would stop an etcd that is known to run. */
+static bool runs_unattended(const struct member_facts *member)
+{
+    return member->presence == PRESENCE_READY || member->presence == PRESENCE_ETCD_ONLY;
+}
+
 /* A pod that does not exist runs no etcd, so only its data is in question. */
 static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
 {
-    if (responds(member) || member->presence == PRESENCE_READY)
-        return false;
     return member->is_gone || (member->presence == PRESENCE_DOWN &&
-                               (member->is_empty || accepts_newer_data(facts) || is_abandoned(facts)));
+                               (member->is_empty || ignores_unknown_data(facts) || is_abandoned(facts)));
 }
 
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
@@ -139,7 +169,16 @@ bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
 
     if (is_abandoned(facts) || (!member->is_ours && facts->mode == RESTORE_BY_JOINING))
         return false;
+    if (member->is_ours && runs_unattended(member))
+        return !member->is_empty;
     return !responds(member) && !member->is_empty && !is_lost(facts, member);
+}
+
+/* A pod stays ready for up to a minute after its node has failed. */
+static bool is_gone_but_ready(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && facts->members.of[index].is_gone &&
+           facts->members.of[index].presence == PRESENCE_READY;
 }
 
 bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index)
@@ -158,23 +197,27 @@ static bool has_old_agent(const struct restore_facts *facts, size_t index)
 }
 
 /* Its agent responds but reports no revision: either not yet, or because the database is damaged. */
-static bool has_not_reported(const struct restore_facts *facts, size_t index)
+static bool hides_its_data(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return !has_quorum(facts) && facts->mode != RESTORE_BY_JOINING && member->presence >= PRESENCE_AGENT &&
+    return !has_quorum(facts) && facts->mode != RESTORE_BY_JOINING && member->presence >= PRESENCE_NO_REQUESTS &&
            !member->is_empty && member->applied_index == 0;
 }
 
-static bool may_hide_newer_data(const struct restore_facts *facts, size_t index)
+static bool has_not_reported(const struct restore_facts *facts, size_t index)
 {
-    return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older &&
-           !is_abandoned(facts);
+    return hides_its_data(facts, index) && !facts->members.of[index].is_gone;
+}
+
+bool restore_member_is_unread(const struct restore_facts *facts, size_t index)
+{
+    return has_not_reported(facts, index) && !ignores_unknown_data(facts) && !is_abandoned(facts);
 }
 
 static bool may_overlook_a_volume(const struct restore_facts *facts)
 {
-    return facts->members.may_lack_pods && facts->mode != RESTORE_BY_JOINING && !facts->allows_older;
+    return facts->members.may_lack_pods && facts->mode != RESTORE_BY_JOINING && !ignores_unknown_data(facts);
 }
 
 /* Its old data stays, so the new data needs space of its own. */
@@ -182,8 +225,23 @@ static bool lacks_space(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return member->is_ours && !member->is_gone && member->free_bytes > 0 &&
-           member->free_bytes < restore_needed_bytes(facts->local);
+    return member->is_ours && !member->is_gone && member_lacks_space(member, restore_needed_bytes(facts->local));
+}
+
+bool restore_member_cannot_follow(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return lacks_space(facts, index) ||
+           (member->is_ours && !member->is_gone && member->abilities.is_writable == TRI_NO);
+}
+
+/* The restored cluster has the version of the member that bootstraps it. */
+static bool runs_older_etcd(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return !member->is_gone && member_runs_older_etcd(member, version_parse(facts->local->etcd_version));
 }
 
 static bool is_at_another_site(const struct restore_facts *facts, size_t index)
@@ -215,12 +273,15 @@ static const char *find(const struct restore_facts *facts,
 }
 
 /* --- the source --------------------------------------------------------------------------------------------------- */
-/* Applied entries were committed, so the volume with the highest applied index has everything that the others have. */
+static size_t local_index(const struct restore_facts *facts)
+{
+    return restore_members_find(&facts->members, facts->local->settings.slot_name);
+}
+
 static struct restore_decision choose_volume(const struct restore_facts *facts)
 {
     struct admin_decision rescue = rescue_decide(&facts->volumes);
-    const char *newest = NULL;
-    uint64_t highest = 0;
+    size_t chosen = restore_choose_volume(&facts->members, local_index(facts));
 
     if (has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
@@ -229,59 +290,152 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
     if (!is_abandoned(facts) &&
         (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
         return refuse(rescue.reason);
-    for (size_t i = 0; i < facts->members.list.count; i++) {
-        const struct member_facts *member = &facts->members.of[i];
-        const char *slot = facts->members.list.members[i].name;
-        if (member->is_ours && member->applied_index > 0 &&
-            (member->applied_index > highest || (member->applied_index == highest && is_local(facts, slot)))) {
-            highest = member->applied_index;
-            newest = slot;
-        }
-    }
-    if (newest == NULL)
+    if (chosen == facts->members.list.count)
         return refuse(REASON_RESCUE_NOTHING_LEFT);
-    return step(is_local(facts, newest) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST, newest);
+    return step(chosen == local_index(facts) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST,
+                facts->members.list.members[chosen].name);
+}
+
+/* The claimant of an abandoned cluster keeps its part, because every other pod sends the command back to it. A
+ * temporary pod sees no candidate, and checks the snapshot itself. */
+static struct restore_decision choose_member(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+    size_t chosen = restore_choose_for_snapshot(&facts->members, local_index(facts));
+    bool is_local_gone = is_gone(facts, facts->local->settings.slot_name);
+    bool keeps_claim = record->state == RECORD_CLAIMED && is_local(facts, record->claim.slot) && !is_local_gone;
+
+    if (chosen < facts->members.list.count && chosen != local_index(facts) && !keeps_claim)
+        return step(STEP_ELSEWHERE, REASON_RESTORE_OTHER_MEMBER, facts->members.list.members[chosen].name);
+    return is_local_gone ? refuse(REASON_RESTORE_NO_MEMBER) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
+}
+
+static const struct restore_source *find_newer(const struct restore_facts *facts, const struct restore_source *chosen)
+{
+    const struct restore_source *newest = restore_sources_newest(&facts->sources, facts->local->record);
+
+    return newest != NULL && restore_source_is_newer(facts->local->record, newest, chosen) ? newest : NULL;
 }
 
 const struct restore_source *restore_newer_source(const struct restore_facts *facts)
 {
-    const struct restore_source *newest = restore_sources_newest(&facts->sources, facts->local->record);
-
-    return newest != NULL && restore_source_is_newer(facts->local->record, newest, &facts->chosen) ? newest : NULL;
+    return find_newer(facts, &facts->chosen);
 }
 
-/* Check the snapshot before the members, so that a temporary pod, which sees no members, still gets a result for it. */
-static struct restore_decision check(const struct restore_facts *facts)
+/* --- the checks --------------------------------------------------------------------------------------------------- */
+/* The plugin answers restore-old-agent with a method that has none of these checks, so it comes last. */
+static struct restore_decision check_members(const struct restore_facts *facts, const struct restore_source *chosen)
 {
-    bool bootstraps = facts->mode != RESTORE_BY_JOINING;
-    enum restore_objection objection = bootstraps ? restore_object(facts->local) : OBJECTION_NONE;
     const char *name;
 
-    if (objection != OBJECTION_NONE)
-        return refuse(objection == OBJECTION_TOO_NEW ? REASON_SNAPSHOT_TOO_NEW : REASON_RESTORE_UNUSABLE);
-    if (!bootstraps && !facts->members.is_replaced_elsewhere && find(facts, is_at_another_site) == NULL &&
-        !facts->local->record->has_others)
-        return refuse(REASON_RESTORE_NO_SITE);
-    if (bootstraps && (name = find_foreign_endpoint(facts)) != NULL)
-        return step(STEP_REFUSE, REASON_CLUSTERS_DISAGREE, name);
-    if (bootstraps && (name = find(facts, lacks_space)) != NULL)
-        return step(STEP_REFUSE, REASON_RESTORE_NO_SPACE, name);
     if ((name = find(facts, restore_member_runs_elsewhere)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_SITE_RUNS, name);
     if ((name = find(facts, restore_member_is_unknown)) != NULL || facts->members.is_incomplete)
         return step(STEP_REFUSE, REASON_RESTORE_UNREACHABLE, name);
-    if ((name = find(facts, may_hide_newer_data)) != NULL || may_overlook_a_volume(facts))
+    if ((name = find(facts, restore_member_is_unread)) != NULL || may_overlook_a_volume(facts))
         return step(STEP_REFUSE, REASON_RESCUE_UNREAD, name);
-    if (bootstraps && !accepts_newer_data(facts) && restore_newer_source(facts) != NULL)
+    if (facts->mode != RESTORE_BY_JOINING && !accepts_older_source(facts) && find_newer(facts, chosen) != NULL)
         return refuse(REASON_RESTORE_OLDER);
+    if ((name = find(facts, has_old_agent)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
     return step(STEP_REQUEST, REASON_RESTORE_CHECKED, NULL);
+}
+
+/* Check the snapshot before the members, so that a temporary pod, which sees no members, still gets a result for it. */
+static struct restore_decision check_staged(const struct restore_facts *facts)
+{
+    enum restore_objection objection = restore_object(facts->local);
+    const char *name;
+
+    if (objection != OBJECTION_NONE)
+        return refuse(objection == OBJECTION_TOO_NEW ? REASON_SNAPSHOT_TOO_NEW : REASON_RESTORE_UNUSABLE);
+    if ((name = find_foreign_endpoint(facts)) != NULL)
+        return step(STEP_REFUSE, REASON_CLUSTERS_DISAGREE, name);
+    if ((name = find(facts, runs_older_etcd)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_OLDER_ETCD, name);
+    return check_members(facts, &facts->chosen);
+}
+
+/* An agent without restore requests cannot run this command, so its volume is judged here, by its report. */
+static struct restore_decision redirect(const struct restore_facts *facts, struct restore_decision elsewhere)
+{
+    size_t at = restore_members_find(&facts->members, elsewhere.slot);
+
+    return has_old_agent(facts, at)
+               ? check_members(facts, &(struct restore_source){.revision = facts->members.of[at].revision})
+               : elsewhere;
+}
+
+struct cluster_id restore_cluster_to_join(const struct restore_facts *facts)
+{
+    const struct restore_members *members = &facts->members;
+    struct cluster_id found = {0};
+
+    for (size_t i = 0; i < members->relative_count; i++)
+        if (members->relatives[i].serves && !cluster_id_differs(members->relatives[i].cluster, facts->joins))
+            found = members->relatives[i].cluster;
+    return found;
+}
+
+static struct restore_decision check_join(const struct restore_facts *facts)
+{
+    const struct restore_members *members = &facts->members;
+    size_t serving = 0;
+
+    for (size_t i = 0; i < members->relative_count; i++)
+        serving += members->relatives[i].serves ? 1 : 0;
+    if (cluster_id_is_known(facts->joins) ? !cluster_id_is_known(restore_cluster_to_join(facts)) : serving > 1)
+        return refuse(REASON_RESTORE_JOIN_UNCLEAR);
+    if (serving == 0 && !members->is_replaced_elsewhere && find(facts, is_at_another_site) == NULL &&
+        !facts->local->record->has_others)
+        return refuse(REASON_RESTORE_NO_SITE);
+    return check_members(facts, NULL);
+}
+
+/* STEP_UNKNOWN: there is nothing to wait for. */
+static struct restore_decision await_members(const struct restore_facts *facts)
+{
+    const char *name;
+
+    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_wait_over)
+        return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
+    if ((name = find(facts, is_gone_but_ready)) != NULL && !facts->is_node_wait_over)
+        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
+    if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_wait_over) /* its pod may be starting */
+        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
+    return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
+}
+
+static struct restore_decision decide_new_restore(const struct restore_facts *facts)
+{
+    bool joins = facts->mode == RESTORE_BY_JOINING;
+    struct restore_decision decision = await_members(facts);
+    const char *name;
+
+    if (!joins && facts->members.relative_count > 0)
+        return step(STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS, facts->members.relatives[0].url);
+    if (facts->mode == RESTORE_FROM_SNAPSHOT && facts->is_outage_confirmed && has_quorum(facts))
+        return refuse(REASON_RESTORE_CHANGED);
+    if (decision.step != STEP_UNKNOWN)
+        return decision;
+    decision = joins                                ? check_join(facts)
+               : facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts)
+                                                    : choose_member(facts);
+    if (decision.step == STEP_REFUSE)
+        return decision;
+    if ((name = find(facts, lacks_space)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_NO_SPACE, name);
+    if ((name = find(facts, restore_member_cannot_follow)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_READ_ONLY, name);
+    if (decision.step == STEP_ELSEWHERE)
+        return redirect(facts, decision);
+    return decision.step == STEP_STAGE && facts->is_staged ? check_staged(facts) : decision;
 }
 
 struct restore_decision restore_decide(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local != NULL ? facts->local->record : NULL;
     struct restore_decision decision;
-    const char *name;
 
     if (record == NULL || record->state == RECORD_UNKNOWN || facts->mode == RESTORE_MODE_UNKNOWN)
         return refuse(REASON_RECORD_NOT_READABLE);
@@ -292,30 +446,14 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
     if (record->has_migrated_away)
         return refuse(REASON_MOVED_AWAY);
     decision = with_earlier_request(facts);
-    if (decision.step != STEP_UNKNOWN)
-        return decision;
-    if ((name = find(facts, has_old_agent)) != NULL)
-        return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
-    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_wait_over)
-        return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
-    if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_wait_over) /* its pod may be starting */
-        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
-    decision =
-        facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
-    return decision.step == STEP_STAGE && (facts->is_staged || facts->mode == RESTORE_BY_JOINING) ? check(facts)
-                                                                                                  : decision;
+    return decision.step != STEP_UNKNOWN ? decision : decide_new_restore(facts);
 }
 
-static bool is_unresponsive_elsewhere(const struct restore_facts *facts, size_t index)
-{
-    return is_at_another_site(facts, index) && restore_member_is_unknown(facts, index);
-}
-
-/* Another site may rely on our stop: starting the old data again would make a split brain. */
 struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
     enum restore_phase phase = set_record_restore_phase(record);
+    enum reason objection = restore_join_objection_to_withdraw(&facts->members);
 
     if (record->state == RECORD_UNREADABLE)
         return refuse(REASON_RECORD_NOT_READABLE);
@@ -323,12 +461,8 @@ struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
         return refuse(REASON_RESTORE_NOT_REQUESTED);
     if (!set_record_restore_is_pending(record) && phase != RESTORE_PHASE_WITHDRAWN)
         return refuse(REASON_RESTORE_TOO_LATE);
-    if (phase == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore)) {
-        if (facts->members.is_replaced_elsewhere)
-            return refuse(REASON_RESTORE_TOO_LATE);
-        if (find(facts, is_unresponsive_elsewhere) != NULL)
-            return refuse(REASON_RESTORE_UNREACHABLE);
-    }
+    if (phase == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore) && objection != REASON_UNKNOWN)
+        return refuse(objection);
     return step(STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL);
 }
 
@@ -350,6 +484,18 @@ static bool is_awaited_elsewhere(const struct restore_facts *facts, size_t index
     return is_at_another_site(facts, index) && !facts->members.of[index].is_gone;
 }
 
+/* The agents compare the source with each volume once its etcd has stopped. --allow-older waives that only if the user
+ * has accepted to lose what a volume holds. */
+static bool accepts_newer_data(const struct restore_facts *facts)
+{
+    bool has_newer_volume = find(facts, hides_its_data) != NULL;
+
+    for (size_t i = 0; i < facts->sources.count; i++)
+        has_newer_volume |=
+            facts->sources.list[i].is_volume && facts->sources.list[i].revision > facts->chosen.revision;
+    return has_quorum(facts) || (facts->allows_older && has_newer_volume);
+}
+
 void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct restore_request *out)
 {
     const struct join_facts *local = facts->local;
@@ -360,8 +506,10 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
         struct restore_member *member =
             facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
         if (member != NULL)
-            member->is_lost = is_lost(facts, &facts->members.of[i]) && !is_local(facts, member->slot);
+            member->is_lost = is_lost(facts, &facts->members.of[i]);
     }
+    if (facts->mode == RESTORE_BY_JOINING && cluster_id_is_known(restore_cluster_to_join(facts)))
+        restore_request_name_cluster(out, restore_cluster_to_join(facts));
     if (facts->mode == RESTORE_BY_JOINING)
         return;
     memcpy(out->slot, local->settings.slot_name, sizeof out->slot);
@@ -395,15 +543,36 @@ static bool is_healthy_voter(const struct restore_progress *progress, const char
     return member != NULL && !member->is_learner && progress->health.is_healthy[member - list->members];
 }
 
-static const char *find_missing_voter(const struct restore_progress *progress)
+/* Waiting does not help: an operator has to change something in that pod. */
+static bool cannot_join(const struct volume_report *report, const struct restore_request *request)
+{
+    static const enum reason lasting[] = {REASON_ETCD_CANNOT_START, REASON_VOLUME_TOO_SMALL, REASON_QUOTA_TOO_SMALL,
+                                          REASON_VERSION_TOO_OLD,   REASON_VERSION_TOO_NEW,  REASON_VERSION_NEEDS_PATCH,
+                                          REASON_DOWNGRADE_IS_ON,   REASON_NOTES_UNREADABLE};
+
+    if (report == NULL || !volume_report_replaced(report, request->replaces) || report->is_restoring)
+        return false;
+    for (size_t i = 0; i < sizeof lasting / sizeof lasting[0]; i++)
+        if (report->waits_for == lasting[i])
+            return true;
+    return report->is_refused || report->abilities.is_writable == TRI_NO;
+}
+
+/* STEP_UNKNOWN: all are voters. A member that cannot join is reported once the others have joined. */
+static struct restore_decision await_voters(const struct restore_progress *progress)
 {
     const struct restore_request *request = &progress->record->restore;
+    struct restore_decision decision = step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
 
-    for (size_t i = 0; i < request->member_count; i++)
-        if (!request->members[i].is_lost && !progress->is_unwanted[i] &&
-            !is_healthy_voter(progress, request->members[i].slot))
-            return request->members[i].slot;
-    return NULL;
+    for (size_t i = 0; i < request->member_count; i++) {
+        const char *slot = request->members[i].slot;
+        if (request->members[i].is_lost || progress->is_unwanted[i] || is_healthy_voter(progress, slot))
+            continue;
+        if (!cannot_join(progress->reports[i], request))
+            return step(STEP_WAIT, REASON_RESTORE_JOINING, slot);
+        decision = step(STEP_FAIL, REASON_RESTORE_CANNOT_JOIN, slot);
+    }
+    return decision;
 }
 
 /* Success is a new cluster ID, the expected revision, every member a healthy voter, and a write. Once verified, a
@@ -411,13 +580,12 @@ static const char *find_missing_voter(const struct restore_progress *progress)
 static struct restore_decision verify(const struct restore_progress *progress, bool was_verified)
 {
     uint64_t revision = cluster_view_revision(progress->view, progress->record->cluster);
-    const char *missing;
+    struct restore_decision voters = await_voters(progress);
 
     if (revision == 0)
         return step(STEP_WAIT, REASON_RESTORE_JOINING, NULL);
-    missing = was_verified ? NULL : find_missing_voter(progress);
-    if (missing != NULL)
-        return step(STEP_WAIT, REASON_RESTORE_JOINING, missing);
+    if (!was_verified && voters.step != STEP_UNKNOWN)
+        return voters;
     if (!was_verified && revision < expected_revision(progress))
         return step(STEP_FAIL, REASON_RESTORE_REVISION_LOW, NULL);
     if (progress->accepts_writes != TRI_YES)

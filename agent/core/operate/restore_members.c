@@ -13,6 +13,22 @@ size_t restore_members_find(const struct restore_members *members, const char *s
     return at;
 }
 
+const char *restore_members_name(const struct restore_members *members, size_t index, char id[ID_TEXT_BYTES])
+{
+    const struct member *member = &members->list.members[index];
+
+    id_to_hex(member->id.value, id);
+    return members->of[index].is_ours      ? member->name
+           : member->client_urls.count > 0 ? member->client_urls.url[0]
+           : member->peer_urls.count > 0   ? member->peer_urls.url[0]
+                                           : id;
+}
+
+bool member_lacks_space(const struct member_facts *member, int64_t needed_bytes)
+{
+    return member->abilities.has_free_bytes && member->abilities.free_bytes < needed_bytes;
+}
+
 /* Returns the new entry, which is the last, or NULL. */
 static struct member *add(struct restore_members *members, const struct member *known_or_null, struct member_id id)
 {
@@ -34,7 +50,8 @@ static void apply_report(const struct volume_report *volume, struct member_facts
                     : volume->is_stopped    ? PRESENCE_STOPPED
                                             : PRESENCE_AGENT;
     out->is_empty = volume->is_empty;
-    out->free_bytes = volume->free_bytes;
+    out->abilities = volume->abilities;
+    out->revision = volume->data.revision;
     out->applied_index = volume->data.applied_index;
 }
 
@@ -58,6 +75,7 @@ static void fill_last(struct restore_members *members, struct cluster_id cluster
 {
     struct member *member = &members->list.members[members->list.count - 1];
     struct member_facts *facts = &members->of[members->list.count - 1];
+    const struct endpoint_view *etcd = cluster_view_find_endpoint(view, cluster, member->id);
     bool has_answer_by_id = false;
 
     for (size_t i = 0; i < answers->count; i++)
@@ -65,9 +83,14 @@ static void fill_last(struct restore_members *members, struct cluster_id cluster
             apply_report(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
         }
+    if (etcd == NULL)
+        return;
     /* Another site may have an empty pod of the same name, so a responding etcd takes precedence. */
-    if (!has_answer_by_id && cluster_view_find_endpoint(view, cluster, member->id) != NULL)
-        *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_NO_REQUESTS};
+    if (!has_answer_by_id)
+        *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_ETCD_ONLY};
+    facts->is_serving = etcd->state == ENDPOINT_SERVING;
+    if (!version_is_known(facts->abilities.etcd_version))
+        facts->abilities.etcd_version = version_parse(etcd->version);
 }
 
 static bool add_slot(struct restore_members *members, const char *slot, const struct member *known_or_null,
@@ -115,24 +138,35 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
     }
 }
 
+static void add_abandoned_slot(const struct set_record *record, const struct cluster_view *view,
+                               const struct agent_answers *answers, const char *slot, struct restore_members *out)
+{
+    const struct restore_member *earlier = restore_request_find(&record->restore, slot);
+    struct cluster_id cluster = restore_target_cluster(record);
+    struct member_facts *added;
+    struct member_id id = {0};
+
+    for (size_t i = 0; i < answers->count; i++)
+        if (cluster_id_equals(answers->volumes[i].cluster, cluster) && strcmp(answers->volumes[i].slot, slot) == 0)
+            id = answers->volumes[i].member;
+    if (!add_slot(out, slot, NULL, id))
+        return;
+    fill_last(out, cluster, view, answers);
+    added = &out->of[out->list.count - 1];
+    added->is_gone = earlier != NULL && earlier->is_lost && added->presence < PRESENCE_AGENT;
+}
+
 /* Abandoning the cluster emptied the record's slots. The earlier request lists them; their agents report the IDs. */
 static void add_abandoned(const struct set_record *record, const struct cluster_view *view,
                           const struct agent_answers *answers, struct restore_members *out)
 {
-    struct cluster_id cluster = restore_target_cluster(record);
+    const struct restore_request *request = &record->restore;
 
-    for (size_t i = 0; i < record->restore.member_count; i++) {
-        const struct restore_member *earlier = &record->restore.members[i];
-        struct member_id id = {0};
-        for (size_t k = 0; k < answers->count; k++)
-            if (cluster_id_equals(answers->volumes[k].cluster, cluster) &&
-                strcmp(answers->volumes[k].slot, earlier->slot) == 0)
-                id = answers->volumes[k].member;
-        if (!add_slot(out, earlier->slot, NULL, id))
-            return;
-        out->of[out->list.count - 1].is_gone = earlier->is_lost;
-        fill_last(out, cluster, view, answers);
-    }
+    for (size_t i = 0; i < request->member_count; i++)
+        add_abandoned_slot(record, view, answers, request->members[i].slot, out);
+    /* A request that superseded another may have been made in a pod that was created in between. */
+    if (request->slot[0] != '\0' && restore_request_find(request, request->slot) == NULL)
+        add_abandoned_slot(record, view, answers, request->slot, out);
 }
 
 /* A member that joined just before the quorum was lost is unrecorded: its slot is missing or names its predecessor. */
@@ -190,6 +224,26 @@ static void add_wanted(const struct set_record *record, const struct cluster_vie
     }
 }
 
+/* A successor without a quorum counts too, because its volumes hold newer data than ours. */
+static void add_relative(const struct set_record *record, const struct volume_report *volume,
+                         struct restore_members *out)
+{
+    bool serves = volume_report_serves(volume);
+    bool is_successor = volume_report_replaced(volume, record->cluster) && !volume->is_empty &&
+                        (volume->bootstraps || !volume->is_restoring);
+    size_t at = 0;
+
+    if (!volume_report_is_relative(volume, record) || !(serves || is_successor))
+        return;
+    while (at < out->relative_count && !cluster_id_equals(out->relatives[at].cluster, volume->cluster))
+        at++;
+    if (at == RELATIVES_MAX || (at < out->relative_count && !serves))
+        return;
+    out->relatives[at] = (struct relative){.cluster = volume->cluster, .serves = serves};
+    memcpy(out->relatives[at].url, volume->url, URL_BYTES);
+    out->relative_count += at == out->relative_count ? 1 : 0;
+}
+
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view,
                             const struct rescue_facts *volumes, const struct agent_answers *answers,
                             const struct wanted_pods *wanted, struct restore_members *out)
@@ -198,7 +252,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     const struct member_list *list = is_live ? &view->list : &volumes->list;
     size_t listed = is_live ? list->count : volumes->listed_count;
 
-    out->list.count = 0;
+    out->list.count = out->relative_count = 0;
     out->min_revision = 0;
     out->is_incomplete = out->is_replaced_elsewhere = out->may_lack_pods = false;
     for (size_t i = 0; i < answers->count; i++) {
@@ -206,6 +260,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
         out->is_replaced_elsewhere |= volume_report_replaced(volume, record->cluster) ||
                                       (volume->bootstraps && !set_record_has_id(record, volume->member));
+        add_relative(record, volume, out);
     }
     if (record->state != RECORD_CLUSTER) {
         add_abandoned(record, view, answers, out);

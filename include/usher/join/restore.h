@@ -14,13 +14,21 @@ struct asked_volumes {
     struct volume_report volumes[ASKED_VOLUMES_MAX];
 };
 
+/* What follows from those reports alone, without the Kubernetes API. Allocate it with calloc. */
+struct site_survey {
+    struct asked_volumes asked;
+    struct rescue_facts volumes;
+    struct restore_members members;
+};
+
 /* -- observe_restore.c -- */
 /* After observe_disk(): fills facts.snapshot from `path`, and the limits that restore_object() compares it with. */
 void observe_snapshot_file(struct usher *usher, const char *path);
 /* Asks the agents at the endpoints of the last poll and of the record; 2 s at most. Being asked also makes each of them
  * read the set record in its next iteration, which is how a new request reaches them quickly. An agent at an endpoint
- * from before our last restore is included only if it has replaced our cluster. */
+ * from before our last restore is included only if its cluster is of our lineage. */
 void observe_volumes(const struct usher *usher, struct asked_volumes *out);
+void observe_survey(const struct usher *usher, struct site_survey *out); /* calls observe_volumes() */
 /* The same, only to have the other agents read the set record. */
 void observe_prompt_agents(const struct usher *usher);
 /* Fills facts.restored while this set waits for another site, or while the record cannot be read and another cluster
@@ -58,9 +66,12 @@ void restore_describe_source(const struct restore_source *source, char *out, siz
 const char *restore_age_text(int64_t at_s, char out[24]);
 
 /* -- restore_advice.c -- */
-/* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere. */
+/* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere.
+ * `gone` is the value of --gone, or "". */
 void restore_add_command(struct bounded_text *text, const struct settings *settings,
-                         const struct restore_source *source);
+                         const struct restore_source *source, const char *gone);
+/* Likewise, the command with which this site joins `cluster`; 0 = the one that another site is restoring. */
+void restore_add_join_command(struct bounded_text *text, const struct settings *settings, struct cluster_id cluster);
 /* During an outage: names the newest source and the one command that restores it, or --join if another site was
  * restored. Asks the other agents at most every 10 s. The text belongs to `usher`, and is "" if no source is known. */
 const char *restore_advice(struct usher *usher);

@@ -3,6 +3,7 @@
 
 #include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/join_decision.h"
+#include "usher/core/operate/restore_join.h"
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/disk/state_file.h"
 #include "usher/io/record_store.h"
@@ -74,6 +75,8 @@ struct observe_state {
     bool has_launcher;        /* the pod's spec starts etcd through the launcher */
     char etcd_error[768];     /* why the local etcd cannot start */
 
+    struct restore_join_wait join_wait; /* while this site waits for the cluster of another */
+
     /* -- before a bootstrap -- */
     enum tri is_first_endpoint;                /* we are first in --endpoints; reported to the other candidates */
     char reader[READER_BYTES];                 /* our ID among the set record's readers; "" = not registered */
@@ -130,8 +133,9 @@ struct usher {
     struct learner_watch other_learner; /* usher.c */
     struct {
         char text[RESTORE_ADVICE_BYTES];
-        int64_t again_at_ms;
-    } advice; /* restore_advice.c */
+        int64_t again_at_ms, list_at_ms;
+        struct taken_snapshot listed; /* the newest snapshot that a listing of the backup location found */
+    } advice;                         /* restore_advice.c */
     struct {
         char id[NONCE_BYTES]; /* of the pending request */
         size_t stopped;       /* members that had confirmed their stop at `since_ms` */

@@ -50,6 +50,7 @@ struct s3_settings {
 /* Settings of `etcd-usher restore`. */
 struct restore_settings {
     bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
+    struct cluster_id joined_cluster;                          /* --join=CLUSTER_ID; 0 = not named */
     char expected[NAME_BYTES];                                 /* --expect-plan; "" = any */
 };
 

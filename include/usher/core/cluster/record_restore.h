@@ -37,6 +37,11 @@ bool set_record_has_superseded(const struct set_record *record, const char *slot
 /* The cluster that --expect-cluster-id means: once a restore replaced `expected`, the recorded one (0 if none yet). */
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected);
 
+/* The cluster that a request to join names; 0 = whichever replaces ours. It is stored in `location`, which every
+ * release keeps. */
+struct cluster_id restore_request_joined_cluster(const struct restore_request *request);
+void restore_request_name_cluster(struct restore_request *request, struct cluster_id cluster);
+
 /* Stores `request` as TRYING, or as STOPPING if it joins another site. Fails unless it replaces the recorded cluster. A
  * pending request is superseded only by one that declares its bootstrap member lost. */
 bool set_record_request_restore(struct set_record *record, const struct restore_request *request);
@@ -58,7 +63,8 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump);
 bool set_record_note_replaced(struct set_record *record, struct cluster_id cluster);
 /* STOPPING, for a request that joins another site: abandons the cluster and records `restored`, which serves at the
  * client URL `address`. `min_revision` comes from the other site's record: our next restore starts above it, even if
- * none of our members has joined by then. */
+ * none of our members has joined by then. A cluster that this set once gave up is accepted only if the request names
+ * it. */
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address,
                               uint64_t min_revision);
 /* For the permit restore=: as set_record_replace(), and raises min_revision to `bump` above `highest_revision` and all

@@ -180,6 +180,7 @@ struct join_facts {
     struct {                  /* the cluster that has replaced ours, according to its agents; 0 = none, or not asked */
         struct cluster_id cluster;
         char address[URL_BYTES];
+        bool is_given_up; /* none will come, and no other site relies on our stop */
     } restored;
     struct restore_trial trial; /* read only while this member tries the snapshot of a restore request */
     bool is_cluster_restored;   /* the cluster that answers came from a snapshot; determined only while the record is

@@ -5,7 +5,19 @@
 
 #include "usher/core/cluster/agent_report.h"
 #include "usher/core/cluster/set_record.h"
+#include "usher/core/cluster/version.h"
 #include "usher/core/operate/admin_decision.h"
+
+/* What decides whether a member can follow a restore, or bootstrap it. Zeroed = nothing is reported. */
+struct member_abilities {
+    bool tries_restores; /* its agent has the capability restore-trial */
+    bool has_free_bytes;
+    int64_t free_bytes;
+    enum tri is_writable; /* the agent's last attempt to write to the volume succeeded */
+    struct etcd_version etcd_version;
+};
+
+enum { JOIN_PROBLEM_BYTES = 512 };
 
 /* What an agent reports about its volume. */
 struct volume_report {
@@ -20,11 +32,15 @@ struct volume_report {
     bool takes_requests;   /* that agent supports restore requests */
     bool is_stopped;       /* it has confirmed the stop of its etcd to a pending request */
     bool bootstraps;       /* its set is about to bootstrap a restored cluster, and has not recorded it yet */
-    int64_t free_bytes;    /* on its volume; 0 = not reported */
+    bool is_restoring;     /* its set record has a request that stops its members, or is about to */
     uint64_t min_revision; /* the lower bound for revisions in its set record; 0 = none */
     size_t replaced_count;
     struct cluster_id replaced[FORGOTTEN_MAX]; /* the clusters that restores of its set have replaced */
     struct last_data data;
+    struct member_abilities abilities;
+    bool is_refused;                       /* its agent refuses to start etcd */
+    enum reason waits_for;                 /* UNKNOWN = its agent is not waiting */
+    char join_problem[JOIN_PROBLEM_BYTES]; /* the message of that refusal or wait */
 };
 
 enum volume_status {
@@ -53,11 +69,16 @@ bool volume_report_replaced(const struct volume_report *volume, struct cluster_i
 /* True if, besides, the restored cluster is recorded and has a quorum. */
 bool volume_report_succeeds(const struct volume_report *volume, struct cluster_id old);
 
+/* True if that agent's cluster is not the recorded one, but of its lineage: restores have made one of the other, or
+ * both of the same cluster. */
+bool volume_report_is_relative(const struct volume_report *volume, const struct set_record *record);
+/* True if that agent's cluster has a quorum, and its site is not about to give it up. */
+bool volume_report_serves(const struct volume_report *volume);
+
 /* Fills all but `live` and `is_gone`. Data of another cluster than the record's does not count. */
 void rescue_gather(const struct volume_report *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out);
 
 /* ADMIN_READ: `target` has the newest surviving data. ADMIN_REFUSE: a quorum or its volumes still exist, or `target`
- * may have newer data. A member named by --gone is not awaited and counts towards no quorum, but the data on its volume
- * is still considered. */
+ * may have newer data. A member named by --gone is not awaited, counts towards no quorum, and is never the target. */
 struct admin_decision rescue_decide(const struct rescue_facts *facts);

@@ -40,18 +40,22 @@ struct restore_decision {
 
 struct restore_facts {
     enum restore_mode mode;
-    bool allows_older;  /* --allow-older */
-    bool is_again;      /* --again */
-    const char *folder; /* the backup location, if the user asked for its newest snapshot; else NULL */
+    bool allows_older;        /* --allow-older */
+    bool is_again;            /* --again */
+    struct cluster_id joins;  /* --join=CLUSTER_ID; 0 = not named */
+    bool is_outage_confirmed; /* the user's consent was given while the cluster had no quorum */
+    const char *folder;       /* the backup location, if the user asked for its newest snapshot; else NULL */
 
     /* this member's own; local->record is the set record, local->snapshot the staged file */
     const struct join_facts *local;
     bool is_staged;
     bool has_request_file;        /* the snapshot of the record's request is on this volume */
+    bool is_request_recent;       /* it was made within the last hour; a wrong clock changes only the exit code */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
     uint64_t live_revision; /* of the recorded cluster, if it has a quorum; else 0 */
     bool is_wait_over;      /* agents that have not reported their volume by now will not */
+    bool is_node_wait_over; /* Kubernetes has had the time to notice a node that is down */
     struct rescue_facts volumes;
     struct restore_members members;
     struct restore_sources sources;
@@ -64,10 +68,16 @@ struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
 
 /* True if the restore cannot go on until this member answers or is named by --gone. */
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index);
+/* True if its agent answers, but the member cannot take part: its volume is full, or read-only. */
+bool restore_member_cannot_follow(const struct restore_facts *facts, size_t index);
+/* True if its volume may hold newer data than the source, and its agent does not report it. */
+bool restore_member_is_unread(const struct restore_facts *facts, size_t index);
 /* True if this member of another site has to be stopped first. */
 bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index);
 /* The newest source if it is newer than the chosen one, else NULL. */
 const struct restore_source *restore_newer_source(const struct restore_facts *facts);
+/* The running cluster that --join means; 0 = none, so it means the one that another site is going to restore. */
+struct cluster_id restore_cluster_to_join(const struct restore_facts *facts);
 /* The request for STEP_REQUEST, without its ID and time. `bump` is --restore-bump. */
 void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct restore_request *out);
 
@@ -76,8 +86,10 @@ struct restore_progress {
     const struct cluster_view *view;
     struct quorum_health health;
     bool is_unwanted[MEMBERS_MAX]; /* by the index in the request: the StatefulSet was scaled down past it */
-    bool raises_revisions;         /* --restore-bump is not 0 */
-    enum tri accepts_writes;       /* the result of STEP_PROBE, since the last observation */
+    const struct volume_report *reports[MEMBERS_MAX]; /* by the same index; NULL = its agent has not answered */
+    bool raises_revisions;                            /* --restore-bump is not 0 */
+    enum tri accepts_writes;                          /* the result of STEP_PROBE, since the last observation */
 };
 
+/* STEP_FAIL with restore-member-cannot-join rests on one report, so the caller observes again before it gives up. */
 struct restore_decision restore_follow(const struct restore_progress *progress);

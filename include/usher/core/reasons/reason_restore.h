@@ -1,4 +1,4 @@
-/* 240 to 269: a restore by request. Columns as in reason.h. */
+/* 240 to 279: a restore by request. Columns as in reason.h. */
 #pragma once
 
 #define USHER_REASONS_RESTORE(X)                                                                                       \
@@ -62,13 +62,13 @@
     X(257, RESTORE_NO_SPACE, "restore-no-space", "Restore",                                                            \
       "a member has too little free space to join the restored cluster",                                               \
       "expand its volume, or delete the old data directories that `etcd-usher archives` lists there. To restore "      \
-      "without that member, name it with --gone: newer data on its volume is then ignored, and it cannot join until "  \
-      "it has enough space")                                                                                           \
+      "without that member, run the same command with --gone")                                                         \
     X(258, RESTORE_NO_SITE, "restore-no-other-site", "Restore",                                                        \
       "there is no restored cluster to join: this cluster has no other site",                                          \
       "--join is for the other sites of a cluster that spans several. Here, restore a snapshot with --from")           \
     X(259, RESTORE_CHANGED, "restore-changed", "Restore",                                                              \
-      "the snapshot, the cluster or its quorum has changed since the confirmation", "run the command again")           \
+      "the snapshot, the cluster or its quorum has changed since the confirmation",                                    \
+      "check with `kubectl usher status` whether you still need the restore. If so, run the command again")            \
     X(260, RESTORE_TOO_LATE, "restore-too-late-to-cancel", "Restore",                                                  \
       "the restore cannot be cancelled: the cluster is being replaced, or has been",                                   \
       "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it "  \
@@ -80,5 +80,33 @@
     X(262, RESTORE_TIMED_OUT, "restore-timed-out", "Restore", "the restore made no progress",                          \
       "read the log of the member that is named, and run the restore again. To restore without that member, add "      \
       "--gone=POD")                                                                                                    \
+    X(270, RESTORE_OTHER_MEMBER, "restore-other-member", "Restore",                                                    \
+      "another member is to bootstrap the restored cluster: its etcd is older or serves, or --gone names this "        \
+      "one",                                                                                                           \
+      "run the same command on that member; the kubectl plugin does that by itself")                                   \
+    X(271, RESTORE_NO_MEMBER, "restore-no-member-left", "Restore",                                                     \
+      "--gone names this member, and no other member that answers can take over the restore",                          \
+      "run the command on a member that --gone does not name, or remove this one from --gone")                         \
+    X(272, RESTORE_READ_ONLY, "restore-read-only", "Restore",                                                          \
+      "a member cannot write to its volume, so it could not follow the restore",                                       \
+      "repair or replace that volume. To restore without that member, run the same command with --gone")               \
+    X(273, RESTORE_OLDER_ETCD, "restore-older-etcd", "Restore",                                                        \
+      "a member runs an older etcd than the one that would bootstrap, so it could not join the restored cluster",      \
+      "run the same minor version of etcd on all members, or run the restore on that member. To restore without "      \
+      "it, run the same command with --gone")                                                                          \
+    X(274, RESTORE_CANNOT_JOIN, "restore-member-cannot-join", "Restore",                                               \
+      "the restored cluster serves, but a member cannot join it",                                                      \
+      "correct the cause in that pod, which then joins by itself; `kubectl usher restore --wait` verifies that. "      \
+      "Do not restore again")                                                                                          \
+    X(275, RESTORE_RELATIVE_RUNS, "restore-other-cluster-runs", "Restore",                                             \
+      "another site has continued with a cluster of its own, so a restore here would create a split brain",            \
+      "keep that cluster: run `kubectl usher restore --join` here, which archives the data of this site")              \
+    X(276, RESTORE_JOIN_UNCLEAR, "restore-join-unclear", "Restore",                                                    \
+      "--join does not identify one running cluster that shares its history with this one",                            \
+      "name the cluster to keep with --join=CLUSTER_ID. It needs a quorum, and its agents must be reachable on "       \
+      "port 2383; if they run at other addresses, add one to --endpoints (chart: join.endpoints)")                     \
+    X(277, RESTORE_NOTHING_TO_JOIN, "restore-nothing-to-join", "Restore",                                              \
+      "there is no cluster to join: the other site has withdrawn its restore, or has not started one within an hour",  \
+      "to try again, run `kubectl usher restore --join` here, and then the restore at the other site")                 \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")

@@ -1,0 +1,47 @@
+#include "usher/core/operate/restore_join.h"
+
+#include <string.h>
+
+#include "usher/core/cluster/record_restore.h"
+
+bool restore_join_accepts(const struct set_record *record, const struct volume_report *volume)
+{
+    struct cluster_id named = restore_request_joined_cluster(&record->restore);
+
+    if (!cluster_id_is_known(named))
+        return volume_report_succeeds(volume, record->cluster);
+    /* The named cluster may itself have been restored since. */
+    return volume_report_succeeds(volume, named) ||
+           (cluster_id_equals(volume->cluster, named) && volume_report_serves(volume));
+}
+
+enum reason restore_join_objection_to_withdraw(const struct restore_members *members)
+{
+    if (members->is_replaced_elsewhere)
+        return REASON_RESTORE_TOO_LATE;
+    for (size_t i = 0; i < members->list.count; i++)
+        if (!members->of[i].is_ours && members->of[i].presence < PRESENCE_ETCD_ONLY && !members->of[i].is_gone)
+            return REASON_RESTORE_UNREACHABLE;
+    return REASON_UNKNOWN;
+}
+
+/* An etcd whose agent is silent says nothing about its site's request. */
+static bool all_agents_answer_elsewhere(const struct restore_members *members)
+{
+    for (size_t i = 0; i < members->list.count; i++)
+        if (!members->of[i].is_ours && members->of[i].presence < PRESENCE_NO_REQUESTS)
+            return false;
+    return !members->is_incomplete;
+}
+
+bool restore_join_gives_up(struct restore_join_wait *wait, const struct restore_request *request,
+                           const struct restore_members *members, int64_t now_ms)
+{
+    if (strcmp(wait->id, request->id) != 0) {
+        *wait = (struct restore_join_wait){.since_ms = now_ms};
+        memcpy(wait->id, request->id, sizeof wait->id);
+    }
+    wait->saw_request |= members->is_replaced_elsewhere;
+    return (wait->saw_request || now_ms - wait->since_ms >= RESTORE_JOIN_PATIENCE_MS) &&
+           restore_join_objection_to_withdraw(members) == REASON_UNKNOWN && all_agents_answer_elsewhere(members);
+}

@@ -1,0 +1,81 @@
+"""Two sites with clusters of one lineage: no second successor is made, a split brain is reported, and either is kept."""
+import json
+import re
+
+import pytest
+from bed.bed import unless_refused
+from bed.process import wait_until
+from bed.restore import (COMPLETE, Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes,  # noqa: F401
+                         printed_command, put, put_on_disk, save_snapshot)
+from test_restore_sites import deploy_two_sites, reports_split_brain
+
+pytestmark = pytest.mark.slow
+
+
+def rescue_without(site, lost):
+    lost.lose_nodes(*lost.pods)
+    advice, = wait_until(lambda: [text for text in json.loads(site.pods[0].probe("/status?own")[1] or "{}").get(
+        "warnings", []) if re.search("`kubectl usher rescue --gone", text)], "the status names a rescue", every=0.5)
+    assert site.kubectl.usher(*printed_command(advice), "--yes").outcome == COMPLETE
+
+
+def test_a_site_that_returns_without_a_quorum_is_told_to_join(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    put_on_disk(west.pods + east.pods, "kept")
+    original = Cluster.of(west.pods[0])
+    rescue_without(west, east)
+    east.return_nodes(*east.pods)
+    with nothing_changes(east):
+        refused = east.kubectl.usher("rescue", "--yes")
+    assert refused.outcome == (3, "restore-other-cluster-runs")
+    assert east.kubectl.usher(*printed_command(refused.output), "--yes").outcome == COMPLETE
+    assert_replaced(original, west.pods + east.pods, has=["kept"])
+
+
+def test_two_successors_are_a_split_brain_and_one_joins_the_other(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    pods = west.pods + east.pods
+    put_on_disk(pods, "kept")
+    original = Cluster.of(pods[0])
+    rescue_without(east, west)
+    east.lose_nodes(*east.pods)
+    west.return_nodes(*west.pods)
+    rescue_without(west, east)
+    east.return_nodes(*east.pods)
+    east.wait_ready()
+    put_on_disk(west.pods, "only-west")
+    put(east.pods[0], "only-east")
+    wait_until(lambda: all(map(reports_split_brain, pods)), "both sites report the split brain", 150, every=1)
+    with nothing_changes(west):
+        assert west.kubectl.usher("restore", f"--join={original.id}", "--yes").outcome == (3, "restore-join-unclear")
+    assert west.kubectl.usher("restore", f"--join={east.record['cluster-id']}", "--yes").outcome == COMPLETE
+    assert_replaced(original, pods, has=["kept", "only-east"], lacks=["only-west"])
+    assert is_archived(pods[0], "only-west")
+
+
+def test_a_rescued_site_returns_to_the_original_cluster(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 2, 1)
+    pods = west.pods + east.pods
+    put_on_disk(pods, "kept")
+    original = Cluster.of(pods[0])
+    rescue_without(east, west)
+    put_on_disk(east.pods, "given-up")
+    west.return_nodes(*west.pods)
+    west.wait_ready()
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == COMPLETE
+    assert {Cluster.of(pod).id for pod in pods} == {original.id} and len(bed.members(pods[0])) == 3
+    assert is_archived(east.pods[0], "given-up")
+    east.lose_nodes(*east.pods)
+    east.return_nodes(*east.pods)
+    east.wait_ready()
+
+
+def test_a_site_stops_waiting_when_the_other_restore_is_withdrawn(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(west.pods[0])
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == (0, "restore-awaits-site")
+    west.pods[0].etcd_flags = ["--no-such-flag"]  # the trial fails
+    assert west.kubectl.usher("restore", "--from", snapshot, "--allow-older", "--yes").outcome == (1, "restore-withdrawn")
+    west.pods[0].etcd_flags = []
+    wait_until(lambda: unless_refused(lambda: put(east.pods[0], "served")), lambda: east.request, 120)
+    assert Cluster.of(east.pods[0]).id == original.id

@@ -1,0 +1,61 @@
+/* A site that waits for the cluster of another site. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/operate/restore_join.h"
+
+static void a_request_accepts_only_the_cluster_that_it_means(void **state)
+{
+    static struct set_record record = {.state = RECORD_CLUSTER, .cluster = {0xc1}, .restore.id = "1"};
+    static struct volume_report other = {.cluster = {0xc2}, .has_quorum = true, .replaced = {{0xc1}}};
+
+    (void)state;
+    assert_false(restore_join_accepts(&record, &other));
+    other.replaced_count = 1;
+    assert_true(restore_join_accepts(&record, &other));
+    restore_request_name_cluster(&record.restore, (struct cluster_id){0xc3});
+    assert_false(restore_join_accepts(&record, &other));
+    other.replaced[0].value = 0xc3;
+    assert_true(restore_join_accepts(&record, &other));
+    other = (struct volume_report){.cluster = {0xc3}, .has_quorum = true};
+    assert_true(restore_join_accepts(&record, &other));
+    other.is_restoring = true; /* both sites were told to join */
+    assert_false(restore_join_accepts(&record, &other));
+}
+
+static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
+{
+    static struct restore_members members = {.list.count = 2, .of = {{.is_ours = true}, {.presence = PRESENCE_AGENT}}};
+    static struct restore_request request = {.id = "1"};
+    const int64_t late_ms = 5 + RESTORE_JOIN_PATIENCE_MS;
+    struct restore_join_wait wait = {0};
+
+    (void)state;
+    assert_false(restore_join_gives_up(&wait, &request, &members, 5));
+    assert_false(restore_join_gives_up(&wait, &request, &members, late_ms - 1));
+    assert_true(restore_join_gives_up(&wait, &request, &members, late_ms));
+    for (int presence = PRESENCE_UNRESPONSIVE; presence <= PRESENCE_STOPPED; presence++) {
+        members.of[1].presence = (enum member_presence)presence;
+        assert_int_equal(restore_join_gives_up(&wait, &request, &members, late_ms), presence > PRESENCE_ETCD_ONLY);
+    }
+    members.is_replaced_elsewhere = true;
+    assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
+    members.is_replaced_elsewhere = false; /* that request was withdrawn */
+    assert_true(restore_join_gives_up(&wait, &request, &members, 6));
+    request.id[0] = '2';
+    assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_request_accepts_only_the_cluster_that_it_means),
+        cmocka_unit_test(a_wait_ends_only_while_no_other_site_relies_on_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
