@@ -37,7 +37,7 @@ def test_restore_repeat_and_restore_an_earlier_snapshot(bed, deploy):
     wait_until(lambda: not staged_files(pods), lambda: staged_files(pods))
 
     with nothing_changes(west):
-        assert west.kubectl.usher("restore", "--from", later, "--yes").outcome == COMPLETE
+        assert west.kubectl.usher("restore", "--from", later, "--yes").outcome == (3, "restore-repeated")
         assert west.kubectl.usher("restore", "--wait").outcome == COMPLETE
         assert west.kubectl.usher("restore", "--cancel").outcome == (3, "restore-too-late-to-cancel")
     assert Cluster.of(pods[0]) == first

@@ -142,7 +142,7 @@ class Scenario:
             return cluster_id(release), workload(release), [(release.restarts(pod, "etcd"), replaced_archives(release, pod)) for pod in self.pods]
         release = self.release
         before = state()
-        assert "--again" in self.shell.run(f"{command} --yes")
+        assert "--again" in self.shell.run(f"{command} --yes", 0 if " rescue" in command else 3)  # clients have written
         assert state() == before and not lost_writes(release, self.expected_writes())
 
     def listed_snapshots(self):
