@@ -44,6 +44,9 @@ void restore_report_sources(const struct restore_run *run)
     if (facts->live_revision > 0)
         admin_print(run->admin, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
                     "the running cluster");
+    else if (restore_has_quorum(facts))
+        admin_print(run->admin, "  %-8s  %12s  %7s  %s", "cluster", "unknown", "now",
+                    "the running cluster, which refuses the agent's credentials");
     for (size_t i = 0; i < facts->sources.count; i++) {
         const struct restore_source *source = &facts->sources.list[i];
         bool is_it = is_chosen(run, source);
@@ -503,7 +506,7 @@ void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYT
     const struct usher *usher = &run->admin->usher;
 
     snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value,
-             usher->facts.snapshot.sha256, run->facts.live_revision > 0 ? "quorum" : "outage");
+             usher->facts.snapshot.sha256, restore_has_quorum(&run->facts) ? "quorum" : "outage");
 }
 
 static const char *step_name(enum restore_step step)

@@ -89,6 +89,23 @@ static void healthy(void)
     }
 }
 
+/* The cluster serves, but tells an agent with a wrong password neither its ID nor its revision. */
+static void login_refused(void)
+{
+    healthy();
+    bench->view = (struct cluster_view){.live = LIVE_NO_QUORUM};
+    bench_endpoint(bench, 0, 0, ENDPOINT_REFUSES)->access = REASON_ACCESS_LOGIN;
+    bench->view.endpoints[0].has_quorum = true;
+    reports[0].has_quorum = true;
+}
+
+static void refusal_proves_nothing(void) { bench->view.endpoints[0].has_quorum = false; }
+static void no_agent_has_quorum(void) { reports[0].has_quorum = false; }
+static void another_cluster_refuses(void)
+{
+    bench->view.endpoints[0].cluster.value = 0xc9, bench->view.endpoints[0].is_remembered = true;
+}
+
 static void east_is_listed(void)
 {
     reports[0].data.members[reports[0].data.member_count++] =
@@ -232,6 +249,11 @@ static const struct row {
 } rows[] = {
     {"an outage", {NULL}, PASSES},
     {"a rollback", {healthy, newer_backup}, PASSES},
+    {"a refused login is no outage", {login_refused}, PASSES},
+    {"nor does it need a rescue", {login_refused, rescue}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},
+    {"a refusal before consensus", {login_refused, refusal_proves_nothing}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"a refusal by an unknown cluster", {login_refused, no_agent_has_quorum}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"a refusal by another cluster", {login_refused, another_cluster_refuses}, STEP_REFUSE, REASON_RESCUE_UNREAD},
     {"staged first", {unstaged}, STEP_STAGE, REASON_SNAPSHOT_COMES},
     {"no record", {unreadable_record}, STEP_REFUSE, REASON_RECORD_NOT_READABLE},
     {"no record yet", {unreadable_record, still_waiting}, STEP_WAIT, REASON_RECORD_NOT_READABLE},
@@ -525,11 +547,21 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
     free(bench);
 }
 
+/* A run that only follows a request never collects the facts. */
+static void zeroed_facts_show_no_quorum(void **state)
+{
+    static const struct restore_facts nothing;
+
+    (void)state;
+    assert_false(restore_has_quorum(&nothing));
+}
+
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 5 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 6 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
+        cmocka_unit_test(zeroed_facts_show_no_quorum),
         cmocka_unit_test(allow_older_waives_the_last_comparison_only_for_known_data),
         cmocka_unit_test(a_request_to_join_names_the_running_cluster),
         cmocka_unit_test(a_learner_at_another_site_gets_the_url_of_its_agent),

@@ -14,10 +14,23 @@ static struct restore_decision step(enum restore_step next, enum reason reason, 
 
 static struct restore_decision refuse(enum reason reason) { return step(STEP_REFUSE, reason, NULL); }
 
-static bool has_quorum(const struct restore_facts *facts) { return facts->live_revision > 0; }
+/* A refusal can prove a quorum without naming the cluster. The agents' reports then show that it is ours. */
+bool restore_has_quorum(const struct restore_facts *facts)
+{
+    const struct cluster_view *view = facts->local != NULL ? facts->local->view : NULL;
+
+    for (size_t i = 0; facts->volumes.has_quorum && view != NULL && i < view->endpoint_count; i++)
+        if (view->endpoints[i].has_quorum && view->endpoints[i].access != REASON_UNKNOWN &&
+            !cluster_id_differs(view->endpoints[i].cluster, facts->local->record->cluster))
+            return true;
+    return facts->live_revision > 0;
+}
 
 /* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
-static bool accepts_older_source(const struct restore_facts *facts) { return has_quorum(facts) || facts->allows_older; }
+static bool accepts_older_source(const struct restore_facts *facts)
+{
+    return restore_has_quorum(facts) || facts->allows_older;
+}
 
 /* What an unknown volume holds cannot change the choice of a source that the user has named, and accepts as older. A
  * rescue promises the newest volume, so there each unknown one has to be named with --gone. */
@@ -133,8 +146,8 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
     bool is_pending =
         set_record_restore_is_pending(facts->local->record) && !is_gone(facts, facts->local->record->restore.slot);
-    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) &&
-                       !facts->is_again && !has_cluster_to_join(facts);
+    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
+                       restore_has_quorum(facts) && !facts->is_again && !has_cluster_to_join(facts);
     enum tri is_same = is_same_restore(facts);
 
     if (is_abandoned(facts))
@@ -201,8 +214,8 @@ static bool hides_its_data(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return !has_quorum(facts) && facts->mode != RESTORE_BY_JOINING && member->presence >= PRESENCE_NO_REQUESTS &&
-           !member->is_empty && member->applied_index == 0;
+    return !restore_has_quorum(facts) && facts->mode != RESTORE_BY_JOINING &&
+           member->presence >= PRESENCE_NO_REQUESTS && !member->is_empty && member->applied_index == 0;
 }
 
 static bool has_not_reported(const struct restore_facts *facts, size_t index)
@@ -283,7 +296,7 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
     struct admin_decision rescue = rescue_decide(&facts->volumes);
     size_t chosen = restore_choose_volume(&facts->members, local_index(facts));
 
-    if (has_quorum(facts))
+    if (restore_has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
     if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_is_pending(facts->local->record))
         return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
@@ -414,7 +427,7 @@ static struct restore_decision decide_new_restore(const struct restore_facts *fa
 
     if (!joins && facts->members.relative_count > 0)
         return step(STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS, facts->members.relatives[0].url);
-    if (facts->mode == RESTORE_FROM_SNAPSHOT && facts->is_outage_confirmed && has_quorum(facts))
+    if (facts->mode == RESTORE_FROM_SNAPSHOT && facts->is_outage_confirmed && restore_has_quorum(facts))
         return refuse(REASON_RESTORE_CHANGED);
     if (decision.step != STEP_UNKNOWN)
         return decision;
@@ -493,7 +506,7 @@ static bool accepts_newer_data(const struct restore_facts *facts)
     for (size_t i = 0; i < facts->sources.count; i++)
         has_newer_volume |=
             facts->sources.list[i].is_volume && facts->sources.list[i].revision > facts->chosen.revision;
-    return has_quorum(facts) || (facts->allows_older && has_newer_volume);
+    return restore_has_quorum(facts) || (facts->allows_older && has_newer_volume);
 }
 
 void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct restore_request *out)
@@ -516,7 +529,7 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
     memcpy(out->location, facts->chosen.name, sizeof out->location);
     memcpy(out->sha256, local->snapshot.sha256, sizeof out->sha256);
     out->snapshot_bytes = local->snapshot.bytes;
-    out->is_for_outage = !has_quorum(facts);
+    out->is_for_outage = !restore_has_quorum(facts);
     out->awaits_sites = find(facts, is_awaited_elsewhere) != NULL;
     out->revision = facts->chosen.revision;
     out->min_revision = highest_revision(facts) + bump;

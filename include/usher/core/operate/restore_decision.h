@@ -53,7 +53,7 @@ struct restore_facts {
     bool is_request_recent;       /* it was made within the last hour; a wrong clock changes only the exit code */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
-    uint64_t live_revision; /* of the recorded cluster, if it has a quorum; else 0 */
+    uint64_t live_revision; /* of the recorded cluster, if it has a quorum and reports it; else 0 */
     bool is_wait_over;      /* agents that have not reported their volume by now will not */
     bool is_node_wait_over; /* Kubernetes has had the time to notice a node that is down */
     struct rescue_facts volumes;
@@ -93,3 +93,7 @@ struct restore_progress {
 
 /* STEP_FAIL with restore-member-cannot-join rests on one report, so the caller observes again before it gives up. */
 struct restore_decision restore_follow(const struct restore_progress *progress);
+
+/* True if the recorded cluster has a quorum, even if it refuses the agent's login, so that its revision is unknown.
+ * False for zeroed facts. */
+bool restore_has_quorum(const struct restore_facts *facts);
