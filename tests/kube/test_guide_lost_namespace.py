@@ -44,14 +44,23 @@ def wait_for_own_backup(release):
     release.lab.wait(lambda: suffix in release.record()["data"].get("snapshot", ""), "the cluster's backup", 120, 1)
 
 
+def delete_namespace(lab, name):
+    """The namespace controller looks again only after half the pods' grace period, or when the namespace changes."""
+    def is_gone():
+        lab.kubectl("annotate", "--overwrite", "namespace", name, f"polled={time.monotonic()}", check=False)
+        return not lab.kubectl("get", "namespace", name, "--ignore-not-found")
+    began = time.monotonic()
+    lab.kubectl("delete", "namespace", name, "--wait=false")
+    lab.wait(is_gone, "the namespace is deleted", 400, 3)
+    print(f"the namespace was deleted in {time.monotonic() - began:.0f} s")
+
+
 def lose_namespace(release, walk, key):
     """Backs up one more key first. Returns the lost cluster's ID and password."""
     etcdctl(release, "put", key, "kept")
     release.kubectl("exec", "etcd-0", "-c", "usher", "--", "etcd-usher", "snapshot", LOCATION)
     lost = cluster_id(release), password(release)
-    began = time.monotonic()
-    release.lab.kubectl("delete", "namespace", release.namespace, "--timeout=400s", limit=420)
-    print(f"the namespace was deleted in {time.monotonic() - began:.0f} s")
+    delete_namespace(release.lab, release.namespace)
     walk.run("Without GitOps / Prepare")
     return lost
 
@@ -80,19 +89,7 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     wait_for_auth(release)
     etcdctl(release, "user", "add", "app:its own")
 
-    lost, began = lose_namespace(release, walk, "a"), time.monotonic()
-    walk.run("Without GitOps / Install")
-    print(f"recovered by an installation in {time.monotonic() - began:.0f} s")
-    check_recovered(release, walk, lost, ["a"])
-
-    lost = lose_namespace(release, walk, "b")
-    install(release, walk, "--set", f"restore.from={LOCATION}")
-    town.wait(lambda: "restore.resetRootPassword" in release.log("etcd-0"), "the log names the value", 180, 1)
-    print(release.log("etcd-0").splitlines()[-1])
-    walk.run("Without GitOps / If the pods do not become ready")
-    check_recovered(release, walk, lost, ["a", "b"])
-
-    lost = lose_namespace(release, walk, "c")
+    lost = lose_namespace(release, walk, "a")
     install(release, walk)
     wait_for_auth(release)
     snapshot = re.findall(rf"s3://\S+{lost[0]:x}\.db", walk.run("With GitOps / List"))[-1]
@@ -101,4 +98,16 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     began = time.monotonic()
     walk.run("With GitOps / Restore", SNAPSHOT=snapshot)
     print(f"recovered by a restore in {time.monotonic() - began:.0f} s")
+    check_recovered(release, walk, lost, ["a"])
+
+    lost, began = lose_namespace(release, walk, "b"), time.monotonic()
+    walk.run("Without GitOps / Install")
+    print(f"recovered by an installation in {time.monotonic() - began:.0f} s")
+    check_recovered(release, walk, lost, ["a", "b"])
+
+    lost = lose_namespace(release, walk, "c")
+    install(release, walk, "--set", f"restore.from={LOCATION}")
+    town.wait(lambda: "restore.resetRootPassword" in release.log("etcd-0"), "the log names the value", 180, 1)
+    print(release.log("etcd-0").splitlines()[-1])
+    walk.run("Without GitOps / If the pods do not become ready")
     check_recovered(release, walk, lost, ["a", "b", "c"])

@@ -1,0 +1,159 @@
+"""Snapshots whose passwords are not the agent's: the refusal, and --reset-root-password."""
+import json
+import subprocess
+
+import pytest
+from bed import client
+from bed.bed import etcd_binary, unless_refused
+from bed.client import call, post, read_keys
+from bed.process import wait_until
+from bed.restore import COMPLETE, Cluster, assert_replaced, log_of, nothing_changes, put, staged_files
+from bed.restore import deploy_fixture  # noqa: F401
+
+OPTION = "--reset-root-password"
+LOST, CURRENT = "the lost one", "the cürrent one"
+# Names on both sides of "root", and long enough for a tree of three levels.
+CROWD = [f"{first}{number:03}".ljust(900, "x") for first in ("app", "root", "web") for number in range(12)] + ["roo"]
+
+
+@pytest.fixture(autouse=True)
+def log_out():
+    yield
+    client.ROOT_PASSWORD.clear()
+    client.HEADERS_OF.clear()
+
+
+def add_user(pod, name, password):
+    secret = {"password": password} if password else {"options": {"no_password": True}}
+    call(pod.client, "/v3/auth/user/add", {"name": name, **secret}, timeout=20)
+    if name in ("root", "usher"):
+        call(pod.client, "/v3/auth/user/grant", {"user": name, "role": "root"}, timeout=20)
+
+
+def lost_cluster(bed, users, has_auth=True):
+    """Returns the snapshot of a cluster with the key "kept". `users` maps names to passwords, or to None."""
+    etcd_binary(bed.version, "etcdutl")
+    source, = bed.grow(bed.set(1, "source"))
+    put(source, "kept")
+    for name, password in users.items():
+        add_user(source, name, password)
+    if has_auth:
+        call(source.client, "/v3/auth/enable", timeout=20)
+    source.etcd.stop()
+    source.kill()
+    snapshot = bed.folder / "snapshot.db"
+    subprocess.run([source.usher, "snapshot", snapshot, "--from-volume", f"--data-dir={source.data}"], check=True)
+    return snapshot
+
+
+def new_pods(bed, count=1, user="root", **flags):
+    (bed.folder / "password").write_text(f"{CURRENT}\n")
+    client.ROOT_PASSWORD[:] = [CURRENT]
+    return bed.set(count, user=user, password_file=bed.folder / "password", **flags)
+
+
+def accepts(pod, name, password):
+    login = {"name": name, "password": password}
+    return bool(unless_refused(lambda: post(pod.client, "/v3/auth/authenticate", login, 20)))
+
+
+def start_with_auth(stateful_set):
+    stateful_set.env["USHER_ENABLE_AUTH"] = "true"
+    stateful_set.start()
+    wait_until(lambda: accepts(stateful_set.pods[0], "root", CURRENT), "authentication is enabled")
+    return stateful_set
+
+
+def check(stateful_set, *words):
+    """Runs the checks. Returns the exit code and the JSON result."""
+    done = stateful_set.exec(stateful_set.pods[0], "restore", *words, "--dry-run", "--output=json")
+    return done.returncode, json.loads(done.stdout.splitlines()[-1])
+
+
+def test_a_running_cluster_is_restored_with_the_current_password(bed, deploy):
+    """The variable is left over from an installation, and does not stand for the flag."""
+    snapshot = lost_cluster(bed, {"root": LOST, "app": "its own", **dict.fromkeys(CROWD)})
+    original, pods = snapshot.read_bytes(), new_pods(bed, 2)
+    west = start_with_auth(deploy(pods, env={"USHER_RESET_ROOT_PASSWORD": "true"}))
+    with nothing_changes(west):
+        code, refusal = check(west, snapshot)
+        assert (code, refusal["reason"]) == (3, "restore-cannot-bootstrap") and OPTION in refusal["message"]
+        plans = [check(west, snapshot, OPTION)[1]["plan"] for _ in range(2)]
+        assert plans[0] == plans[1] != refusal["plan"]
+        assert b"the password of root will be" in west.exec(pods[0], "restore", snapshot, OPTION, "--dry-run").stdout
+    assert west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes").outcome == COMPLETE
+    restored = Cluster.of(pods[0])
+    for pod in pods:
+        assert "kept" in read_keys(pod.client)
+        assert accepts(pod, "root", CURRENT) and accepts(pod, "app", "its own") and not accepts(pod, "root", LOST)
+    assert snapshot.read_bytes() == original
+    assert west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes").outcome == COMPLETE
+    assert Cluster.of(pods[0]).id == restored.id
+
+
+@pytest.mark.parametrize("native_sidecar", [True, False], ids=["sidecar", "init"])
+def test_a_refused_bootstrap_continues_with_the_option(bed, deploy, native_sidecar):
+    """The agent's user is not root here, and both get the password."""
+    snapshot = lost_cluster(bed, {"root": LOST, "usher": LOST})
+    original, (pod,) = snapshot.read_bytes(), new_pods(bed, user="usher")
+    west = deploy([pod], native_sidecar=native_sidecar, env={"USHER_RESTORE_FROM": f"file:{snapshot}"})
+    west.replicas = 1
+    wait_until(lambda: "restore.resetRootPassword" in str(log_of(pod, "no-snapshot")), "the log names the value")
+    west.scale_to_zero()
+    west.env["USHER_RESET_ROOT_PASSWORD"] = "true"
+    west.start()
+    assert "kept" in read_keys(pod.client) and accepts(pod, "usher", CURRENT) and not accepts(pod, "root", LOST)
+    wait_until(lambda: not staged_files([pod]), "the copy is deleted")
+    assert snapshot.read_bytes() == original
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("user, users", [("root", {"root": None}), ("usher", {"root": LOST})],
+                         ids=["no-password", "no-user"])
+def test_the_option_is_not_advised_where_it_cannot_help(bed, deploy, user, users):
+    snapshot = lost_cluster(bed, users)
+    west = deploy(new_pods(bed, user=user)).start()
+    with nothing_changes(west):
+        for words in ((), (OPTION,)):
+            code, refusal = check(west, snapshot, *words)
+            assert (code, refusal["reason"]) == (3, "restore-cannot-bootstrap")
+            assert "--user" in refusal["message"] and OPTION not in refusal["message"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("users", [{}, {"root": LOST}], ids=["no-root", "root"])
+def test_a_snapshot_without_authentication(bed, deploy, users):
+    """A root that exists gets the password, so that enabling authentication later does not lock the agent out."""
+    snapshot = lost_cluster(bed, users, has_auth=False)
+    pod, = new_pods(bed)
+    deploy([pod], env={"USHER_RESTORE_FROM": f"file:{snapshot}", "USHER_RESET_ROOT_PASSWORD": "true"}).start()
+    assert "kept" in read_keys(pod.client)
+    if users:
+        call(pod.client, "/v3/auth/enable", timeout=20)
+    assert accepts(pod, "root", CURRENT) == bool(users)
+
+
+def replace_password(stateful_set, password):
+    """Only in the Secret. The pods restart, since the agents stay logged in until then."""
+    (stateful_set.bed.folder / "password").write_text(password)
+    stateful_set.lose_nodes(*stateful_set.pods)
+    stateful_set.return_nodes(*stateful_set.pods)
+
+
+@pytest.mark.slow
+def test_a_cluster_that_refuses_the_agent_is_not_taken_for_an_outage(bed, deploy):
+    """The release was reinstalled empty, and the user has put the old password back into the Secret."""
+    snapshot = lost_cluster(bed, {"root": LOST})
+    pods = new_pods(bed, 3)
+    west = start_with_auth(deploy(pods))
+    replace_password(west, LOST)
+    wait_until(lambda: all(accepts(pod, "root", CURRENT) for pod in pods), "the cluster serves")
+    old = Cluster.of(pods[0])
+    with nothing_changes(west):
+        code, result = check(west, snapshot)
+        assert (code, result["step"]) == (0, "confirm") and result["plan"].endswith("quorum"), result
+        assert check(west, "--from-volume")[1]["reason"] == "rescue-not-needed"
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    client.ROOT_PASSWORD[:] = [LOST]
+    client.HEADERS_OF.clear()
+    assert_replaced(old, pods, has=["kept"])
