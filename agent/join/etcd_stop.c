@@ -46,6 +46,8 @@ bool etcd_stop_is_possible(const char *plan_dir) { return is_open(plan_dir, ETCD
 
 bool etcd_stop_request(const char *plan_dir) { return send_to(plan_dir, ETCD_STOP_SOCKET); }
 
+bool etcd_kill_request(const char *plan_dir) { return send_to(plan_dir, ETCD_KILL_SOCKET); }
+
 bool etcd_restart_is_possible(const char *plan_dir) { return is_open(plan_dir, ETCD_RESTART_SOCKET); }
 
 bool etcd_restart_request(const char *plan_dir) { return send_to(plan_dir, ETCD_RESTART_SOCKET); }

@@ -75,10 +75,10 @@ bool can_bump_revision(const char *program);
 /* Saves etcd's quota and the image's restore tool in the plan directory, as far as `argv` shows them. Best effort. */
 void report_etcd_limits(char **argv);
 
-/* Binds ETCD_STOP_SOCKET, which etcd inherits. Best effort: without it, etcd is stopped by its liveness probe or by
- * hand. */
+/* Binds ETCD_STOP_SOCKET and ETCD_KILL_SOCKET, which etcd inherits. Best effort: without them, etcd is stopped by its
+ * liveness probe or by hand. */
 void stop_socket_open(void);
-/* Right before exec: from now on, a datagram on that socket sends SIGTERM to the calling process. */
+/* Right before exec: from now on, a datagram on those sockets sends SIGTERM or SIGKILL to the calling process. */
 void stop_socket_arm(void);
 /* Binds ETCD_RESTART_SOCKET: a datagram sends SIGIO to the calling process, which must have blocked it. Best effort. */
 void restart_socket_open(void);

@@ -174,7 +174,18 @@ static bool run_restore_tool(const struct launch_plan *plan, const char *program
     return false;
 }
 
-/* Replaces empty directories only. */
+static void sync_directory(const char *path)
+{
+    int fd = path != NULL ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (fd < 0 || fsync(fd) != 0)
+        sync();
+    if (fd >= 0)
+        close(fd);
+}
+
+/* Replaces empty directories only. The files are on disk already, so only the renames are synced: sync() would wait for
+ * all writes of the machine, while no client is served. */
 static bool move_into_place(const struct launch_plan *plan, const struct paths *paths)
 {
     static const char *const empty[] = {"/snap", "/wal", ""};
@@ -186,7 +197,9 @@ static bool move_into_place(const struct launch_plan *plan, const struct paths *
     if (rename(join3(paths->done, "/member", ""), paths->member) != 0)
         return false;
     (void)rmdir(paths->done);
-    sync();
+    if (paths->has_wal_dir)
+        sync_directory(join3(plan->wal_dir, "/..", ""));
+    sync_directory(plan->data_dir);
     return true;
 }
 

@@ -12,7 +12,7 @@
 #include "launcher.h"
 #include "usher/core/join/trial_protocol.h"
 
-static int stop_socket = -1, restart_socket = -1;
+static int stop_socket = -1, kill_socket = -1, restart_socket = -1;
 
 /* -1 if the socket cannot be created. */
 static int open_socket(const char *name, int flags)
@@ -35,9 +35,17 @@ static void signal_on_datagram(int fd, int signal_number)
         (void)fcntl(fd, F_SETFL, O_ASYNC);
 }
 
-void stop_socket_open(void) { stop_socket = open_socket(ETCD_STOP_SOCKET, 0); }
+void stop_socket_open(void)
+{
+    stop_socket = open_socket(ETCD_STOP_SOCKET, 0);
+    kill_socket = open_socket(ETCD_KILL_SOCKET, 0);
+}
 
-void stop_socket_arm(void) { signal_on_datagram(stop_socket, SIGTERM); }
+void stop_socket_arm(void)
+{
+    signal_on_datagram(stop_socket, SIGTERM);
+    signal_on_datagram(kill_socket, SIGKILL);
+}
 
 void restart_socket_open(void)
 {

@@ -112,6 +112,15 @@ void iteration_change_state(const struct iteration *iteration, enum member_state
     member_state_change(&iteration->sidecar->iteration.state, change);
 }
 
+bool iteration_take_prompt(const struct iteration *iteration)
+{
+    struct sidecar *sidecar = iteration->sidecar;
+    bool is_prompted = iteration->is_prompted;
+
+    sidecar->iteration.is_prompted = false;
+    return (sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self)) || is_prompted;
+}
+
 bool iteration_read_record(const struct iteration *iteration)
 {
     return observe_record_again(iteration->usher, (struct cluster_id){0});

@@ -12,12 +12,17 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/text_file.h"
 
-enum { READ_PROMPTED_MS = 900, READ_IN_OUTAGE_MS = 5000 };
+enum { READ_PROMPTED_MS = 900, READ_PROMPTED_IN_TRIAL_MS = 100, READ_IN_OUTAGE_MS = 5000 };
 enum { SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_ITERATION_MS = 100 };
+/* The outage begins when the first member stops, and then each poll blocks until its timeout. So the task is rerun
+ * without a poll while it expects the end of the trial, and while etcd shuts down. */
+enum { RERUN_MS = 50, PROBE_MS = 200 };
 
 struct memory {
     bool is_prompted; /* another agent or the restore command asked us to read the record */
     int64_t read_at_ms, signal_at_ms, prompt_at_ms, advice_line_at_ms;
+    bool is_shutting_down;        /* etcd got SIGTERM, and has not exited yet */
+    int64_t closed_since_ms;      /* since when it has refused clients; 0 = it has not */
     char cleaned_id[NONCE_BYTES]; /* the request whose staged snapshot is deleted */
     char advice[RESTORE_ADVICE_BYTES];
 };
@@ -32,15 +37,20 @@ static int64_t outage_ms(const struct iteration *iteration)
     return iteration_without_quorum_ms(iteration);
 }
 
+static bool is_in_trial(const struct iteration *iteration)
+{
+    return set_record_restore_phase(&iteration->usher->record) == RESTORE_PHASE_TRYING;
+}
+
 /* A healthy member reads the record only every few minutes, and one whose etcd is down reads it in the join loop. */
 static void refresh_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t since_ms = now_ms - memory->read_at_ms;
     bool is_in_outage = iteration->plan == PLAN_START && outage_ms(iteration) >= READ_IN_OUTAGE_MS;
+    int64_t prompted_ms = is_in_trial(iteration) ? READ_PROMPTED_IN_TRIAL_MS : READ_PROMPTED_MS;
 
-    memory->is_prompted |= iteration->is_prompted;
-    if (iteration->asked != LEAVE_NOT_ASKED ||
-        since_ms < (memory->is_prompted ? READ_PROMPTED_MS : READ_IN_OUTAGE_MS) ||
+    memory->is_prompted |= iteration_take_prompt(iteration);
+    if (iteration->asked != LEAVE_NOT_ASKED || since_ms < (memory->is_prompted ? prompted_ms : READ_IN_OUTAGE_MS) ||
         !(memory->is_prompted || is_in_outage || set_record_is_restoring(&iteration->usher->record)))
         return;
     memory->is_prompted = false;
@@ -48,32 +58,54 @@ static void refresh_record(struct memory *memory, const struct iteration *iterat
     memory->read_at_ms = iteration_now_ms(iteration);
 }
 
-static void hold_etcd(const struct iteration *iteration)
+/* Returns true if the plan keeps etcd from starting again. */
+static bool hold_etcd(const struct iteration *iteration)
 {
     struct usher_error err = {0};
 
+    if (iteration->plan != PLAN_START)
+        return true;
     if (!apply_hold(iteration->usher, PLAN_HOLD, REASON_RESTORE_STOPPING, reason_sentence(REASON_RESTORE_STOPPING),
                     &err)) {
         log_failure(LOG_LEVEL_ERROR, &err, "cannot stop etcd for the restore");
-        return;
+        return false;
     }
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
     iteration_report(iteration, "stop", REASON_RESTORE_STOPPING, NULL);
+    return true;
 }
 
-/* Stops etcd only once the plan is on hold; otherwise it would restart. */
 static void stop_etcd(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    if (iteration->plan == PLAN_START || now_ms < memory->signal_at_ms)
+    if (now_ms < memory->signal_at_ms || !etcd_stop_request(iteration->usher->settings->plan_dir))
         return;
-    if (etcd_stop_request(iteration->usher->settings->plan_dir))
-        memory->signal_at_ms = now_ms + SIGNAL_AGAIN_MS;
+    memory->signal_at_ms = now_ms + SIGNAL_AGAIN_MS;
+    memory->is_shutting_down = true;
+}
+
+static void watch_shutdown(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct usher *usher = iteration->usher;
+    const struct world *world = usher->world;
+
+    if (!etcd_stop_is_possible(usher->settings->plan_dir) || !set_record_restore_is_pending(&usher->record)) {
+        memory->is_shutting_down = false;
+        memory->closed_since_ms = 0;
+        iteration_poll_local_next(iteration);
+        iteration_again_in(iteration, 1);
+        return;
+    }
+    if (world->network.port_accepts(world->self, usher->settings->local_endpoint, deadline_in_ms(PROBE_MS)) != TRI_NO)
+        memory->closed_since_ms = 0;
+    else if (memory->closed_since_ms == 0)
+        memory->closed_since_ms = now_ms;
+    else if (restore_request_kills(&usher->record.restore, now_ms - memory->closed_since_ms))
+        (void)etcd_kill_request(usher->settings->plan_dir);
+    iteration_rerun_task_at(iteration, now_ms + RERUN_MS);
 }
 
 static void follow_request(struct memory *memory, const struct iteration *iteration)
 {
-    if (iteration->plan == PLAN_START)
-        hold_etcd(iteration);
     /* The others stop once they have read that the trial has passed. */
     if (set_record_restore_phase(&iteration->usher->record) == RESTORE_PHASE_STOPPING &&
         set_record_restore_awaited(&iteration->usher->record) != NULL &&
@@ -106,6 +138,13 @@ static void advise(struct memory *memory, const struct iteration *iteration)
                  restore_advise_in_outage(iteration->usher, outage_ms(iteration), &memory->advice_line_at_ms));
 }
 
+/* reconcile.c puts its etcd on hold. */
+static bool has_replaced_data(const struct iteration *iteration)
+{
+    return set_record_replaced(&iteration->usher->record, iteration->cluster) &&
+           iteration->usher->facts.wal.state == WAL_IDS;
+}
+
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
@@ -120,11 +159,13 @@ static void run_iteration(void *own, const struct iteration *iteration)
     is_stopping = set_record_restore_stops(record, iteration->usher->settings->join.slot_name);
     is_superseded = set_record_has_superseded(record, iteration->usher->settings->join.slot_name,
                                               iteration->usher->state_file.nonce, iteration->cluster);
-    if (is_superseded && iteration->plan == PLAN_START)
-        hold_etcd(iteration);
-    if (is_stopping || is_superseded ||
-        (set_record_replaced(record, iteration->cluster) && iteration->usher->facts.wal.state == WAL_IDS))
+    if (is_stopping || is_superseded ? hold_etcd(iteration)
+                                     : iteration->plan != PLAN_START && has_replaced_data(iteration))
         stop_etcd(memory, iteration, now_ms);
+    if (memory->is_shutting_down)
+        watch_shutdown(memory, iteration, now_ms);
+    else if (is_in_trial(iteration) && !is_stopping && iteration_is_serving_voter(iteration))
+        iteration_rerun_task_at(iteration, now_ms + RERUN_MS);
     if (is_stopping)
         follow_request(memory, iteration);
     delete_staged(memory, iteration);

@@ -31,6 +31,16 @@ def test_a_datagram_sends_sigterm_to_etcd(bed, before):  # noqa: F811
     assert sidecar.asked is None
 
 
+@pytest.mark.parametrize("before, code", [((), -9), (("--leave-first",), 137)], ids=["exec", "leave-first"])
+def test_a_datagram_kills_etcd(bed, before, code):  # noqa: F811
+    write_plan(bed)
+    (bed / "etcd").write_text('#!/bin/sh\n[ "$1" != --version ] || exit\ntrap "" TERM\necho started\nexec sleep 60\n')
+    with start(bed, "etcd", before=before) as process, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as agent:
+        assert process.stdout.readline() == "started\n"
+        agent.sendto(b"kill", str(bed / "plan/etcd-kill.sock"))
+        assert process.wait(30) == code
+
+
 def test_etcd_starts_when_the_socket_path_is_too_long(bed):  # noqa: F811
     write_plan(bed)
     long_path = (bed / "plan").rename(bed / ("p" * 120))

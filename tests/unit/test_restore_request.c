@@ -64,9 +64,23 @@ static void a_request_without_a_bootstrap_slot_joins_another_site(void **state)
     assert_false(restore_request_joins(&request));
 }
 
+static void etcd_is_killed_only_if_its_newest_writes_decide_nothing(void **state)
+{
+    static struct restore_request pending = {.state = REQUEST_PENDING, .accepts_newer_data = true};
+
+    (void)state;
+    assert_true(restore_request_kills(&pending, 400) && !restore_request_kills(&pending, 399));
+    pending.accepts_newer_data = false;
+    assert_false(restore_request_kills(&pending, 60 * 1000));
+    pending.accepts_newer_data = true;
+    pending.state = REQUEST_TRYING;
+    assert_false(restore_request_kills(&pending, 60 * 1000));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(etcd_is_killed_only_if_its_newest_writes_decide_nothing),
         cmocka_unit_test_setup(a_slot_name_has_1_to_255_bytes, set_up),
         cmocka_unit_test_setup(a_full_request_returns_only_existing_entries, set_up),
         cmocka_unit_test_setup(a_new_entry_has_not_stopped, set_up),

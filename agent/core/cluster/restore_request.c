@@ -46,3 +46,13 @@ bool restore_request_joins(const struct restore_request *request)
 {
     return request->id[0] != '\0' && request->slot[0] == '\0';
 }
+
+/* etcd commits its database every 100 ms, so the archive has the last writes by then; a slower one has them in its WAL.
+ * Without consent to discard newer data, the revision in the database decides, and only a clean exit makes it certain.
+ */
+bool restore_request_kills(const struct restore_request *request, int64_t closed_for_ms)
+{
+    enum { COMMITTED_AFTER_MS = 400 };
+
+    return request->state == REQUEST_PENDING && request->accepts_newer_data && closed_for_ms >= COMMITTED_AFTER_MS;
+}

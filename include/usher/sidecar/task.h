@@ -56,6 +56,8 @@ void iteration_change_state(const struct iteration *iteration, enum member_state
 /* -- the set record -- */
 /* Reads the set record now. Returns false if it is unreadable; the previous copy then remains, for all tasks. */
 bool iteration_read_record(const struct iteration *iteration);
+/* Returns true once for each request to read the set record, also in a rerun of the calling task. */
+bool iteration_take_prompt(const struct iteration *iteration);
 /* Makes reconcile.c update the set record at `at_ms`, and no earlier. */
 void iteration_update_record_at(const struct iteration *iteration, int64_t at_ms);
 /* Keeps the poll from reading the set record for its addresses until `at_ms`. Call it when a read is attempted. */

@@ -30,6 +30,7 @@
 #define ETCD_QUOTA_FILE "etcd-quota"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
 #define ETCD_STOP_SOCKET "etcd.sock"
+#define ETCD_KILL_SOCKET "etcd-kill.sock" /* the same for SIGKILL */
 /* A datagram socket of a launcher that stays etcd's parent. The first datagram restarts etcd and closes the socket. */
 #define ETCD_RESTART_SOCKET "etcd-restart.sock"
 
