@@ -1,9 +1,12 @@
-/* Ends a restore request that makes no progress. Every agent times it on its own clock, so the request ends even if
+/* Ends the waits of a restore request. Every agent times it on its own clock, so the request ends even if
  * its bootstrap member is gone. The compare-and-swap fails if the restore has advanced since the record was read. */
 #include <stdio.h>
 #include <string.h>
 
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/join/apply.h"
+#include "usher/join/observe.h"
 #include "usher/join/restore.h"
 #include "usher/util/log.h"
 
@@ -55,4 +58,35 @@ void restore_withdraw_if_overdue(struct usher *usher)
         log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_TIMED_OUT), "withdrew the restore request: %s", evidence);
     else
         log_failure(LOG_LEVEL_WARN, &err, "cannot withdraw the overdue restore request, will retry");
+}
+
+static bool is_scaled_away(const struct world *world, const char *slot)
+{
+    const struct stateful_set_facts named = stateful_set_named(slot);
+    struct stateful_set_facts set = {0};
+    struct pod_facts pod = {0};
+
+    world->kube.read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
+    if (pod.answer != API_NOT_FOUND)
+        return false;
+    world->kube.read_set(world->self, named.name, deadline_in_ms(API_READ_MS), &set, NULL);
+    return stateful_set_excludes(&set, stateful_set_ordinal(named.name, slot)) == TRI_YES;
+}
+
+/* A withdrawal would not help: the old cluster may lack a quorum without these members, which could not leave it. */
+void restore_skip_scaled_away(struct usher *usher)
+{
+    struct usher_error err = {0};
+    struct set_record *record;
+    const char *slot;
+    bool is_edited = false;
+
+    if (!usher->world->has_kubernetes || !usher->record.restore.accepts_newer_data)
+        return;
+    record = apply_record_edit(usher);
+    while ((slot = set_record_restore_awaited(record)) != NULL && is_scaled_away(usher->world, slot) &&
+           set_record_note_lost(record, slot))
+        is_edited = true;
+    if (is_edited && !apply_record_swap(usher, deadline_never(), &err))
+        log_failure(LOG_LEVEL_WARN, &err, "cannot record that a member was scaled away during the restore, will retry");
 }

@@ -9,6 +9,7 @@
 #include "usher/disk/snapshot_file.h"
 #include "usher/join/apply.h"
 #include "usher/join/launcher_link.h"
+#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/text_file.h"
 
@@ -104,13 +105,32 @@ static void watch_shutdown(struct memory *memory, const struct iteration *iterat
     iteration_rerun_task_at(iteration, now_ms + RERUN_MS);
 }
 
+/* The join task does not run in a terminating pod, and the restore would wait for this member until its deadline. */
+static void confirm_stop_while_terminating(struct usher *usher)
+{
+    const struct restore_member *ours = restore_request_find(&usher->record.restore, usher->settings->join.slot_name);
+    struct usher_error err = {0};
+    struct join_decision decision;
+
+    if ((ours != NULL && ours->has_stopped) || join_bootstraps_restore(&usher->facts))
+        return;
+    observe_join(usher);
+    decision = join_decide(&usher->facts);
+    if (decision.action == JOIN_CONFIRM_STOP && !apply_restore_step(usher, &decision, &err))
+        log_failure(LOG_LEVEL_INFO, &err, "cannot confirm the stop for the restore yet");
+}
+
 static void follow_request(struct memory *memory, const struct iteration *iteration)
 {
     /* The others stop once they have read that the trial has passed. */
     if (set_record_restore_phase(&iteration->usher->record) == RESTORE_PHASE_STOPPING &&
         set_record_restore_awaited(&iteration->usher->record) != NULL &&
-        iteration_is_due(iteration, &memory->prompt_at_ms, PROMPT_AGAIN_MS))
+        iteration_is_due(iteration, &memory->prompt_at_ms, PROMPT_AGAIN_MS)) {
         observe_prompt_agents(iteration->usher);
+        restore_skip_scaled_away(iteration->usher);
+    }
+    if (iteration->asked != LEAVE_NOT_ASKED && iteration->own.port_accepts == TRI_NO)
+        confirm_stop_while_terminating(iteration->usher);
     if (iteration->plan == PLAN_START || iteration->usher->facts.etcd_runs_here == TRI_YES)
         iteration_again_in(iteration, STOPPING_ITERATION_MS);
 }

@@ -173,17 +173,20 @@ def test_a_member_that_does_not_stop_ends_the_request(bed, deploy):
 
 
 @pytest.mark.slow
-def test_a_scale_down_while_the_members_stop(bed, deploy):
-    """The pod cannot leave without a quorum, and is gone before it has confirmed its stop."""
-    pods = bed.set(4)
-    west, snapshot, _ = start_with_snapshot(deploy, pods)
+@pytest.mark.parametrize("is_graceful", [True, False], ids=["terminating", "gone"])
+def test_a_scale_down_while_the_members_stop(bed, deploy, is_graceful):
+    """The members cannot leave without a quorum, so the old cluster could not continue."""
+    pods = bed.set(3)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    west.api.grace_s = 15
 
-    def lose_the_last_pod():
-        west.replicas = 3
-        west.lose_nodes(pods[3])
-    west.api.when_request_is("pending", lose_the_last_pod)
-    assert restore(west, snapshot).outcome in (COMPLETE, WITHDRAWN)
-    wait_until(lambda: unless_refused(lambda: put(pods[0], "served")), "the old or the new cluster serves")
+    def scale_down():
+        west.replicas = 1
+        if not is_graceful:
+            west.unschedulable.update(pods[1:])
+    west.api.when_request_is("pending", scale_down)
+    assert restore(west, snapshot).outcome == COMPLETE
+    assert_replaced(original, pods[:1], has=["kept"], lacks=["later"])
 
 
 @pytest.mark.slow

@@ -85,13 +85,13 @@ static void trial_serves(uint64_t revision, const char *version)
 }
 
 /* Stands for an etcd that the launcher has started. */
-static int open_stop_socket(void)
+static int open_socket(const char *name)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 
     assert_true(fd >= 0);
-    snprintf(address.sun_path, sizeof address.sun_path, "%.90s/" ETCD_STOP_SOCKET, fake.settings.plan_dir);
+    snprintf(address.sun_path, sizeof address.sun_path, "%.80s/%.20s", fake.settings.plan_dir, name);
     assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof address), 0);
     return fd;
 }
@@ -119,7 +119,7 @@ static enum join_action join(void)
 
 static void etcd_is_stopped_only_once_it_is_held_back(void **state)
 {
-    int etcd = open_stop_socket();
+    int etcd = open_socket(ETCD_STOP_SOCKET);
     char datagram;
 
     (void)state;
@@ -130,10 +130,8 @@ static void etcd_is_stopped_only_once_it_is_held_back(void **state)
     assert_int_equal(fake.record_reads, 0); /* a healthy member costs the API nothing */
     sidecar.iteration.is_prompted = true;
     fake_world_take(&sidecar, &task_restore);
-    assert_true(fake.record_reads == 1 && plan_state() == PLAN_HOLD && recv(etcd, &datagram, 1, 0) < 0);
+    assert_true(fake.record_reads == 1 && plan_state() == PLAN_HOLD && recv(etcd, &datagram, 1, 0) == 1);
     sidecar.iteration.plan = PLAN_HOLD;
-    fake_world_take(&sidecar, &task_restore);
-    assert_true(fake.record_reads == 1 && recv(etcd, &datagram, 1, 0) == 1);
     fake_world_take(&sidecar, &task_restore);
     assert_true(recv(etcd, &datagram, 1, 0) < 0 && scratch_exists(staged));
     close(etcd);
@@ -141,7 +139,7 @@ static void etcd_is_stopped_only_once_it_is_held_back(void **state)
 
 static void a_stop_is_confirmed_only_when_no_etcd_can_start(void **state)
 {
-    int launcher = open_stop_socket();
+    int launcher = open_socket(ETCD_STOP_SOCKET);
 
     (void)state;
     request_restore();
@@ -309,6 +307,80 @@ static void a_running_member_withdraws_a_trial_that_does_not_end(void **state)
     assert_withdrawn("etcd-1 has not finished the trial");
 }
 
+static enum tri port_is_closed(void *self, const char *url, struct deadline deadline)
+{
+    (void)self, (void)url, (void)deadline;
+    return TRI_NO;
+}
+
+static enum tri port_is_open(void *self, const char *url, struct deadline deadline)
+{
+    (void)self, (void)url, (void)deadline;
+    return TRI_YES;
+}
+
+static void etcd_is_killed_once_it_refuses_clients(void **state)
+{
+    int stop = open_socket(ETCD_STOP_SOCKET), kill = open_socket(ETCD_KILL_SOCKET);
+    char datagram;
+
+    (void)state;
+    request_restore();
+    fake.world.network.port_accepts = port_is_open;
+    run_task_after_s(10);
+    run_task_after_s(1);
+    run_task_after_s(1);
+    fake.world.network.port_accepts = port_is_closed;
+    run_task_after_s(1);
+    assert_true(recv(kill, &datagram, 1, 0) < 0 && sidecar.rerun_at_ms > 0);
+    run_task_after_s(1);
+    assert_int_equal(recv(kill, &datagram, 1, 0), 1);
+    assert_true(set_record_withdraw_restore(&fake.record, "cancelled"));
+    run_task_after_s(1);
+    assert_true(recv(kill, &datagram, 1, 0) < 0);
+    close(stop);
+    close(kill);
+}
+
+static void a_terminating_pod_confirms_its_stop(void **state)
+{
+    (void)state;
+    request_restore();
+    snprintf(fake.record.restore.slot, sizeof fake.record.restore.slot, "etcd-1");
+    sidecar.iteration.own.port_accepts = TRI_NO;
+    run_task_after_s(10);
+    assert_non_null(set_record_restore_awaited(&fake.record));
+    sidecar.iteration.asked = LEAVE_ASKED_SIGNAL;
+    run_task_after_s(1);
+    assert_null(set_record_restore_awaited(&fake.record));
+}
+
+static void a_member_that_was_scaled_away_is_not_awaited(void **state)
+{
+    static const struct {
+        enum api_answer pod;
+        int64_t replicas;
+        bool accepts_newer_data, is_awaited;
+    } rows[] = {{API_FOUND, 1, true, true},
+                {API_UNKNOWN, 1, true, true},
+                {API_NOT_FOUND, 2, true, true},
+                {API_NOT_FOUND, 1, false, true},
+                {API_NOT_FOUND, 1, true, false}};
+
+    (void)state;
+    request_restore();
+    fake.record.slots[fake.record.slot_count++] = (struct record_slot){.name = "etcd-1", .id.value = 2};
+    assert_true(restore_request_add(&fake.record.restore, "etcd-1") != NULL &&
+                set_record_note_stopped(&fake.record, "etcd-0", 1));
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        fake.other_pod.answer = rows[i].pod;
+        fake.set.replicas = rows[i].replicas;
+        fake.record.restore.accepts_newer_data = rows[i].accepts_newer_data;
+        run_task_after_s(10);
+        assert_int_equal(set_record_restore_awaited(&fake.record) != NULL, rows[i].is_awaited);
+    }
+}
+
 static void a_long_outage_names_the_command(void **state)
 {
     (void)state;
@@ -334,19 +406,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(etcd_is_stopped_only_once_it_is_held_back),
-        TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
-        TEST(the_staged_snapshot_is_handed_to_the_launcher),
-        TEST(another_file_withdraws_the_request),
-        TEST(the_others_stop_only_after_the_trial),
-        TEST(a_failed_trial_is_withdrawn_with_etcds_error),
-        TEST(a_failed_login_is_tried_three_times),
-        TEST(a_low_revision_fails_the_trial),
-        TEST(etcd_3_4_need_not_raise_the_revision),
-        TEST(a_script_skips_the_start_of_etcd),
-        TEST(a_request_without_progress_is_withdrawn),
-        TEST(a_running_member_withdraws_a_trial_that_does_not_end),
-        TEST(a_long_outage_names_the_command),
+        TEST(etcd_is_stopped_only_once_it_is_held_back),     TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
+        TEST(the_staged_snapshot_is_handed_to_the_launcher), TEST(another_file_withdraws_the_request),
+        TEST(the_others_stop_only_after_the_trial),          TEST(a_failed_trial_is_withdrawn_with_etcds_error),
+        TEST(a_failed_login_is_tried_three_times),           TEST(a_low_revision_fails_the_trial),
+        TEST(etcd_3_4_need_not_raise_the_revision),          TEST(a_script_skips_the_start_of_etcd),
+        TEST(a_request_without_progress_is_withdrawn),       TEST(a_running_member_withdraws_a_trial_that_does_not_end),
+        TEST(etcd_is_killed_once_it_refuses_clients),        TEST(a_terminating_pod_confirms_its_stop),
+        TEST(a_member_that_was_scaled_away_is_not_awaited),  TEST(a_long_outage_names_the_command),
     };
 
     return cmocka_run_group_tests_name("sidecar_restore", tests, NULL, NULL);

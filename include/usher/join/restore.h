@@ -42,6 +42,9 @@ void observe_restore_trial(struct usher *usher);
 /* Withdraws the pending request if this process has seen it make no progress for set_record_restore_patience_ms(). Call
  * it in every iteration; a failed write is retried by the next call. */
 void restore_withdraw_if_overdue(struct usher *usher);
+/* While the members stop: declares those lost whose pod is gone and no longer wanted, if newer data may be discarded.
+ * Reads the Kubernetes API. */
+void restore_skip_scaled_away(struct usher *usher);
 
 /* -- apply_record.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: observe and retry. -- */
 USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision,
