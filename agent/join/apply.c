@@ -328,7 +328,12 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
             log_failure(LOG_LEVEL_WARN, err, "cannot note in the set record that this volume is empty");
         return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_HOLD_REMOVED:
-    case JOIN_REFUSE: return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
+    case JOIN_REFUSE:
+        /* Otherwise one failed read of the record, after any restart, would start the copy of a member. */
+        if (decision->reason == REASON_FOREIGN_RECORD && usher->facts.wal.state == WAL_IDS &&
+            !apply_state_needs_record(usher, err))
+            log_failure(LOG_LEVEL_WARN, err, "cannot note in usher.json that the set record has another owner");
+        return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_KEEP:
         return decision->reason != REASON_BOOTSTRAP_PLANNED || apply_rearm_bootstrap(usher, err) ? APPLY_DONE
                                                                                                  : APPLY_FAILED;

@@ -38,6 +38,15 @@ bool apply_state(struct usher *usher, struct usher_error *err)
     return true;
 }
 
+/* Not through apply_state(): the slot and the namespace in the file are evidence of the copy. */
+bool apply_state_needs_record(struct usher *usher, struct usher_error *err)
+{
+    if (usher->state_file.is_stopped_for_restore || usher->state_file_status != STATE_FILE_READ)
+        return true;
+    usher->state_file.is_stopped_for_restore = true;
+    return state_file_write(usher->settings->data_dir, &usher->state_file, err);
+}
+
 void apply_state_set_members(struct usher *usher, struct member_id ours)
 {
     struct state_file *state = &usher->state_file;

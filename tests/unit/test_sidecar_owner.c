@@ -11,6 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/core/cluster/record_owner.h"
+#include "usher/join/apply.h"
 #include "usher/join/observe.h"
 
 static struct fake_world fake;
@@ -112,6 +113,28 @@ static void a_new_stateful_set_uid_reaches_the_record(void **state)
     assert_true(fake.set_reads == 2 && sidecar.iteration.record_again_at_ms == INT64_MAX);
 }
 
+static void a_copied_volume_remembers_the_refusal(void **state)
+{
+    struct usher *usher = &sidecar.usher;
+    struct state_file stored = {.slot = "etcd-0", .pod_namespace = "test"};
+    struct join_decision refusal = {.action = JOIN_REFUSE, .reason = REASON_FOREIGN_SLOT};
+    struct usher_error err = {0};
+    int64_t again_in_ms;
+
+    (void)state;
+    snprintf(fake.settings.pod_namespace, NAME_BYTES, "prod");
+    assert_true(state_file_write(fake.settings.data_dir, &stored, &err));
+    observe_state_file(usher);
+    usher->facts.wal.state = WAL_IDS;
+    assert_int_equal(apply_join(usher, &refusal, &again_in_ms, &err), APPLY_DONE);
+    assert_false(usher->state_file.is_stopped_for_restore);
+    refusal.reason = REASON_FOREIGN_RECORD;
+    assert_int_equal(apply_join(usher, &refusal, &again_in_ms, &err), APPLY_DONE);
+    assert_int_equal(state_file_read(fake.settings.data_dir, &stored, &err), STATE_FILE_READ);
+    assert_true(stored.is_stopped_for_restore);
+    assert_string_equal(stored.pod_namespace, "test");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -120,6 +143,7 @@ int main(void)
         TEST(a_silent_api_server_neither_proves_nor_lifts_a_refusal),
         TEST(a_second_read_does_not_fall_back_to_our_old_copy),
         TEST(a_running_member_warns_once_stays_and_recovers),
+        TEST(a_copied_volume_remembers_the_refusal),
         TEST(a_new_stateful_set_uid_reaches_the_record),
     };
     return cmocka_run_group_tests_name("sidecar_owner", tests, NULL, NULL);

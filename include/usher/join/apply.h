@@ -27,6 +27,8 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
 
 /* Writes usher->state_file to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_state(struct usher *usher, struct usher_error *err);
+/* Notes in usher.json, if there is one, that this data must not start while the set record is unreadable. */
+USHER_MUST_CHECK bool apply_state_needs_record(struct usher *usher, struct usher_error *err);
 /* Marks this member's data as stale in usher.json. */
 USHER_MUST_CHECK bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct member_id member,
                                        struct usher_error *err);

@@ -67,10 +67,11 @@ struct volume_facts {
         struct cluster_id cluster;
         struct member_id member;
     } join_record;
-    struct cluster_id cluster;   /* the cluster in which its member last ran; 0 = none */
-    char nonce[NONCE_BYTES];     /* of our own bootstrap; empty = none */
-    bool nonce_was_used;         /* a WAL has been seen since the nonce was written */
-    bool is_stopped_for_restore; /* its agent confirmed a stop to a restore request, and has not started it since */
+    struct cluster_id cluster; /* the cluster in which its member last ran; 0 = none */
+    char nonce[NONCE_BYTES];   /* of our own bootstrap; empty = none */
+    bool nonce_was_used;       /* a WAL has been seen since the nonce was written */
+    /* Its agent confirmed a stop to a restore request, or refused a foreign record, and has not started it since. */
+    bool is_stopped_for_restore;
     bool has_trace; /* a join record, left mark, remembered URLs or an archive exists, which forbids a bootstrap */
 };
 
