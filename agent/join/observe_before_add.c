@@ -45,7 +45,7 @@ static bool read_verdict(struct usher *usher)
     if (usher->facts.etcd_starts == TRI_NO) {
         exit_log_parse_line(log_line_text, last_error);
         snprintf(usher->observed.etcd_error, sizeof usher->observed.etcd_error, "%.600s%s", last_error,
-                 usher->settings->with_init
+                 usher->settings->with_init || usher->observed.has_launcher
                      ? ""
                      : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
     }
@@ -75,10 +75,13 @@ static void check_own_variables(struct usher *usher)
              "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables", config);
 }
 
-/* A native sidecar starts before etcd's container, which the kubelet starts once any plan exists. */
+/* A native sidecar starts before etcd's container, which the kubelet starts once any plan exists. Any other sidecar
+ * runs beside that container, and joins after a restore. */
 static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
 {
-    return usher->settings->with_init && (usher->observed.has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
+    if (usher->observed.has_launcher)
+        return usher->settings->with_init || usher->is_sidecar;
+    return usher->settings->with_init && waited_ms < LAUNCHER_EXPECTED_MS;
 }
 
 /* Polls in short steps, to delay the join only by the trial. The next iteration reads the result and fresh facts. */

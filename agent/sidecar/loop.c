@@ -76,6 +76,7 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     struct iteration *iteration = &sidecar->iteration;
 
     usher_init(&sidecar->usher, settings, world, store_or_null);
+    sidecar->usher.is_sidecar = true;
     sidecar->channel = *channel;
     iteration->usher = &sidecar->usher;
     iteration->sidecar = sidecar;

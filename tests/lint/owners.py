@@ -20,6 +20,7 @@ OWNERS = {
     "advice": ["join/restore_advice.c"],
     "restore_wait": ["join/restore_deadline.c"],
     "question": ["join/question.c"],
+    "is_sidecar": ["sidecar/loop.c"],
     "has_seen_other_site": ["sidecar/reconcile.c", "sidecar/loop.c"],
     # The last observation. An admin command adjusts its own instance.
     "view": [OBSERVE, "operate/*"],

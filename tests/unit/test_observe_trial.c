@@ -118,6 +118,18 @@ static void the_launcher_is_awaited(void **state)
     assert_int_equal(decide(), REASON_ADD_LEARNER);
 }
 
+/* After a restore, the sidecar of a pod with an init container joins while etcd's container runs. */
+static void a_sidecar_awaits_the_launcher_and_an_init_container_does_not(void **state)
+{
+    (void)state;
+    usher.observed.has_launcher = true;
+    assert_int_equal(decide(), REASON_ADD_LEARNER);
+    usher.is_sidecar = true;
+    assert_int_equal(decide(), REASON_ETCD_IS_TRIED);
+    usher.observed.has_launcher = false;
+    assert_int_equal(decide(), REASON_ADD_LEARNER);
+}
+
 static bool reports_at_the_third_step(void *self, struct deadline deadline)
 {
     if (fake.jumped_ms == 40)
@@ -248,6 +260,7 @@ int main(void)
         TEST(without_a_launcher_it_joins),
         TEST(each_launcher_result_is_interpreted),
         TEST(the_launcher_is_awaited),
+        TEST(a_sidecar_awaits_the_launcher_and_an_init_container_does_not),
         TEST(the_launchers_result_ends_the_wait),
         TEST(variables_that_the_launcher_refuses_block_the_join),
         TEST(a_result_is_valid_for_one_join),

@@ -142,6 +142,7 @@ struct usher {
         int64_t since_ms;
     } restore_wait;                        /* restore_deadline.c */
     char question[PERMIT_NAME_BYTES + 32]; /* question.c: identifies what question.json holds; "" = unknown */
+    bool is_sidecar;                       /* the sidecar: this process is one, and not `init` or a command */
     bool has_seen_other_site;              /* the sidecar: the member list has had a voter of another StatefulSet */
 };
 
