@@ -90,18 +90,21 @@ static bool waits_for_silent_site(const struct sim_set *site)
     return newest->leader >= 0 && cluster_id_differs(newest->id, site->record.cluster);
 }
 
+static bool was_left_behind(int slot)
+{
+    return sim_pods.of[slot].minor < sim_etcd.clusters[sim_etcd.bootstrapped - 1].minor &&
+           restore_rules_was_named_gone(slot);
+}
+
 static bool has_ended(void)
 {
     const struct sim_cluster *cluster = NULL;
 
     for (int slot = 0; slot < SLOTS; slot++) {
-        if (!pod_is_wanted(slot) || waits_for_silent_site(pod_set(slot)))
+        if (!pod_is_wanted(slot) || defect_of(slot) != DEFECT_NONE || was_left_behind(slot) ||
+            waits_for_silent_site(pod_set(slot)))
             continue;
-        if (set_record_restore_is_pending(&pod_set(slot)->record))
-            return false;
-        if (defect_of(slot) != DEFECT_NONE)
-            continue;
-        if (!etcd_has_quorum(slot) || !pod_is_ready(slot) ||
+        if (set_record_restore_is_pending(&pod_set(slot)->record) || !etcd_has_quorum(slot) || !pod_is_ready(slot) ||
             (cluster != NULL && cluster != sim_etcd.processes[slot].cluster))
             return false;
         cluster = sim_etcd.processes[slot].cluster;

@@ -1,6 +1,7 @@
 /* The operator. Decisions rest on what the product prints (log lines, status, reason names and remedies), on `kubectl
  * get pods`, and on the memory of which site has been restored. Where a remedy offers a choice, the seed chooses. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "restore.h"
@@ -8,7 +9,7 @@
 
 #define RESCUE_COMMAND "`kubectl usher rescue"
 #define REPLACE_PERMIT "{permit: replace="
-#define JOIN_COMMAND "`kubectl usher restore --join -n "
+#define JOIN_COMMAND "`kubectl usher restore --join"
 #define RESTORE_COMMAND "`kubectl usher restore --from "
 
 enum {
@@ -66,6 +67,15 @@ bool site_is_outdated(const struct sim_set *site)
     return false;
 }
 
+/* 0 = no site that is up to date serves. */
+static struct cluster_id serving_cluster(void)
+{
+    for (int i = 0; i < SETS; i++)
+        if (is_serving(&sim_pods.sets[i]) && !site_is_outdated(&sim_pods.sets[i]))
+            return sim_pods.sets[i].record.cluster;
+    return (struct cluster_id){0};
+}
+
 static bool some_site_serves(void)
 {
     for (int i = 0; i < SETS; i++)
@@ -84,6 +94,7 @@ static bool read_command(const char *text, struct plugin_call *call)
         from += strlen(RESTORE_COMMAND);
         call->action = ACTION_RESTORE;
         snprintf(call->from, sizeof call->from, "%.*s", (int)strcspn(from, " `"), from);
+        operator_copies_gone(call, from);
         return true;
     }
     if (strstr(text, RESCUE_COMMAND) == NULL)
@@ -95,7 +106,17 @@ static bool read_command(const char *text, struct plugin_call *call)
         snprintf(url, sizeof url, "%.*s", (int)strcspn(volume, " "), volume);
         *call = (struct plugin_call){.site = pod_set(sim_slot_of_url(url)), .action = ACTION_RESCUE};
     }
+    operator_copies_gone(call, strstr(text, RESCUE_COMMAND));
     return true;
+}
+
+static void read_join_command(const char *text, struct plugin_call *call)
+{
+    const char *id = strstr(text, JOIN_COMMAND "=");
+
+    *call = (struct plugin_call){.site = call->site, .action = ACTION_JOIN};
+    if (id != NULL)
+        call->joined.value = strtoull(id + strlen(JOIN_COMMAND "="), NULL, 16);
 }
 
 void operator_reads(int slot, const char *text)
@@ -207,12 +228,12 @@ void operator_copies_gone(struct plugin_call *call, const char *message)
 {
     const char *at = strstr(message, "--gone=");
 
-    if (at == NULL)
+    if (at == NULL || strncmp(at, "--gone=POD", strlen("--gone=POD")) == 0)
         return;
     call->gone_count = 0;
-    for (at += strlen("--gone"); *at == '=' || *at == ','; at += strcspn(at, ", \n")) {
-        at++;
-        add_gone(call, at, strcspn(at, ", \n"));
+    for (at += strlen("--gone"); *at == '=' || *at == ','; at += strcspn(at, ", \n'`")) {
+        at += at[1] == '\'' ? 2 : 1;
+        add_gone(call, at, strcspn(at, ", \n'`"));
     }
 }
 
@@ -324,15 +345,15 @@ static void reconnect_site(const struct sim_set *site)
 static void follow_wait_advice(struct plugin_call *call, const struct plugin_answer *answer)
 {
     bool is_lost = pod_is_lost(call->site, answer->pod);
+    bool is_pending = is_reason(answer, REASON_RESTORE_TRYING) || is_reason(answer, REASON_RESTORE_STOPPING);
 
     call->is_again =
         !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
         add_gone(call, answer->pod, strlen(answer->pod));
-    else if (is_reason(answer, REASON_RESTORE_STOPPING) && rng_percent(sim_is_calm ? 10 : 50))
+    else if (is_pending && rng_percent(sim_is_calm ? 10 : 50))
         run_once(call->site, ACTION_CANCEL);
-    if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) &&
-        !some_site_serves() && !site_is_outdated(call->site))
+    if (call->action == ACTION_WAIT && (is_lost || !is_pending) && !some_site_serves() && !site_is_outdated(call->site))
         call->action = ACTION_RESCUE;
 }
 
@@ -357,11 +378,21 @@ static bool follow_advice(struct plugin_call *call, const struct plugin_answer *
     } else if (strcmp(answer->step, "elsewhere") == 0) {
         if (pod_is_lost(call->site, answer->pod))
             add_gone(call, answer->pod, strlen(answer->pod));
-    } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE)) {
+    } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE) || is_reason(answer, REASON_RESTORE_NO_SPACE) ||
+               is_reason(answer, REASON_RESTORE_READ_ONLY) || is_reason(answer, REASON_RESTORE_OLDER_ETCD)) {
         if (rng_percent(70))
             operator_copies_gone(call, answer->message);
     } else if (is_reason(answer, REASON_RESCUE_UNREAD)) {
         call->allows_older |= strstr(answer->message, "--allow-older") != NULL && rng_percent(60);
+        if (rng_percent(60))
+            operator_copies_gone(call, answer->message);
+    } else if (is_reason(answer, REASON_RESTORE_RELATIVE_RUNS)) {
+        read_join_command(answer->message, call);
+        return some_site_serves();
+    } else if (is_reason(answer, REASON_RESTORE_JOIN_UNCLEAR)) {
+        if (cluster_id_is_known(call->joined) && site_is_outdated(call->site))
+            add_serving_endpoints(call->site);
+        call->joined = serving_cluster();
     } else if (is_reason(answer, REASON_RESTORE_SITE_RUNS)) {
         stop_other_sites(call, answer->message);
     } else if (is_reason(answer, REASON_RESTORE_IN_PROGRESS)) {
@@ -376,7 +407,7 @@ static bool follow_advice(struct plugin_call *call, const struct plugin_answer *
     } else if (is_reason(answer, REASON_RESTORE_REPEATED)) {
         call->is_again = true;
         return call->action != ACTION_JOIN;
-    } else if (strstr(answer->message, "--gone: ") != NULL) {
+    } else if (strstr(answer->message, "--gone: ") != NULL || is_reason(answer, REASON_RESTORE_NO_MEMBER)) {
         call->gone_count = 0;
     } else if (strcmp(answer->step, "refuse") == 0 && !is_reason(answer, REASON_RECORD_NOT_READABLE) &&
                call->action != ACTION_JOIN) {
@@ -403,7 +434,8 @@ static bool recover(struct plugin_call *call)
         if (call->action == ACTION_WAIT && is_reason(&answer, REASON_RESTORE_AWAITS_SITE) &&
             strstr(answer.message, "join.endpoints") != NULL && site_is_outdated(call->site))
             add_serving_endpoints(call->site);
-        if (!call->is_dry_run && (strcmp(answer.step, "done") == 0 || strcmp(answer.step, "pause") == 0))
+        if (!call->is_dry_run && (strcmp(answer.step, "done") == 0 || strcmp(answer.step, "pause") == 0 ||
+                                  is_reason(&answer, REASON_RESTORE_CANNOT_JOIN)))
             return true;
         if (!follow_advice(call, &answer))
             return false;
@@ -464,6 +496,7 @@ static bool choose_call(struct sim_set *site, struct plugin_call *out)
         return !waits_to_join(site) || some_site_serves();
     if (site_is_outdated(site)) {
         out->action = ACTION_JOIN;
+        out->joined = kept;
         return (has_other_cluster || has_advice) && some_site_serves();
     }
     if (!has_advice || some_site_serves() || some_site_restores())

@@ -58,20 +58,23 @@ static bool can_enter(int slot)
     return slot >= 0 && pod_runs_agent(slot) && !sim_pods.cut_off[slot] && !pod_set(slot)->is_isolated;
 }
 
+static bool is_gone(const struct plugin_call *call, int slot)
+{
+    for (size_t i = 0; i < call->gone_count; i++)
+        if (strchr(call->gone[i], ':') == NULL && plugin_slot_named(call->site, call->gone[i]) == slot)
+            return true;
+    return false;
+}
+
 static bool await_pod(struct run *run)
 {
     const struct sim_set *site = run->call->site;
 
     for (int64_t until_ms = sim_now_ms() + FOLLOW_MS; !is_interrupted(run) && sim_now_ms() < until_ms;
          task_sleep_until(sim_now_ms() + POD_AGAIN_MS))
-        for (run->slot = site->first_slot; run->slot < site->first_slot + site->slot_count; run->slot++) {
-            bool is_gone = false;
-            for (size_t i = 0; i < run->call->gone_count; i++)
-                is_gone |=
-                    strchr(run->call->gone[i], ':') == NULL && plugin_slot_named(site, run->call->gone[i]) == run->slot;
-            if (!is_gone && can_enter(run->slot))
+        for (run->slot = site->first_slot; run->slot < site->first_slot + site->slot_count; run->slot++)
+            if (!is_gone(run->call, run->slot) && can_enter(run->slot))
                 return true;
-        }
     return false;
 }
 
@@ -84,6 +87,7 @@ static void set_source(const struct plugin_call *call, struct pod_command *comma
     settings->from_volume = call->action == ACTION_RESCUE;
     settings->is_dry_run = call->is_dry_run;
     settings->restore.joins = call->action == ACTION_JOIN;
+    settings->restore.joined_cluster = settings->restore.joins ? call->joined : (struct cluster_id){0};
     settings->restore.cancels = call->action == ACTION_CANCEL;
     settings->restore.allows_older = call->allows_older;
     settings->restore.is_again = call->is_again;
@@ -129,19 +133,26 @@ static bool call_agent(struct run *run, bool has_source, const char *plan_or_nul
 
 static void ask_agent(struct run *run, const char *plan_or_null)
 {
-    bool is_redirected = false;
+    char offered[NAME_BYTES];
+    unsigned asked_slots = 0;
 
-    for (unsigned tries = 0; tries < ASK_TRIES; tries++) {
+    for (unsigned failures = 0; failures < ASK_TRIES;) {
         int next;
         if (!call_agent(run, true, plan_or_null)) {
+            failures++;
+            asked_slots = 0;
             if (run->call->is_again || !await_pod(run))
                 return;
             continue;
         }
         next = plugin_slot_named(run->call->site, run->answer->pod);
-        if (!has_step(run, "elsewhere") || is_redirected || !can_enter(next))
+        asked_slots |= 1u << run->slot;
+        if (!has_step(run, "elsewhere") || !can_enter(next) || (asked_slots & 1u << next) != 0 ||
+            is_gone(run->call, next))
             return;
-        is_redirected = true;
+        if (plan_or_null != NULL && plan_or_null[0] == '\0' &&
+            strcmp(run->answer->reason, reason_name(REASON_RESTORE_OTHER_MEMBER)) == 0)
+            plan_or_null = memcpy(offered, run->answer->plan, sizeof offered);
         run->slot = next;
     }
 }
@@ -173,6 +184,8 @@ static void trace_call(const struct plugin_call *call)
               actions[call->action], call->action == ACTION_RESTORE ? call->from : "",
               call->allows_older ? " --allow-older" : "", call->is_again ? " --again" : "",
               call->is_dry_run ? " --dry-run" : "");
+    if (call->action == ACTION_JOIN && cluster_id_is_known(call->joined))
+        sim_trace("    --join=%llx", (unsigned long long)call->joined.value);
     for (size_t i = 0; i < call->gone_count; i++)
         sim_trace("    --gone=%s", call->gone[i]);
 }

@@ -86,6 +86,7 @@ struct plugin_call {
     char from[PATH_BYTES];
     size_t gone_count;
     char gone[SLOTS][NAME_BYTES];
+    struct cluster_id joined; /* --join=CLUSTER_ID; 0 = not named */
     bool allows_older, is_again, is_dry_run;
 };
 
@@ -135,7 +136,8 @@ void backups_scan(const struct sim_set *site); /* also checks R2 for snapshots *
 /* -- restore_rules.c: the invariants R1 to R6 -- */
 void restore_rules_tick(void);
 void restore_rules_volumes(void);
-void restore_rules_allow_split_brain(void); /* the operator has caused one on purpose: ends R3 and R5 */
+bool restore_rules_was_named_gone(int slot); /* in any command */
+void restore_rules_allow_split_brain(void);  /* the operator has caused one on purpose: ends R3 and R5 */
 void restore_rules_started(int slot, const struct sim_cluster *cluster, struct member_id id);
 void restore_rules_restored(int slot, const struct sim_cluster *cluster, const char *token);
 void restore_rules_volume_lost(int slot);

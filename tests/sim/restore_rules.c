@@ -53,6 +53,14 @@ static bool allows_split_brain;
 
 static struct history *history_of(const struct sim_cluster *cluster) { return &histories[cluster - first_cluster]; }
 
+bool restore_rules_was_named_gone(int slot)
+{
+    for (unsigned i = 0; i < sim_etcd.bootstrapped; i++)
+        if ((histories[i].gone_slots & 1u << slot) != 0)
+            return true;
+    return false;
+}
+
 static struct request *find_request(const char *text_with_id)
 {
     for (size_t i = 0; i < request_count; i++)
@@ -366,7 +374,7 @@ void restore_rules_command_exited(const struct pod_command *command)
     sim_counts.refused += is_refused ? 1 : 0;
     if (is_refused || strcmp(answer.step, "confirm") == 0 || command->settings.is_dry_run)
         check_unchanged(command);
-    if (strcmp(answer.reason, reason_name(REASON_RESTORE_OLD_AGENT)) == 0 && schedule_is_on(SCHEDULE_SILENT_SIDECAR))
+    if (strcmp(answer.reason, reason_name(REASON_RESTORE_OLD_AGENT)) == 0)
         rules_broken("R6: the agent of %s is reported as old", answer.pod);
     if (strcmp(answer.reason, reason_name(REASON_RESTORE_COMPLETE)) == 0)
         check_success(command, &answer);

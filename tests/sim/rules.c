@@ -66,7 +66,8 @@ static int slot_with_data_of(struct member_id id)
     for (int i = 0; i < SLOTS; i++) {
         int slot = (likeliest + i) % SLOTS;
         struct wal_facts wal = {0};
-        if (pod_reads_wal(slot, &wal) && wal.state == WAL_IDS && member_id_equals(wal.member, id))
+        if (!pod_set(slot)->is_copy && pod_reads_wal(slot, &wal) && wal.state == WAL_IDS &&
+            member_id_equals(wal.member, id))
             return slot;
     }
     return -1;

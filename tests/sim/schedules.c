@@ -22,7 +22,7 @@ static struct {
     [SCHEDULE_MACHINES] = {"machines", true},
     [SCHEDULE_ONE_NAME] = {"one-name", true},
     [SCHEDULE_COPIED_NAME] = {"copied-name", true},
-    [SCHEDULE_COPIED_NAMESPACE] = {"copied-namespace", false},
+    [SCHEDULE_COPIED_NAMESPACE] = {"copied-namespace", true},
     [SCHEDULE_SILENT_SIDECAR] = {"silent-sidecar", false},
     [SCHEDULE_BAD_VOLUME] = {"bad-volume", false},
     [SCHEDULE_ETCD_CANNOT_START] = {"etcd-cannot-start", false},

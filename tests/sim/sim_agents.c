@@ -47,6 +47,8 @@ static void fill_volume_report(const struct published_status *status, struct vol
     out->bootstraps = status->restore.bootstraps;
     out->is_restoring = out->bootstraps || status->restore.phase == RESTORE_PHASE_STOPPING;
     out->abilities = (struct member_abilities){.tries_restores = true,
+                                               .has_free_bytes = status->has_free_bytes,
+                                               .free_bytes = (int64_t)status->free_bytes,
                                                .is_writable = status->volume_is_writable,
                                                .etcd_version = version_parse(status->etcd_version)};
     out->is_refused = status->plan == PLAN_REFUSED;
@@ -140,6 +142,7 @@ static bool begin_snapshot(void *self, struct member_id from, struct deadline de
     scheduled[caller->slot] = command_start(caller->slot, &admin_snapshot_ops);
     command_add_word(scheduled[caller->slot], caller->pod->settings.snapshot_to);
     command_add_word(scheduled[caller->slot], member);
+    scheduled[caller->slot]->settings.is_scheduled = true;
     return true;
 }
 
@@ -183,8 +186,15 @@ static void grant_lease(void *self, const char *address, struct deadline deadlin
         caller->command->wrote_to = sim_etcd.processes[to].cluster;
 }
 
+static void read_etcd_flags(void *self, struct deadline deadline, struct etcd_flags *out)
+{
+    (void)self, (void)deadline;
+    out->has_launcher = true;
+}
+
 void sim_agents_init(struct world *world)
 {
+    world->host.read_etcd_flags = read_etcd_flags;
     world->agents.read_volumes = read_agent_volumes;
     world->agents.read_snapshots = read_agent_snapshots;
     world->agents.identify = identify_agent;
