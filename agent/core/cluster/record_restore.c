@@ -306,8 +306,10 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
 
     if (record->state != RECORD_CLUSTER)
         return false;
-    record->restore =
-        (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
+    record->restore = (struct restore_request){.state = REQUEST_STARTED,
+                                               .replaces = record->cluster,
+                                               .min_revision = highest + bump,
+                                               .awaits_sites = record->has_others};
     return abandon_cluster(record);
 }
 
