@@ -161,6 +161,28 @@ void iteration_limit_leave(const struct iteration *iteration, int64_t limit_ms)
     iteration->sidecar->iteration.leave_limit_ms = limit_ms;
 }
 
+/* Not reset: the times of the local etcd's port and reads, which measure an outage across a restore; the member state
+ * and usher->applied, which the join that causes the change has just written; and the counters. */
+void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster)
+{
+    struct iteration *iteration = &sidecar->iteration;
+    struct usher *usher = &sidecar->usher;
+
+    if (iteration->cluster.value == cluster.value)
+        return;
+    iteration->cluster = cluster;
+    iteration->membership = MEMBERSHIP_UNKNOWN;
+    iteration->is_last_voter = iteration->is_corrupt = false;
+    iteration->corrupt_member = (struct member_id){0};
+    iteration->list_read_at_ms = iteration->three_voters_at_ms = -1;
+    member_state_change(&iteration->state, MEMBER_STATE_REMOVAL_OVER);
+    member_state_change(&iteration->state, MEMBER_STATE_OTHER_GONE);
+    sidecar->poll.older_cluster_polls = 0;
+    usher->has_seen_other_site = false;
+    usher->other_learner = (struct learner_watch){0};
+    sidecar->tasks_are_stale = true;
+}
+
 void member_state_change(struct member_state *state, enum member_state_change change)
 {
     switch (change) {
