@@ -149,7 +149,7 @@ report_success() {
     local last=${answer_text##*$'\n'}
     progress ''
     case $last in
-        *[Cc]lient*) say "${answer_text%"$last"}Done."; say "$last" ;;
+        *client* | *Client*) say "${answer_text%"$last"}Done."; say "$last" ;;
         *) say "${answer_text:+$answer_text$'\n'}Done." ;;
     esac
 }

@@ -96,12 +96,14 @@ status_command() {
         to=${context_list[i]}
         { status_pods >"$scratch/$i" 2>"$scratch/$i.error" || rm -f "$scratch/$i"; } &
         pids="$pids $!"
+        unmaintained_names new >"$scratch/$i.warning" &
+        pids="$pids $!"
     done
     wait $pids
     for i in "${!context_list[@]}"; do
         to=${context_list[i]}
         summarize_context "$scratch/$i"
-        [[ -n $warning || ! -e $scratch/$i ]] || warning=$(unmaintained_names new)
+        [ -n "$warning" ] || warning=$(<"$scratch/$i.warning")
     done
     progress "asking the pods in $contexts"
     if [ -n "$watch" ]; then watch_in_any $candidates; else report=$(first_to_succeed report_of $candidates); fi

@@ -23,11 +23,13 @@ within_seconds() ( # LIMIT COMMAND...
 # Runs `FUNCTION CANDIDATE` until one succeeds, and prints what that one printed. The candidates are tried in order, but after a second
 # without a result all remaining ones start at once. Fails if all have failed, or after 20 s.
 first_to_succeed() ( # FUNCTION CANDIDATE...
-    attempt=$1 started=0 ticks=0 children='' job='' end=$((SECONDS + 20))
+    attempt=$1 started=0 children='' job='' end=$((SECONDS + 20))
     shift
     results=$(mktemp -d "${TMPDIR:-/tmp}/kubectl-usher.XXXXXX") || exit
     trap 'for job in $children; do [ -e "$results/${job%:*}.status" ] || kill_with_children "${job#*:}"; done; rm -rf "$results"' EXIT
     trap 'exit 130' INT TERM HUP
+    { sleep 1; : >"$results/delay.status"; } </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- & # SECONDS is too coarse
+    disown $!
     while [ "$SECONDS" -lt "$end" ]; do
         failed=0
         for ((number = 1; number <= started; number++)); do
@@ -37,14 +39,13 @@ first_to_succeed() ( # FUNCTION CANDIDATE...
             failed=$((failed + 1))
         done
         [ "$failed" -lt $# ] || break
-        while [[ $started -lt $# && ($failed -eq $started || $ticks -ge 20) ]]; do
+        while [[ $started -lt $# && ($failed -eq $started || -e $results/delay.status) ]]; do
             started=$((started + 1))
             { "$attempt" "${!started}"; echo $? >"$results/$started.status"; } </dev/null >"$results/$started" 2>/dev/null 7>&- 8>&- 9>&- &
             children="$children $started:$!"
             disown $! # otherwise bash reports that it was terminated
         done
         sleep 0.05
-        ticks=$((ticks + 1))
     done
     exit 1
 )
