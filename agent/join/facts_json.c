@@ -19,6 +19,7 @@ static const char *const reach_names[] = {"unknown", "no-name", "refused", "sile
 static const char *const connectivity_names[] = {"unknown", "connected", "down", NULL};
 static const char *const record_names[] = {"unknown", "not-configured", "unreadable", "empty",
                                            "claimed", "cluster",        NULL};
+static const char *const ownership_names[] = {"unknown", "ours", "presumed", "unproven", "foreign", NULL};
 static const char *const bootstrap_names[] = {"unknown", "never", "record", "once", NULL};
 static const char *const restore_names[] = {"unknown", "comes", "failed", "too-new", "ready", NULL};
 static const char *const policy_names[] = {"unknown", "refuse", "act", NULL};
@@ -74,6 +75,11 @@ static const struct field record_fields[] = {
     {.key = "empty"},
     {"endpoints", FIELD_COUNT, AT(set_record, endpoint_count)},
     {"replaced", FIELD_ID, LIST(set_record, replaced, replaced_count, "cluster IDs")},
+    {"ownership", FIELD_ENUM, AT(set_record, ownership.verdict), .names = ownership_names},
+    {"owner", FIELD_TEXT, AT(set_record, ownership.owner)},
+    {"place", FIELD_TEXT, AT(set_record, ownership.place)},
+    {"owned-cluster", FIELD_ID, AT(set_record, ownership.cluster)},
+    {"owned-nonce", FIELD_TEXT, AT(set_record, ownership.nonce)},
     {0},
 };
 

@@ -1,4 +1,5 @@
 /* Reads the set record. This is the only place that does, so every decision sees a record whose owner was checked. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "usher/core/cluster/record_owner.h"
@@ -17,17 +18,27 @@ static void read_our_set(const struct usher *usher, struct stateful_set_facts *o
         usher->world->kube.read_set(usher->world->self, named.name, deadline_in_ms(API_READ_MS), out, err);
 }
 
-static void read_our_data(struct usher *usher, struct owner_evidence *out)
+static bool volume_may_be_from_elsewhere(const struct settings *settings)
 {
-    const struct settings *settings = usher->settings;
-    const char *volume_namespace = usher->state_file.pod_namespace;
+    struct state_file *state = calloc(1, sizeof *state);
+    struct usher_error unused = {0};
+    bool may_be = state == NULL;
+
+    if (state != NULL && state_file_read(settings->data_dir, state, &unused) == STATE_FILE_READ)
+        may_be = state->pod_namespace[0] != '\0' && strcmp(state->pod_namespace, settings->pod_namespace) != 0;
+    free(state);
+    return may_be;
+}
+
+static void read_our_data(const struct settings *settings, struct owner_evidence *out)
+{
     struct usher_error unused = {0};
     struct wal_facts wal = {0};
 
-    if (usher->state_file_status == STATE_FILE_UNKNOWN)
-        observe_state_file(usher);
+    if (settings->data_dir[0] == '\0') /* an admin command without that setting */
+        return;
     wal_header_read(settings->data_dir, settings->wal_dir, &wal, &unused);
-    if (wal.state != WAL_IDS || (volume_namespace[0] != '\0' && strcmp(volume_namespace, settings->pod_namespace) != 0))
+    if (wal.state != WAL_IDS || volume_may_be_from_elsewhere(settings))
         return;
     out->data = wal.cluster;
     out->etcd_runs = wal_etcd_holds_lock(settings->data_dir) == TRI_YES;
@@ -45,7 +56,7 @@ static bool read_and_judge(struct usher *usher, const struct record_ownership *b
         if (evidence.set.answer == API_UNKNOWN && !evidence.set.is_forbidden)
             return usher_error_wrap(err, "cannot check whether the set record belongs to this StatefulSet");
         *err = (struct usher_error){0};
-        read_our_data(usher, &evidence);
+        read_our_data(usher->settings, &evidence);
     }
     record_owner_judge(record, before, &evidence);
     if (record_is_withheld(record)) {

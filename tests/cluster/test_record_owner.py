@@ -25,7 +25,7 @@ def copy_of_fixture(bed):
 
     `volumes` are the ordinals whose volumes are copied. With `same_urls`, the pods have the original's addresses."""
     with contextlib.ExitStack() as cleanup:
-        def copy_of(original, namespace, volumes=(), same_urls=False):
+        def copy_of(original, namespace, volumes=(), same_urls=False, **options):
             pods = bed.set(len(original.pods), namespace)
             for pod, source in zip(pods, original.pods):
                 if same_urls:
@@ -35,7 +35,7 @@ def copy_of_fixture(bed):
             for site in (pods, original.pods):
                 for pod in site:
                     pod.flags["endpoints"] = ",".join(f"http://{other.client}" for other in site)
-            copy = DeletableSet(pods, bed.address(200), env=original.env)
+            copy = DeletableSet(pods, bed.address(200), env=original.env, **options)
             cleanup.callback(copy.close)
             copy.kubectl = cleanup.enter_context(contextlib.closing(EverydayKubectl(copy)))
             copy.api.write_record(dict(original.record))
@@ -76,7 +76,7 @@ def assert_original_is_untouched(production, copy, reason):
     production.lose_nodes(pods[2])
     until = time.monotonic() + TEMPTATION_S
     for command in (["replace", "etcd-2"], ["remove-member", before[pods[2].peer]], ["transfer-leader"], ["defrag"],
-                    ["snapshot", f"file:{backups}"], ["restore", f"--from=file:{backups}", "--yes"], ["rescue"]):
+                    ["snapshot", f"file:{backups}"], ["restore", f"file:{backups}", "--yes"], ["rescue"]):
         done = copy.exec(copy.pods[0], *command)
         assert done.returncode == 3 and WAYS["takeover"].encode() in done.stderr, (command, done)
     assert json.loads(copy.exec(copy.pods[0], "replace", "etcd-2", "--output=json").stdout)["reason"] == reason
@@ -99,6 +99,7 @@ def test_a_copy_leaves_the_original_alone(bed, install, copy_of, namespace, volu
     copy = start_held(copy_of(production, namespace, volumes), "foreign-record")
     assert_original_is_untouched(production, copy, "foreign-record")
     assert "JoinRefused" in copy.api.events
+    assert b"foreign-record" in copy.exec(copy.pods[0], "explain", copy.pods[0].plan / "facts.json").stdout
 
 
 @pytest.mark.slow
@@ -123,7 +124,7 @@ def test_a_copy_becomes_a_new_cluster(bed, install, copy_of):
     production = await_owner(install(bed.set(2, "production")))
     put(production.pods[0], "production")
     before = members(production.pods[0])
-    copy = start_held(copy_of(production, "staging"), "foreign-record")
+    copy = start_held(copy_of(production, "staging", native_sidecar=False), "foreign-record")
     follow(copy, "new")
     await_owner(copy.wait_ready())
     assert Cluster.of(copy.pods[1]).id != Cluster.of(production.pods[0]).id and not read_keys(copy.pods[1].client)
@@ -170,6 +171,24 @@ def test_a_namespace_is_restored_with_its_volumes(bed, install, copy_of):
     assert "kept" in read_keys(restored.pods[2].client)
 
 
+@pytest.mark.slow
+def test_restored_volumes_that_start_before_the_role_is_restored(bed, install, copy_of):
+    production = await_owner(install(bed.set(1, "production")))
+    wait_until(lambda: json.loads((production.pods[0].data / "usher.json").read_text())["was-voter"], "it has settled")
+    lose_namespace(production)
+    restored, backups = copy_of(production, "production", volumes=(0,), same_urls=True), bed.folder / "backups"
+    restored.env |= {"USHER_SNAPSHOT_TO": f"file:{backups}", "USHER_SNAPSHOT_EVERY": "10s"}
+    restored.api.mood = lambda path: (403, {})
+    restored.start()
+    restored.api.mood = lambda path: None
+    wait_until(lambda: "ForeignRecord" in restored.api.events, "the sidecar has read the record")
+    backups.mkdir()
+    time.sleep(20)  # longer than the interval, and than the delay after a failed attempt
+    assert not list(backups.iterdir())
+    follow(restored, "takeover")
+    wait_until(lambda: list(backups.glob("*.db")), "the schedule resumes")
+
+
 def test_a_namespace_is_restored_without_its_volumes(bed, install, copy_of):
     production = await_owner(install(bed.set(3, "production")))
     put(production.pods[0], "saved")
@@ -191,12 +210,27 @@ def test_a_volume_that_was_restored_under_another_namespace_name(bed, install, c
     lose_namespace(production)
     restored = start_held(copy_of(production, "renamed", volumes=(0, 1, 2)), "foreign-record")
     file = bed.folder / "volume.db"
-    saved = restored.exec(restored.pods[0], "snapshot", file, "--from-volume")
+    saved = restored.exec(restored.pods[0], "snapshot", "-", "--from-volume")
     assert saved.returncode == 0, saved.stderr
-    restored.env["USHER_RESTORE_FROM"] = f"file:{file}"
+    file.write_bytes(saved.stdout)
     restored.replace_volumes(*restored.pods)
     follow(restored, "new")
-    assert "kept" in read_keys(restored.wait_ready().pods[2].client)
+    assert restored.wait_ready().kubectl.usher("restore", f"--from={file}", "--yes").code == 0
+    assert "kept" in read_keys(restored.pods[2].client)
+
+
+@pytest.mark.slow
+def test_one_site_is_restored_while_another_still_runs(bed, install, copy_of):
+    west = await_owner(install(bed.set(1)))
+    east = [pod.start_and_wait() for pod in bed.set(2, "east", join=west.pods, bootstrap="never", leave="asked")]
+    wait_until(lambda: len(json.loads(west.record["endpoints"])) == 3, "the record has the other site")
+    before = members(east[0])
+    lose_namespace(west)
+    restored = start_held(copy_of(west, "west", same_urls=True), "foreign-record")
+    assert "foreign-record" in restored.kubectl.usher("status", "-o", "json").output
+    follow(restored, "takeover")
+    after = members(restored.wait_ready().pods[0])
+    assert set(after) == set(before) and [url for url in after if after[url] != before[url]] == [west.pods[0].peer]
 
 
 def test_the_original_recognizes_its_record_after_objects_are_recreated(bed, install):
@@ -215,6 +249,12 @@ def test_the_original_recognizes_its_record_after_objects_are_recreated(bed, ins
     west.scale_to_zero()
     west.uid = "reinstalled"  # as after `helm uninstall`, which keeps the ConfigMap
     await_owner(west.start())
+
+    west.uid = "orphaned-and-recreated"
+    west.api.recreate_record(dict(west.record))
+    west.replicas = 2  # a change of the member list makes the running sidecars read the record
+    wait_until(lambda: west.api.config_map["metadata"]["uid"] in west.record["owner"], lambda: west.record)
+    west.start()
 
     west.api.recreate_record({})
     west.lose_nodes(pods[2])

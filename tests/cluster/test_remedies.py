@@ -113,7 +113,7 @@ def test_replace_keeps_a_voter_whose_successor_would_not_fit(bed, install):
         west = install(pods)
         put(pods[0], "kept")
         volume.fill(all_but=20 << 20)
-        wait_until(lambda: json.loads(pods[2].probe("/status?own")[1])["volume_free_bytes"] < 30 << 20, "it is reported")
+        wait_until(lambda: json.loads(pods[2].probe("/status?own")[1])["volume_free_bytes"] < 30 << 20, "reported")
         with untouched(west, pods[0]):
             refused = west.kubectl.usher("replace", "etcd-2", "--yes", "-o", "json")
         assert (refused.code, result_of(refused)["reason"]) == (3, "replacement-no-space")
