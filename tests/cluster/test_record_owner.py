@@ -31,7 +31,8 @@ def copy_of_fixture(bed):
                 if same_urls:
                     pod.ip, pod.client, pod.peer = source.ip, source.client, source.peer
                 if pods.index(pod) in volumes:
-                    shutil.copytree(source.data, pod.data, dirs_exist_ok=True)
+                    being_written = shutil.ignore_patterns("usher.json.*", "*.tmp")
+                    shutil.copytree(source.data, pod.data, ignore=being_written, dirs_exist_ok=True)
             for site in (pods, original.pods):
                 for pod in site:
                     pod.flags["endpoints"] = ",".join(f"http://{other.client}" for other in site)
