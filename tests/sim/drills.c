@@ -3,7 +3,8 @@
  * who may leave as soon as the request is written. */
 #include "defects.h"
 
-enum { STEP_MS = 50, SETTLED_MS = 5000, ATTEMPT_LIMIT_MS = 3600 * 1000, END_LIMIT_MS = 1200 * 1000 };
+/* A site that has stopped for --join waits for an hour. */
+enum { STEP_MS = 50, SETTLED_MS = 5000, ATTEMPT_LIMIT_MS = 3600 * 1000, END_LIMIT_MS = 4200 * 1000 };
 
 enum moment {
     MOMENT_NEVER = 0,

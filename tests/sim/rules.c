@@ -11,7 +11,7 @@ enum { FRESH_MS = 6000, LATE_MS = 20000, START_MS = 3500 };
 enum { BLOCKER_MS = 5 * 60 * 1000 };
 
 struct sim_counts sim_counts;
-static int64_t last_fault_ms;
+static int64_t last_fault_ms, init_ended_at_ms[SLOTS];
 static bool is_over;
 
 void sim_trace(const char *format, ...)
@@ -174,9 +174,10 @@ void rules_data(void)
 void rules_init_ended(int slot, struct wal_facts before, bool had_leader)
 {
     int64_t took_ms = sim_now_ms() - sim_pods.of[slot].init_began_ms;
+    bool was_refused = pod_set(slot)->taken_over_at_ms > init_ended_at_ms[slot]; /* its record had another owner */
 
+    init_ended_at_ms[slot] = sim_now_ms();
     if (!sim_has_restores && before.state == WAL_IDS && !had_leader && first_cluster->leader < 0 &&
-        !etcd_was_removed(before.member) && pod_set(slot)->taken_over_at_ms < sim_pods.of[slot].init_began_ms &&
-        took_ms > START_MS)
+        !etcd_was_removed(before.member) && !was_refused && took_ms > START_MS)
         rules_broken("I10: in an outage slot %d took %lld ms to start on its data", slot, (long long)took_ms);
 }
