@@ -3,14 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/operate/restore_members.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
-#include "usher/store/store.h"
 #include "usher/util/log.h"
 
 enum { ASK_EVERY_MS = 10 * 1000, LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };
@@ -65,38 +63,6 @@ void restore_add_join_command(struct bounded_text *text, const struct settings *
     if (cluster_id_is_known(cluster))
         bounded_text_printf(text, "=%" PRIx64, cluster.value);
     end_command(text, settings);
-}
-
-/* The record knows only the last scheduled snapshot, which may be of a replaced cluster. The location may be shared, so
- * snapshots of clusters that never ran here do not count. The loop waits for this, hence the short deadline. */
-static void list_backups(struct usher *usher)
-{
-    const struct store_limits limits = {.deadline = deadline_in_ms(LIST_MS)};
-    struct taken_snapshot *newest = &usher->advice.listed;
-    struct store_entry *entries = NULL;
-    struct usher_error err = {0};
-    struct store *store = NULL;
-    size_t count = 0;
-
-    *newest = (struct taken_snapshot){0};
-    if (!store_open(usher->settings->snapshot_to, usher->settings, environ, &store, &err) ||
-        !store_list(store, &limits, &entries, &count, &err))
-        count = 0; /* the credentials may be write-only; the command reports that */
-    for (size_t i = 0; i < count; i++) {
-        const struct snapshot_name *name = &entries[i].name;
-        const struct restore_source source = {.cluster = name->cluster, .revision = name->revision};
-        const struct restore_source best = {.cluster = newest->cluster, .revision = newest->revision};
-        if (!(cluster_id_equals(name->cluster, usher->record.cluster) ||
-              set_record_replaced(&usher->record, name->cluster)) ||
-            strlen(entries[i].location) >= sizeof newest->location ||
-            (newest->revision > 0 && restore_source_is_newer(&usher->record, &best, &source)))
-            continue;
-        *newest =
-            (struct taken_snapshot){.cluster = name->cluster, .revision = name->revision, .at_s = entries[i].time_s};
-        memcpy(newest->location, entries[i].location, strlen(entries[i].location) + 1);
-    }
-    free(entries);
-    store_close(store);
 }
 
 /* The command refuses until --gone names these. In an init container, our own agent has no port to answer on. */
@@ -223,7 +189,9 @@ const char *restore_advice(struct usher *usher)
     usher->advice.text[0] = '\0';
     if (usher->settings->snapshot_to[0] != '\0' && now_ms >= usher->advice.list_at_ms) {
         usher->advice.list_at_ms = now_ms + LIST_EVERY_MS;
-        list_backups(usher);
+        /* The record knows only the last scheduled snapshot, which may be of a replaced cluster. */
+        usher->world->host.find_snapshot(usher->world->self, &usher->record, deadline_in_ms(LIST_MS),
+                                         &usher->advice.listed);
     }
     survey = calloc(1, sizeof *survey);
     if (survey != NULL)

@@ -1,6 +1,6 @@
 /* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/operate/restore_decision.h decides,
  * restore_observe.c collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a
- * request, and restore_report.c prints. */
+ * request, restore_explain.c words the decisions, and restore_report.c prints. */
 #pragma once
 
 #include "usher/core/operate/restore_decision.h"
@@ -10,6 +10,7 @@
 #include "usher/store/store.h"
 
 enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
+enum { SOURCE_TEXT_BYTES = 400 };
 
 /* The state of one run. It takes several MB, of which little is written: allocate it with calloc. */
 struct restore_run {
@@ -59,8 +60,10 @@ void restore_report_plan(const struct restore_run *run);
 enum { RESTORE_PLAN_ID_BYTES = 48 };
 /* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
-/* Builds the message for a decision: what happened, the evidence, and what to do. */
-void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out);
 /* Ends the run, prints the JSON line if wanted and returns `exit`. Prints `message` for exit 0, else puts it in err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,
                                const struct message *message, enum usher_exit exit, struct usher_error *err);
+
+/* -- restore_explain.c -- */
+/* Builds the message for a decision: what happened, the evidence, and what to do. */
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out);

@@ -7,8 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/core/operate/restore_sources.h"
 #include "usher/disk/data_health.h"
 #include "usher/record/record_json.h"
+#include "usher/store/store.h"
 #include "usher/util/child.h"
 
 #define OWN_PROGRAM "/proc/self/exe"
@@ -251,6 +253,36 @@ static void read_etcd_flags(void *self, struct deadline deadline, struct etcd_fl
     out->is_whole |= real->settings->render_config;
 }
 
+static void find_snapshot(void *self, const struct set_record *record, struct deadline deadline,
+                          struct taken_snapshot *newest)
+{
+    const struct real_world *real = self;
+    const struct store_limits limits = {.deadline = deadline};
+    struct store_entry *entries = NULL;
+    struct usher_error err = {0};
+    struct store *store = NULL;
+    size_t count = 0;
+
+    *newest = (struct taken_snapshot){0};
+    if (!store_open(real->settings->snapshot_to, real->settings, environ, &store, &err) ||
+        !store_list(store, &limits, &entries, &count, &err))
+        count = 0; /* the credentials may be write-only; the command reports that */
+    for (size_t i = 0; i < count; i++) {
+        const struct snapshot_name *name = &entries[i].name;
+        const struct restore_source source = {.cluster = name->cluster, .revision = name->revision};
+        const struct restore_source best = {.cluster = newest->cluster, .revision = newest->revision};
+        if (!(cluster_id_equals(name->cluster, record->cluster) || set_record_replaced(record, name->cluster)) ||
+            strlen(entries[i].location) >= sizeof newest->location ||
+            (newest->revision > 0 && restore_source_is_newer(record, &best, &source)))
+            continue;
+        *newest =
+            (struct taken_snapshot){.cluster = name->cluster, .revision = name->revision, .at_s = entries[i].time_s};
+        memcpy(newest->location, entries[i].location, strlen(entries[i].location) + 1);
+    }
+    free(entries);
+    store_close(store);
+}
+
 const struct host_api host_calls = {
     .begin_snapshot = begin_snapshot,
     .poll_snapshot = poll_snapshot,
@@ -259,6 +291,7 @@ const struct host_api host_calls = {
     .poll_defrag = poll_defrag,
     .abandon_commands = abandon_commands,
     .fetch_snapshot = fetch,
+    .find_snapshot = find_snapshot,
     .check_data = data_health_read,
     .read_etcd_flags = read_etcd_flags,
 };

@@ -1,4 +1,4 @@
-"""Two sites with clusters of one lineage: no second successor is made, a split brain is reported, and either is kept."""
+"""Two sites with clusters of one lineage: no second successor is made, a split brain is reported, either is kept."""
 import json
 import re
 
@@ -75,7 +75,8 @@ def test_a_site_stops_waiting_when_the_other_restore_is_withdrawn(bed, deploy):
     snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(west.pods[0])
     assert east.kubectl.usher("restore", "--join", "--yes").outcome == (0, "restore-awaits-site")
     west.pods[0].etcd_flags = ["--no-such-flag"]  # the trial fails
-    assert west.kubectl.usher("restore", "--from", snapshot, "--allow-older", "--yes").outcome == (1, "restore-withdrawn")
+    failed = west.kubectl.usher("restore", "--from", snapshot, "--allow-older", "--yes")
+    assert failed.outcome == (1, "restore-withdrawn")
     west.pods[0].etcd_flags = []
     wait_until(lambda: unless_refused(lambda: put(east.pods[0], "served")), lambda: east.request, 120)
     assert Cluster.of(east.pods[0]).id == original.id

@@ -239,6 +239,13 @@ static bool begin_defrag(void *self, struct deadline deadline, struct usher_erro
 
 static enum tri poll_defrag(void *self, struct usher_error *err) { return TRI_UNKNOWN; }
 
+static void find_no_snapshot(void *self, const struct set_record *record, struct deadline deadline,
+                             struct taken_snapshot *out)
+{
+    (void)self, (void)record, (void)deadline;
+    *out = (struct taken_snapshot){0};
+}
+
 static enum restore_state fetch_snapshot(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES])
 {
     return RESTORE_UNKNOWN;
@@ -330,6 +337,7 @@ struct world stub_world(void *self)
                 .poll_defrag = poll_defrag,
                 .abandon_commands = abandon_commands,
                 .fetch_snapshot = fetch_snapshot,
+                .find_snapshot = find_no_snapshot,
                 .check_data = check_data,
                 .read_etcd_flags = read_etcd_flags,
             },

@@ -42,6 +42,10 @@ struct host_api {
      * first call starts the download, which runs in the background and may take minutes; each call reports its
      * progress. A failed download is retried after a delay. Never returns READY: check for the file instead. */
     enum restore_state (*fetch_snapshot)(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES]);
+    /* Lists --snapshot-to, and finds the newest snapshot of the recorded cluster or else of one that it replaced. The
+     * location may be shared with other clusters. `out` is zeroed if there is none, or the listing fails. */
+    void (*find_snapshot)(void *self, const struct set_record *record, struct deadline deadline,
+                          struct taken_snapshot *out);
     /* Checks the integrity of the data by reading it as etcd would, while no etcd has it open (disk/data_health.h). */
     enum data_health (*check_data)(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                    struct usher_error *err);
