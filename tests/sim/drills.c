@@ -3,8 +3,7 @@
  * who may leave as soon as the request is written. */
 #include "defects.h"
 
-/* A site that has stopped for --join waits for an hour. */
-enum { STEP_MS = 50, SETTLED_MS = 5000, ATTEMPT_LIMIT_MS = 3600 * 1000, END_LIMIT_MS = 4200 * 1000 };
+enum { STEP_MS = 50, SETTLED_MS = 5000, ATTEMPT_LIMIT_MS = 3600 * 1000, END_LIMIT_MS = 1200 * 1000 };
 
 enum moment {
     MOMENT_NEVER = 0,
@@ -80,15 +79,22 @@ static struct drill draw(void)
     return drill;
 }
 
-/* A site that has stopped for --join finds the restored cluster only through one of its agents. */
+static bool has_responsive_agent(const struct sim_set *site)
+{
+    for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++)
+        if (pod_is_wanted(slot) && defect_of(slot) != DEFECT_PORT_BLOCKED && defect_of(slot) != DEFECT_SIDECAR_CRASHES)
+            return true;
+    return false;
+}
+
+/* A site that has stopped for --join cannot know the outcome at a site whose agents are all silent. */
 static bool waits_for_silent_site(const struct sim_set *site)
 {
-    const struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.bootstrapped - 1];
-
-    for (size_t i = 0; i < newest->count; i++)
-        if (defect_of(newest->members[i].slot) != DEFECT_PORT_BLOCKED)
-            return false;
-    return newest->leader >= 0 && cluster_id_differs(newest->id, site->record.cluster);
+    for (const struct sim_set *other = sim_pods.sets; other < sim_pods.sets + SETS; other++)
+        if (other->replicas > 0 && !has_responsive_agent(other) && other->record.restore.slot[0] != '\0' &&
+            set_record_restore_is_pending(&site->record) && restore_request_joins(&site->record.restore))
+            return true;
+    return false;
 }
 
 static bool was_left_behind(int slot)

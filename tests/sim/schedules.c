@@ -23,14 +23,14 @@ static struct {
     [SCHEDULE_ONE_NAME] = {"one-name", true},
     [SCHEDULE_COPIED_NAME] = {"copied-name", true},
     [SCHEDULE_COPIED_NAMESPACE] = {"copied-namespace", true},
-    [SCHEDULE_SILENT_SIDECAR] = {"silent-sidecar", false},
-    [SCHEDULE_BAD_VOLUME] = {"bad-volume", false},
-    [SCHEDULE_ETCD_CANNOT_START] = {"etcd-cannot-start", false},
-    [SCHEDULE_MIXED_VERSIONS] = {"mixed-versions", false},
-    [SCHEDULE_SCALED_IN_RESTORE] = {"scaled-in-restore", false},
-    [SCHEDULE_TWO_RESCUES] = {"two-rescues", false},
+    [SCHEDULE_SILENT_SIDECAR] = {"silent-sidecar", true},
+    [SCHEDULE_BAD_VOLUME] = {"bad-volume", true},
+    [SCHEDULE_ETCD_CANNOT_START] = {"etcd-cannot-start", true},
+    [SCHEDULE_MIXED_VERSIONS] = {"mixed-versions", true},
+    [SCHEDULE_SCALED_IN_RESTORE] = {"scaled-in-restore", true},
+    [SCHEDULE_TWO_RESCUES] = {"two-rescues", true},
     [SCHEDULE_OWN_BACKUP] = {"own-backup", true},
-    [SCHEDULE_DRILL] = {"drill", false},
+    [SCHEDULE_DRILL] = {"drill", true},
 };
 
 bool schedule_is_on(enum schedule schedule) { return schedules[schedule].is_on; }
