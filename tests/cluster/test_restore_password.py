@@ -7,7 +7,7 @@ from bed import client
 from bed.bed import etcd_binary, unless_refused
 from bed.client import call, post, read_keys
 from bed.process import wait_until
-from bed.restore import COMPLETE, Cluster, assert_replaced, log_of, nothing_changes, put, staged_files
+from bed.restore import COMPLETE, Cluster, assert_replaced, log_of, nothing_changes, put, put_on_disk, staged_files
 from bed.restore import deploy_fixture  # noqa: F401
 
 OPTION = "--reset-root-password"
@@ -155,5 +155,22 @@ def test_a_cluster_that_refuses_the_agent_is_not_taken_for_an_outage(bed, deploy
         assert check(west, "--from-volume")[1]["reason"] == "rescue-not-needed"
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     client.ROOT_PASSWORD[:] = [LOST]
+    client.HEADERS_OF.clear()
+    assert_replaced(old, pods, has=["kept"])
+
+
+@pytest.mark.slow
+def test_a_rescue_with_a_new_password(bed, deploy):
+    """The quorum is lost, and so is the Secret."""
+    pods = new_pods(bed, 2)
+    west = start_with_auth(deploy(pods))
+    put_on_disk(pods, "kept")
+    old = Cluster.of(pods[0])
+    west.replace_volumes(pods[1])
+    replace_password(west, "a new one")
+    refused = west.kubectl.usher("rescue", "--yes")
+    assert refused.outcome == (3, "restore-cannot-bootstrap") and OPTION in refused.output
+    assert west.kubectl.usher("rescue", OPTION, "--yes").outcome == COMPLETE
+    client.ROOT_PASSWORD[:] = ["a new one"]
     client.HEADERS_OF.clear()
     assert_replaced(old, pods, has=["kept"])
