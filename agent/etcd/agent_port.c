@@ -330,6 +330,7 @@ static void parse_join_problem(const json_t *status, struct volume_report *out)
     const json_t *waiting = json_object_get(status, "waiting");
     const char *text;
 
+    out->is_started = is_text(json_object_get(status, "plan"), "state", plan_state_name(PLAN_START));
     out->is_refused = is_text(json_object_get(status, "plan"), "state", plan_state_name(PLAN_REFUSED));
     for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++)
         if (is_text(waiting, "reason", reason_name(reason_at(i))))

@@ -85,6 +85,13 @@ static void explain_unreachable(struct message *message, const struct restore_fa
                               "policies allow its port (2383). Then run the command again");
         return;
     }
+    if (list_members(facts, restore_member_is_unknown, ", ", members)[0] == '\0' &&
+        facts->mode == RESTORE_MODE_UNKNOWN) {
+        message_seen(message,
+                     "a member of another site is stopped, and does not report why: it may have begun a restore");
+        message_next(message, "check `etcd-usher status` at the other sites, and run the command again");
+        return;
+    }
     message_seen(message, "no response from %s", list_members(facts, restore_member_is_unknown, ", ", members));
     if (list_members(facts, is_ready_behind_partition, ", ", members)[0] != '\0')
         message_next(

@@ -51,6 +51,7 @@ static void fill_volume_report(const struct published_status *status, struct vol
                                                .free_bytes = (int64_t)status->free_bytes,
                                                .is_writable = status->volume_is_writable,
                                                .etcd_version = version_parse(status->etcd_version)};
+    out->is_started = status->plan == PLAN_START;
     out->is_refused = status->plan == PLAN_REFUSED;
     out->waits_for = status->waiting_for;
     out->min_revision = status->restore.min_revision;

@@ -523,6 +523,8 @@ static void a_site_cancels_only_while_no_other_relies_on_it(void **state)
     scene_request(bench, "");
     assert_int_equal(cancel(), REASON_RESTORE_UNREACHABLE);
     east_runs();
+    assert_int_equal(cancel(), REASON_RESTORE_UNREACHABLE);
+    reports[EAST].is_started = true;
     assert_int_equal(cancel(), REASON_RESTORE_WITHDRAWN);
     reports[EAST].bootstraps = true;
     assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);

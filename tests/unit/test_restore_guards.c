@@ -225,7 +225,7 @@ static void only_another_site_can_prevent_the_cancellation_of_a_join(void **stat
     check(restore_decide_cancel(&facts), STEP_DONE, REASON_RESTORE_WITHDRAWN, "");
     bench->record.restore.slot[0] = '\0';
     check(restore_decide_cancel(&facts), STEP_REFUSE, REASON_RESTORE_UNREACHABLE, "");
-    pods[3].presence = PRESENCE_AGENT;
+    pods[3] = (struct member_facts){.presence = PRESENCE_AGENT, .is_started = true};
     pods[0].presence = PRESENCE_UNRESPONSIVE;
     check(restore_decide_cancel(&facts), STEP_DONE, REASON_RESTORE_WITHDRAWN, "");
     assert_true(set_record_withdraw_restore(&bench->record, "cancelled"));

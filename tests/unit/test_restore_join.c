@@ -30,7 +30,8 @@ static void a_request_accepts_only_the_cluster_that_it_means(void **state)
 
 static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
 {
-    static struct restore_members members = {.list.count = 2, .of = {{.is_ours = true}, {.presence = PRESENCE_AGENT}}};
+    static struct restore_members members = {
+        .list.count = 2, .of = {{.is_ours = true}, {.presence = PRESENCE_AGENT, .is_started = true}}};
     static struct restore_request request = {.id = "1"};
     const int64_t late_ms = 5 + RESTORE_JOIN_PATIENCE_MS;
     struct restore_join_wait wait = {0};
@@ -39,9 +40,10 @@ static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
     assert_false(restore_join_gives_up(&wait, &request, &members, 5));
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms - 1));
     assert_true(restore_join_gives_up(&wait, &request, &members, late_ms));
+    members.of[1].is_started = false; /* its agent may not have read its record */
     for (int presence = PRESENCE_UNRESPONSIVE; presence <= PRESENCE_STOPPED; presence++) {
         members.of[1].presence = (enum member_presence)presence;
-        assert_int_equal(restore_join_gives_up(&wait, &request, &members, late_ms), presence > PRESENCE_ETCD_ONLY);
+        assert_int_equal(restore_join_gives_up(&wait, &request, &members, late_ms), presence == PRESENCE_STOPPED);
     }
     members.is_replaced_elsewhere = true;
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));

@@ -15,12 +15,19 @@ bool restore_join_accepts(const struct set_record *record, const struct volume_r
            (cluster_id_equals(volume->cluster, named) && volume_report_serves(volume));
 }
 
+/* An agent that cannot read its record reports no request either. But a restore begins only once its members have
+ * stopped, so a member that still runs, or has stopped to join, shows that its site has begun none. */
+static bool has_begun_no_restore(const struct member_facts *member)
+{
+    return member->is_started || member->presence == PRESENCE_STOPPED;
+}
+
 enum reason restore_join_objection_to_withdraw(const struct restore_members *members)
 {
     if (members->is_replaced_elsewhere)
         return REASON_RESTORE_TOO_LATE;
     for (size_t i = 0; i < members->list.count; i++)
-        if (!members->of[i].is_ours && members->of[i].presence < PRESENCE_ETCD_ONLY && !members->of[i].is_gone)
+        if (!members->of[i].is_ours && !has_begun_no_restore(&members->of[i]) && !members->of[i].is_gone)
             return REASON_RESTORE_UNREACHABLE;
     return REASON_UNKNOWN;
 }

@@ -50,6 +50,7 @@ static void apply_report(const struct volume_report *volume, struct member_facts
                     : volume->is_stopped    ? PRESENCE_STOPPED
                                             : PRESENCE_AGENT;
     out->is_empty = volume->is_empty;
+    out->is_started = volume->is_started;
     out->abilities = volume->abilities;
     out->revision = volume->data.revision;
     out->applied_index = volume->data.applied_index;
@@ -88,6 +89,7 @@ static void fill_last(struct restore_members *members, struct cluster_id cluster
     /* Another site may have an empty pod of the same name, so a responding etcd takes precedence. */
     if (!has_answer_by_id)
         *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_ETCD_ONLY};
+    facts->is_started = true;
     facts->is_serving = etcd->state == ENDPOINT_SERVING;
     if (!version_is_known(facts->abilities.etcd_version))
         facts->abilities.etcd_version = version_parse(etcd->version);
