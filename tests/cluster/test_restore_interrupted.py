@@ -32,12 +32,18 @@ def assert_old_cluster_continues(west, original):
     west.wait_ready()
 
 
+def has_pending_sigterm(process):
+    pending = re.search(r"ShdPnd:\s*(\w+)", Path(f"/proc/{process.popen.pid}/status").read_text())[1]
+    return int(pending, 16) >> (signal.SIGTERM - 1) & 1
+
+
 def start_restore_that_cannot_stop(west, snapshot):
     """The last pod's etcd is frozen, so the request stays pending until that process gets SIGCONT."""
     frozen = west.pods[-1].etcd
     west.api.when_request_is("pending", lambda: frozen.signal(signal.SIGSTOP))
     run = west.kubectl.start_usher("restore", "--from", snapshot, "--yes")
     wait_until(lambda: west.request.get("state") == "pending" and west.request["members"]["etcd-0"].get("stopped"), lambda: (west.request, run.output))
+    wait_until(lambda: log_of(west.pods[-1], "restore-stopping") and has_pending_sigterm(frozen), "its agent has tried to stop it")
     return run, frozen
 
 
@@ -136,7 +142,7 @@ def test_withdrawn_when_newer_writes_appear(bed, deploy):
     def write_with_a_quorum():
         pods[1].etcd.signal(signal.SIGCONT)
         put(pods[1], "later")
-    west.api.when_request_is("pending", write_with_a_quorum)
+    west.api.when_request_is("none", write_with_a_quorum)  # the state of a new request, before its trial
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == (1, "restore-withdrawn")
     assert not west.request["accepts-newer-data"] and log_of(pods[0], "restore-older")
     assert_old_cluster_continues(west, original)
