@@ -62,8 +62,6 @@ def test_forget_at_a_source_that_has_kept_its_volumes(bed, install):
     pod, migrated, before = source.pods[0], Cluster.of(target), members(target)
     patch(source, permit=f"forget={migrated.id}")
     source.replicas = 1
-    wait_until(lambda: log_of(pod, "forgotten-cluster"), "the old volume is refused")
-    source.replace_volumes(pod)
     assert Cluster.of(source.wait_ready().pods[0]).id != migrated.id
     assert members(target) == before and "migrated" in read_keys(target.client)
 

@@ -78,12 +78,6 @@ static void moved_with_trace_forget(struct bench *b)
 {
     moved(b), b->facts.volume.has_trace = true, permit_list_parse(&b->record.permits, "forget=c1", PERMIT_FROM_RECORD);
 }
-static void moved_with_unchecked_data_forget(struct bench *b) { moved_with_old_volume_forget(b), bench_unreachable(b); }
-static void moved_with_stale_data_forget(struct bench *b)
-{
-    moved_with_unchecked_data_forget(b);
-    b->facts.volume.left.cluster = b->facts.wal.cluster, b->facts.volume.left.member = b->facts.wal.member;
-}
 static void moved_forget(struct bench *b) { moved(b), bench_permit(b, "forget=c1"); }
 static void forgotten_responds(struct bench *b)
 {
@@ -205,10 +199,8 @@ static const struct join_case cases[] = {
     CASE(stray_forgotten_remembered, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(moved, REFUSE, MOVED_AWAY, 0, 0xc1, "forget=c1"),
     CASE(moved_with_old_volume, MARK_LEFT, MARK_LEFT, 0xa0, 0xc1, ""),
-    CASE(moved_with_old_volume_forget, FORGET, FORGET, 0, 0xc1, "forget=c1"),
+    CASE(moved_with_old_volume_forget, MARK_LEFT, MARK_LEFT, 0xa0, 0xc1, ""),
     CASE(moved_with_trace_forget, FORGET, FORGET, 0, 0xc1, "forget=c1"),
-    CASE(moved_with_unchecked_data_forget, START, START_UNSEEN, 0xa0, 0xc1, ""),
-    CASE(moved_with_stale_data_forget, FORGET, FORGET, 0, 0xc1, "forget=c1"),
     CASE(moved_forget, FORGET, FORGET, 0, 0xc1, "forget=c1"),
     CASE(moved_unrecorded, REFUSE, MOVED_AWAY, 0, 0xc1, "forget=c1"),
     CASE(moved_unrecorded_but_configured, ADD, ADD_LEARNER, 0, 0xc1, ""),

@@ -146,11 +146,20 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
 /* D4: this set's members have left a cluster that continues elsewhere. A pod that later starts with an empty volume may
  * be meant for a new cluster or for that one. Joining could add an unwanted member to a production cluster. */
 
-/* --bootstrap=never and --expect-cluster-id mean "join". A volume from that cluster has returned with its set. */
+static bool is_told_to_forget(const struct join_facts *facts)
+{
+    uint64_t cluster = facts->record->cluster.value;
+
+    return permit_find(&facts->record->permits, PERMIT_FORGET, cluster, NULL) != NULL ||
+           permit_find(&facts->file_permits, PERMIT_FORGET, cluster, NULL) != NULL;
+}
+
+/* --bootstrap=never and --expect-cluster-id mean "join". A volume from that cluster has returned with its set, unless
+ * the operator has asked for a new cluster here. */
 static bool is_meant_to_join(const struct join_facts *facts)
 {
     return facts->settings.bootstrap == BOOTSTRAP_NEVER || cluster_id_is_known(facts->settings.expected_cluster) ||
-           facts->volume.has_trace;
+           (facts->volume.has_trace && !is_told_to_forget(facts));
 }
 
 /* The cluster runs, lists no recorded member, and was found only through remembered URLs, not configured endpoints. An
@@ -174,16 +183,6 @@ static bool all_have_left(const struct join_facts *facts)
     return members > 0;
 }
 
-/* The operator wants a new cluster here, so the volumes that the migration left behind must not rejoin the old one. */
-static bool is_told_to_forget(const struct join_facts *facts)
-{
-    uint64_t cluster = facts->record->cluster.value;
-
-    return (facts->wal.state == WAL_NONE || join_data_is_stale(facts) || listing_of(facts) == LISTING_REMOVED) &&
-           (permit_find(&facts->record->permits, PERMIT_FORGET, cluster, NULL) != NULL ||
-            permit_find(&facts->file_permits, PERMIT_FORGET, cluster, NULL) != NULL);
-}
-
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
@@ -196,7 +195,7 @@ bool join_object_to_return(const struct join_facts *facts, struct join_decision 
     }
     if (record == NULL || record->state != RECORD_CLUSTER || !(record->has_migrated_away || all_have_left(facts)))
         return false;
-    if ((facts->wal.state != WAL_NONE || is_meant_to_join(facts)) && !is_told_to_forget(facts))
+    if (facts->wal.state != WAL_NONE || is_meant_to_join(facts))
         return false;
     if (join_cluster_state(facts) == LIVE_REACHABLE && our_entry_find(facts).state != OUR_ENTRY_ABSENT)
         return false;
