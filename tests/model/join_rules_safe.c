@@ -74,7 +74,8 @@ bool scene_shows_connection(const struct scene *scene)
 
 bool scene_needs_rejoin_consent(const struct scene *scene)
 {
-    return scene->at[MOVED] != 0 && scene_record_names_cluster(scene) && scene->at[TRACE] == 0 &&
+    return scene->at[MOVED] != 0 && scene_record_names_cluster(scene) &&
+           (scene->at[TRACE] == 0 || scene_permits(scene, PERMIT_FORGET, OUR_CLUSTER)) &&
            scene->at[BOOTSTRAP] != B_NEVER && scene->at[EXPECTED] == E_ANY;
 }
 
