@@ -66,7 +66,7 @@ def test_verify_defrag_status_and_version(bed, install):
     status = result_of(usher("status", "-o", "json"))
     assert status["contexts"] == [{"name": west.namespace, "pods": 1, "ready": 1, "error": None}] and status["cluster"]["voters"] == 1
     version = result_of(usher("version", "-o", "json"))
-    assert [(one["name"], one["version"].split("+")[0]) for one in version["pods"]] == [("etcd-0", version["plugin"])], "the same version, apart from the commit"
+    assert [(one["name"], one["version"].split("+")[0]) for one in version["pods"]] == [("etcd-0", version["plugin"])], "apart from the commit"
 
     fill_history(pod)
     assert usher("defrag", "--keep", "1", "--dry-run").code == 0 and usher("defrag", "--keep", "1").code == 2
