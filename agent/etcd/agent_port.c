@@ -348,6 +348,7 @@ static void parse_restore(const json_t *restore, struct volume_report *out)
     out->takes_requests = json_is_object(restore);
     out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
     out->is_restoring = out->bootstraps || is_text(restore, "phase", restore_phase_name(RESTORE_PHASE_STOPPING));
+    out->has_withdrawn = is_text(restore, "phase", restore_phase_name(RESTORE_PHASE_WITHDRAWN));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
     out->replaced_count = read_cluster_ids(replaced, out->replaced);
 }

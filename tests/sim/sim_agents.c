@@ -43,6 +43,7 @@ static void fill_volume_report(const struct published_status *status, struct vol
     out->has_quorum = quorum_at_ms > 0 && sim_now_ms() - quorum_at_ms < LAST_DATA_AFTER_MS;
     out->quorum_at_s = quorum_at_ms > 0 ? time(NULL) - (sim_now_ms() - quorum_at_ms) / 1000 : 0;
     out->has_agent = out->takes_requests = true;
+    out->has_withdrawn = status->restore.phase == RESTORE_PHASE_WITHDRAWN;
     out->is_stopped = status->restore.is_stopped;
     out->bootstraps = status->restore.bootstraps;
     out->is_restoring = out->bootstraps || status->restore.phase == RESTORE_PHASE_STOPPING;

@@ -49,6 +49,10 @@ static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
     members.is_replaced_elsewhere = false; /* that request was withdrawn */
     assert_true(restore_join_gives_up(&wait, &request, &members, 6));
+    members.of[1] = (struct member_facts){.presence = PRESENCE_AGENT, .is_started = true};
+    assert_false(restore_join_gives_up(&wait, &request, &members, 6)); /* it cannot read its record */
+    members.of[1].has_withdrawn = true;
+    assert_true(restore_join_gives_up(&wait, &request, &members, 6));
     request.id[0] = '2';
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
 }

@@ -41,6 +41,15 @@ static bool all_agents_answer_elsewhere(const struct restore_members *members)
     return !members->is_incomplete;
 }
 
+/* A request also vanishes from the report of an agent that cannot read its record for a moment. */
+static bool is_withdrawn_elsewhere(const struct restore_members *members)
+{
+    for (size_t i = 0; i < members->list.count; i++)
+        if (!members->of[i].is_ours && members->of[i].presence != PRESENCE_STOPPED && !members->of[i].has_withdrawn)
+            return false;
+    return true;
+}
+
 bool restore_join_gives_up(struct restore_join_wait *wait, const struct restore_request *request,
                            const struct restore_members *members, int64_t now_ms)
 {
@@ -49,6 +58,7 @@ bool restore_join_gives_up(struct restore_join_wait *wait, const struct restore_
         memcpy(wait->id, request->id, sizeof wait->id);
     }
     wait->saw_request |= members->is_replaced_elsewhere;
-    return (wait->saw_request || now_ms - wait->since_ms >= RESTORE_JOIN_PATIENCE_MS) &&
+    return ((wait->saw_request && is_withdrawn_elsewhere(members)) ||
+            now_ms - wait->since_ms >= RESTORE_JOIN_PATIENCE_MS) &&
            restore_join_objection_to_withdraw(members) == REASON_UNKNOWN && all_agents_answer_elsewhere(members);
 }

@@ -51,6 +51,7 @@ static void apply_report(const struct volume_report *volume, struct member_facts
                                             : PRESENCE_AGENT;
     out->is_empty = volume->is_empty;
     out->is_started = volume->is_started;
+    out->has_withdrawn = volume->has_withdrawn;
     out->abilities = volume->abilities;
     out->revision = volume->data.revision;
     out->applied_index = volume->data.applied_index;

@@ -38,6 +38,7 @@ struct volume_report {
     struct cluster_id replaced[FORGOTTEN_MAX]; /* the clusters that restores of its set have replaced */
     struct last_data data;
     struct member_abilities abilities;
+    bool has_withdrawn;                    /* it has read in its set record that the last request was withdrawn */
     bool is_started;                       /* its start plan lets etcd run, so it has not confirmed a stop */
     bool is_refused;                       /* its agent refuses to start etcd */
     enum reason waits_for;                 /* UNKNOWN = its agent is not waiting */

@@ -18,6 +18,7 @@ struct member_facts {
     enum member_presence presence;
     bool is_gone;           /* named by --gone */
     bool is_empty;          /* its volume is known to hold no data */
+    bool has_withdrawn;     /* as in struct volume_report */
     bool is_started;        /* its etcd responds, or its agent lets it run */
     bool is_serving;        /* its etcd has a quorum */
     uint64_t applied_index; /* of its volume; 0 = not reported, as is the case while there is a quorum */
