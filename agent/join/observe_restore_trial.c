@@ -65,7 +65,7 @@ static void check_etcd(const struct usher *usher, const char *url, struct trial_
 void observe_restore_trial(struct usher *usher)
 {
     struct trial_watch *watch = &usher->observed.restore_trial;
-    struct report report;
+    struct report report = {0};
 
     if (strcmp(watch->id, usher->record.restore.id) != 0) {
         *watch = (struct trial_watch){0};

@@ -46,7 +46,8 @@ def test_restore_and_rescue_with_a_record_file(bed):
     assert usher(second, "restore", snapshot, "--yes")[0] == 0
     restored = assert_replaced(original, machines, has=["kept"], lacks=["later"])
     assert all(is_archived(machine, "later") for machine in machines)
-    assert restore(first, snapshot, "--yes") == COMPLETE and Cluster.of(first) == restored
+    assert restore(first, snapshot, "--yes") == (3, "restore-repeated"), "it was written to since"
+    assert Cluster.of(first) == restored
 
     put_on_disk(machines, "on-the-volume")
     second.kill()

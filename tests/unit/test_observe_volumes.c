@@ -12,6 +12,7 @@
 
 enum { OURS = 0xc1 };
 
+static struct settings settings;
 static struct usher usher;
 static struct asked_volumes asked;
 
@@ -36,6 +37,7 @@ static int set_up(void **state)
     (void)state;
     memset(&usher, 0, sizeof usher);
     usher.world = &world;
+    usher.settings = &settings;
     record->cluster.value = OURS;
     snprintf(record->endpoints[record->endpoint_count++], URL_BYTES, "%s", old[0]);
     for (size_t i = 0; i < sizeof old / sizeof old[0]; i++)

@@ -81,8 +81,7 @@
       "read the log of the member that is named, and run the restore again. To restore without that member, add "      \
       "--gone=POD")                                                                                                    \
     X(270, RESTORE_OTHER_MEMBER, "restore-other-member", "Restore",                                                    \
-      "another member is to bootstrap the restored cluster: its etcd is older or serves, or --gone names this "        \
-      "one",                                                                                                           \
+      "another member is to bootstrap: its etcd is older or serves, or --gone names this one",                         \
       "run the same command on that member; the kubectl plugin does that by itself")                                   \
     X(271, RESTORE_NO_MEMBER, "restore-no-member-left", "Restore",                                                     \
       "--gone names this member, and no other member that answers can take over the restore",                          \
@@ -91,7 +90,7 @@
       "a member cannot write to its volume, so it could not follow the restore",                                       \
       "repair or replace that volume. To restore without that member, run the same command with --gone")               \
     X(273, RESTORE_OLDER_ETCD, "restore-older-etcd", "Restore",                                                        \
-      "a member runs an older etcd than the one that would bootstrap, so it could not join the restored cluster",      \
+      "a member runs an older etcd than the bootstrap member, and could not join",                                     \
       "run the same minor version of etcd on all members, or run the restore on that member. To restore without "      \
       "it, run the same command with --gone")                                                                          \
     X(274, RESTORE_CANNOT_JOIN, "restore-member-cannot-join", "Restore",                                               \
@@ -99,14 +98,14 @@
       "correct the cause in that pod, which then joins by itself; `kubectl usher restore --wait` verifies that. "      \
       "Do not restore again")                                                                                          \
     X(275, RESTORE_RELATIVE_RUNS, "restore-other-cluster-runs", "Restore",                                             \
-      "another site has continued with a cluster of its own, so a restore here would create a split brain",            \
+      "another site runs a cluster of its own, so a restore here would create a split brain",                          \
       "keep that cluster: run `kubectl usher restore --join` here, which archives the data of this site")              \
     X(276, RESTORE_JOIN_UNCLEAR, "restore-join-unclear", "Restore",                                                    \
       "--join does not identify one running cluster that shares its history with this one",                            \
       "name the cluster to keep with --join=CLUSTER_ID. It needs a quorum, and its agents must be reachable on "       \
       "port 2383; if they run at other addresses, add one to --endpoints (chart: join.endpoints)")                     \
     X(277, RESTORE_NOTHING_TO_JOIN, "restore-nothing-to-join", "Restore",                                              \
-      "there is no cluster to join: the other site has withdrawn its restore, or has not started one within an hour",  \
+      "no cluster to join: the other site has withdrawn its restore, or started none for an hour",                     \
       "to try again, run `kubectl usher restore --join` here, and then the restore at the other site")                 \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")
