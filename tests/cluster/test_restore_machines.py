@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from bed.bed import etcd_binary
 from bed.process import wait_until
-from bed.restore import COMPLETE, Cluster, assert_replaced, is_archived, put, put_on_disk
+from bed.restore import Cluster, assert_replaced, is_archived, put, put_on_disk
 from bed.stateful_set import environment_of
 
 

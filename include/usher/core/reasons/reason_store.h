@@ -26,7 +26,7 @@
       "the snapshot is complete, but its database is too large to verify",                                             \
       "nothing: it can be restored, but corruption in it would only be noticed by etcd")                               \
     X(1220, STORE_FOREIGN, "snapshot-foreign-location", "Snapshots",                                                   \
-      "this cluster is empty, and the backup location holds another cluster's backups, so nothing was added to it",    \
+      "no backup: this cluster is empty, and the location holds another cluster's backups",                            \
       "restore the snapshot that the message names, or give this cluster a backup location of its own")                \
     X(1221, STORE_SHARED, "snapshot-shared-location", "Snapshots",                                                     \
       "the backup location holds the backups of a cluster that this one was not restored from",                        \
