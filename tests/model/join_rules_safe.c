@@ -74,8 +74,10 @@ bool scene_shows_connection(const struct scene *scene)
 
 bool scene_needs_rejoin_consent(const struct scene *scene)
 {
+    uint64_t recorded = scene->at[RECORD] == R_FOREIGN ? OTHER_CLUSTER : OUR_CLUSTER;
+
     return scene->at[MOVED] != 0 && scene_record_names_cluster(scene) &&
-           (scene->at[TRACE] == 0 || scene_permits(scene, PERMIT_FORGET, OUR_CLUSTER)) &&
+           (scene->at[TRACE] == 0 || scene_permits(scene, PERMIT_FORGET, recorded)) &&
            scene->at[BOOTSTRAP] != B_NEVER && scene->at[EXPECTED] == E_ANY;
 }
 
