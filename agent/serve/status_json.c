@@ -387,8 +387,6 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     const struct former_clusters *former = &published->former_clusters;
     json_t *root = json_object();
     put(&root, "version", json_string(version));
-    put(&root, "commit", text_or_null(build_commit()));
-    put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
     put(&root, "name", text_or_null(published->name));
     put(&root, "slot", text_or_null(published->slot));
     put(&root, "member_id", id_or_null(published->member.value));
@@ -420,6 +418,8 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "archives", archives_object(&published->archives));
     put(&root, "restore", restore_object(published));
     put_leave_and_counters(&root, published);
+    put(&root, "commit", text_or_null(build_commit()));
+    put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
     return root;
 }
 
