@@ -59,7 +59,7 @@ def test_forget_at_a_source_that_cannot_reach_the_migrated_cluster(bed, install)
 
 def test_forget_at_a_source_that_has_kept_its_volumes(bed, install):
     source, target = migrate_away(bed, install)
-    pod, migrated, before = source.pods[0], Cluster.of(target), members(target)
+    migrated, before = Cluster.of(target), members(target)
     patch(source, permit=f"forget={migrated.id}")
     source.replicas = 1
     assert Cluster.of(source.wait_ready().pods[0]).id != migrated.id

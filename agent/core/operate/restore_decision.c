@@ -17,9 +17,9 @@ static struct restore_decision refuse(enum reason reason) { return step(STEP_REF
 /* A refusal can prove a quorum without naming the cluster. The agents' reports then show that it is ours. */
 bool restore_has_quorum(const struct restore_facts *facts)
 {
-    const struct cluster_view *view = facts->local != NULL ? facts->local->view : NULL;
+    const struct cluster_view *view = facts->volumes.has_quorum ? facts->local->view : NULL;
 
-    for (size_t i = 0; facts->volumes.has_quorum && view != NULL && i < view->endpoint_count; i++)
+    for (size_t i = 0; view != NULL && i < view->endpoint_count; i++)
         if (view->endpoints[i].has_quorum && view->endpoints[i].access != REASON_UNKNOWN &&
             !cluster_id_differs(view->endpoints[i].cluster, facts->local->record->cluster))
             return true;
