@@ -153,7 +153,8 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
         return;
     }
     memory->is_taking = false;
-    if (progress == SNAPSHOT_DONE && err.message.text[0] != '\0')
+    /* The command recognizes a restored cluster by its raised revision, which an etcd before 3.5.10 does not have. */
+    if (progress == SNAPSHOT_DONE && err.message.text[0] != '\0' && !iteration->usher->settings->join.restores)
         usher_warn(iteration->usher, REASON_STORE_SHARED, "SnapshotLocationShared", &err.message);
     if (memory->etcd_is_unresponsive)
         describe_unresponsive(&err.message);
