@@ -67,13 +67,12 @@ static void mark_unresponsive(struct admin_command *admin, struct poll_request *
     admin->skips_unresponsive = false;
 }
 
-void admin_poll(struct admin_command *admin)
+static void poll_all(struct admin_command *admin)
 {
-    struct cluster_view *view = &admin->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
     struct poll_request first = {
         .first_linearizable_read_is_enough = true, .includes_own = true, .wanted = admin->facts.cluster};
     struct poll_request all = {.includes_own = true};
-    const struct endpoint_view *leader;
 
     if (admin->member_url_count == 0) {
         add_configured_endpoints(admin, &first);
@@ -90,6 +89,35 @@ void admin_poll(struct admin_command *admin)
         poll_endpoints(admin, &all, MEMBERS_POLL_MS);
     }
     remember_members(admin);
+}
+
+/* In a split brain the member list may come from either cluster, and a command is about that of the local member. */
+static bool is_list_of_other_cluster(const struct admin_command *admin, struct cluster_id *out_local)
+{
+    const struct cluster_view *view = &admin->usher.view;
+    struct etcd_status local;
+    bool has_two = false;
+
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        has_two |= cluster_id_differs(view->endpoints[i].cluster, view->cluster);
+    if (!has_two || admin->settings->client_urls.count == 0 ||
+        !admin_read_status(admin, admin->settings->client_urls.url[0], &local) ||
+        !cluster_id_differs(local.cluster, view->cluster))
+        return false;
+    *out_local = local.cluster;
+    return true;
+}
+
+void admin_poll(struct admin_command *admin)
+{
+    struct cluster_view *view = &admin->usher.view;
+    const struct endpoint_view *leader;
+
+    poll_all(admin);
+    if (!cluster_id_is_known(admin->facts.cluster) && is_list_of_other_cluster(admin, &admin->facts.cluster)) {
+        admin->member_url_count = 0;
+        poll_all(admin);
+    }
     cluster_correct_learner_flags(view, (struct member_id){0});
     leader = cluster_view_leader(view);
     admin->facts.view = view;

@@ -60,11 +60,12 @@ void admin_init(struct admin_command *admin, const struct settings *settings, co
                 const struct record_store *store_or_null);
 
 /* Every command begins with this. Returns false, and prints the result, if the set record is not known to be ours. A
- * record that is merely unreadable raises no objection. */
+ * record that is merely unreadable raises no objection here; the commands that remove a member refuse it themselves. */
 USHER_MUST_CHECK bool admin_may_act(struct admin_command *admin, struct usher_error *err);
 
 /* Makes a linearizable read and gets the status of every member, into usher.view and facts. An unresponsive member
- * delays this by at most 2 s, unless admin->skips_unresponsive is set. A failed poll shows no quorum. */
+ * delays this by at most 2 s, unless admin->skips_unresponsive is set. A failed poll shows no quorum. If two
+ * clusters respond, the list is that of the local member's cluster. */
 void admin_poll(struct admin_command *admin);
 
 /* Runs the command until it is done, is refused, or reaches --timeout (if that is 0: ADMIN_PROGRESS_TIMEOUT_MS without
