@@ -70,6 +70,24 @@ def test_a_rescued_site_returns_to_the_original_cluster(bed, deploy):
     east.wait_ready()
 
 
+def test_a_site_of_two_pods_returns_to_the_original_cluster(bed, deploy):
+    """The original lists both old members. Until then, a command in a pod is about that pod's cluster."""
+    west, east = deploy_two_sites(bed, deploy, 3, 2)
+    pods = west.pods + east.pods
+    put_on_disk(pods, "kept")
+    original = Cluster.of(pods[0])
+    rescue_without(east, west)
+    west.return_nodes(*west.pods)
+    west.wait_ready()
+    for site, other in [(west, east), (east, west)] * 3:
+        saved = site.exec(site.pods[0], "snapshot", f"file:{bed.folder}", "--output=json",
+                          f"--endpoints={','.join('http://' + pod.client for pod in other.pods)}")
+        assert saved.returncode == 0, saved.stderr
+        assert json.loads(saved.stdout)["place"].endswith(f"-{Cluster.of(site.pods[0]).id:0>16}.db")
+    assert east.kubectl.usher("restore", f"--join={original.id}", "--yes").outcome == COMPLETE
+    assert {Cluster.of(pod).id for pod in pods} == {original.id} and len(bed.members(pods[0])) == 5
+
+
 def test_a_site_stops_waiting_when_the_other_restore_is_withdrawn(bed, deploy):
     west, east = deploy_two_sites(bed, deploy, 1, 1)
     snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(west.pods[0])

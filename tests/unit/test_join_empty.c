@@ -67,6 +67,26 @@ static void remembered_by_our_set(struct bench *b)
                                   b->record.slots[1] = (struct record_slot){.name = "pod-7", .id = {0xa1}};
 }
 static void lost_no_record(struct bench *b) { lost(b), b->record.slot_count = 0; }
+/* The set has returned to this cluster with `restore --join`. */
+static void left_behind(struct bench *b)
+{
+    lost_no_record(b), restore_request_name_cluster(&b->record.restore, b->record.cluster);
+    bench_set(b->record.restore.id, NONCE_BYTES, "ab");
+    (void)restore_request_add(&b->record.restore, b->facts.settings.slot_name);
+}
+static void left_behind_connected(struct bench *b)
+{
+    left_behind(b), b->facts.our_connectivity = CONNECTIVITY_CONNECTED;
+}
+static void left_by_another_slot(struct bench *b) { left_behind(b), b->record.restore.member_count = 0; }
+static void left_with_another_name(struct bench *b)
+{
+    left_behind(b), bench_set(b->facts.settings.name, NAME_BYTES, "x");
+}
+static void left_in_another_cluster(struct bench *b)
+{
+    left_behind(b), restore_request_name_cluster(&b->record.restore, (struct cluster_id){BENCH_OTHER_CLUSTER});
+}
 static void lost_no_metrics(struct bench *b) { lost(b), b->facts.our_connectivity = CONNECTIVITY_UNKNOWN; }
 static void lost_no_metrics_long(struct bench *b) { lost_no_metrics(b), b->facts.polled_for_ms = JOIN_POLL_WINDOW_MS; }
 static void lost_connected_long(struct bench *b)
@@ -227,6 +247,11 @@ static const struct join_case cases[] = {
     CASE(remembered_by_another_set, WAIT, RECORD_OF_ANOTHER, 0, 0xc1, ""),
     CASE(remembered_by_our_set, ADD, ADD_LEARNER, 0, 0xc1, ""),
     CASE(lost_no_record, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
+    CASE(left_behind, REMOVE, REPLACE_LOST, 0xa0, 0xc1, ""),
+    CASE(left_behind_connected, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
+    CASE(left_by_another_slot, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
+    CASE(left_with_another_name, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
+    CASE(left_in_another_cluster, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(lost_no_metrics, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(lost_no_metrics_long, REFUSE, LOST_UNPROVEN, 0xa0, 0xc1, ""),
     CASE(lost_connected_long, REFUSE, LOST_UNPROVEN, 0xa0, 0xc1, ""),
