@@ -326,6 +326,10 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
              decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
             !apply_record_empty(usher, err))
             log_failure(LOG_LEVEL_WARN, err, "cannot note in the set record that this volume is empty");
+        /* Otherwise one failed read of the record would start the old etcd, and other sites would see no restore. */
+        if (decision->reason == REASON_RESTORE_TRYING && usher->facts.wal.state == WAL_IDS &&
+            !apply_state_needs_record(usher, err))
+            log_failure(LOG_LEVEL_WARN, err, "cannot note in usher.json that this member has stopped for a restore");
         return apply_plan(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_HOLD_REMOVED:
     case JOIN_REFUSE:

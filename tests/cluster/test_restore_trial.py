@@ -1,4 +1,5 @@
 """The old cluster is abandoned only after etcd has served the restored data. Any earlier failure brings it back."""
+import json
 import shutil
 import signal
 import threading
@@ -79,8 +80,10 @@ def test_a_container_that_is_killed_during_the_trial(bed, deploy):
     west, snapshot, original = start_with_snapshot(deploy, pods)
     run = west.kubectl.start_usher("restore", "--from", snapshot, "--yes")
     wait_until((pods[0].plan / "etcd-restore-trial").exists, lambda: run.output, 120, every=0.005)
+    state = json.loads((pods[0].data / "usher.json").read_text())
     pods[0].etcd.kill()
     result = run.wait()
+    assert state["stopped-for-restore"], "an unreadable set record would have started the old data during the trial"
     assert result.outcome == WITHDRAWN and "memory limit" in result.output
     assert_old_cluster_continues(west, original)
 
