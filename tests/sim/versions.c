@@ -36,25 +36,32 @@ void versions_mix(void)
             upgrade(slot);
 }
 
-static void raise_cluster_version(struct sim_cluster *cluster)
+/* Counts the cluster's running members, and those of them that have a newer version than the cluster. */
+static size_t count_running(const struct sim_cluster *cluster, size_t *out_newer)
 {
+    size_t running = 0;
+
+    *out_newer = 0;
     for (size_t i = 0; i < cluster->count; i++) {
         int slot = etcd_slot_running(cluster->members[i].id);
-        if (slot < 0 || sim_etcd.processes[slot].minor <= cluster->minor)
-            return;
+        running += slot >= 0 ? 1 : 0;
+        *out_newer += slot >= 0 && sim_etcd.processes[slot].minor > cluster->minor ? 1 : 0;
     }
-    cluster->minor++;
+    return running;
 }
 
-/* Once a cluster has the newer version, the rollout can only go forward. A drill must succeed without that. */
+/* Once a cluster or all of its running members have the newer version, an older pod cannot join, and the rollout can
+ * only go forward. A drill must succeed without that. */
 void versions_tick(void)
 {
     for (unsigned i = 0; are_mixed && i < sim_etcd.bootstrapped; i++) {
         struct sim_cluster *cluster = &sim_etcd.clusters[i];
-        if (cluster->leader >= 0)
-            raise_cluster_version(cluster);
+        size_t newer, running = count_running(cluster, &newer);
+        unsigned needed = cluster->minor + (cluster->leader >= 0 && newer == running ? 1 : 0);
+        if (cluster->leader >= 0 && newer == cluster->count)
+            cluster->minor++;
         for (int slot = 0; slot < SLOTS && sim_is_calm && !drill_is_running(); slot++)
-            if (cluster->minor > pod_set(slot)->minor && !sim_pods.of[slot].has_newer_etcd)
+            if (needed > pod_set(slot)->minor && !sim_pods.of[slot].has_newer_etcd)
                 upgrade(slot);
     }
 }
