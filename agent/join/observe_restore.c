@@ -269,7 +269,7 @@ static void observe_configured(struct usher *usher)
         facts->others_may_run = others_may_run(usher);
 }
 
-void observe_restore(struct usher *usher)
+void observe_restore_request(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
 
@@ -278,7 +278,15 @@ void observe_restore(struct usher *usher)
     facts->trial = (struct restore_trial){0};
     if (join_bootstraps_restore(facts))
         observe_staged(usher);
-    else if (join_decide(facts).reason == REASON_BOOTSTRAP)
+}
+
+void observe_restore(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+
+    if (join_bootstraps_restore(facts))
+        return;
+    if (join_decide(facts).reason == REASON_BOOTSTRAP)
         facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
     else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
         observe_configured(usher);

@@ -1,5 +1,6 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include "usher/core/cluster/known_bad.h"
+#include "usher/core/cluster/record_restore.h"
 #include "usher/disk/data_health.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/sidecar.h"
@@ -278,6 +279,15 @@ void sidecar_read_identity(struct sidecar *sidecar)
     read_identity(sidecar);
 }
 
+/* While etcd is stopped for a restore, the join task polls the other members as far as each step needs them. */
+static bool is_local_enough(const struct sidecar *sidecar)
+{
+    const struct iteration *last = &sidecar->iteration;
+
+    return sidecar->poll.local_is_enough || (iteration_is_serving_voter(last) && last->state.start_is_settled) ||
+           (set_record_is_restoring(&sidecar->usher.record) && last->plan != PLAN_START);
+}
+
 void sidecar_poll(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -287,8 +297,7 @@ void sidecar_poll(struct sidecar *sidecar)
                                    .wanted = sidecar->iteration.cluster,
                                    .wanted_is_ours = true};
     bool is_leave_pending = sidecar->iteration.asked != LEAVE_NOT_ASKED;
-    bool local_is_enough = sidecar->poll.local_is_enough || (iteration_is_serving_voter(&sidecar->iteration) &&
-                                                             sidecar->iteration.state.start_is_settled);
+    bool local_is_enough = is_local_enough(sidecar);
     int64_t began_ms = world_now_ms(world);
 
     sidecar->poll.local_is_enough = false;

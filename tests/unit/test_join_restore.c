@@ -277,6 +277,32 @@ static void row_gives_its_decision(void **state)
         assert_int_equal(decision.again_in_ms,
                          row->reason == REASON_RESTORE_STOPPING && join_bootstraps_restore(&bench->facts) ? 100 : 500);
     assert_int_equal(decide_from_saved_facts().reason, row->reason);
+    if (join_restore_ignores_cluster(&bench->facts)) { /* then a poll that missed a quorum changes nothing */
+        old_quorum_responds();
+        assert_int_equal(join_decide(&bench->facts).reason, row->reason);
+    }
+    free(bench);
+}
+
+static void a_rescue_waits_for_dead_members_only_twice(void **state)
+{
+    static const struct {
+        void (*change)(void);
+        bool ignores_cluster;
+    } steps[] = {
+        {trying, true}, {confirmed_in_outage, true}, {served, false}, {we_stopped, true}, {others_lost, false}};
+
+    (void)state;
+    bench = scene_new();
+    assert_false(join_restore_ignores_cluster(&bench->facts));
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        steps[i].change();
+        assert_int_equal(join_restore_ignores_cluster(&bench->facts), steps[i].ignores_cluster);
+    }
+    assert_true(set_record_begin_restore(&bench->record, SCENE_BUMP));
+    assert_true(join_restore_ignores_cluster(&bench->facts));
+    restored_data();
+    assert_false(join_restore_ignores_cluster(&bench->facts));
     free(bench);
 }
 
@@ -394,8 +420,9 @@ static void superseded_data_is_archived_without_its_cluster(void **state)
 
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 7 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 8 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
+        cmocka_unit_test(a_rescue_waits_for_dead_members_only_twice),
         cmocka_unit_test(a_recorded_backup_calls_for_a_restore_instead_of_forget),
         cmocka_unit_test(only_the_named_slot_bootstraps_a_restore_in_progress),
         cmocka_unit_test(a_replaced_site_needs_a_restore),

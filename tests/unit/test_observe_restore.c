@@ -144,17 +144,17 @@ static void a_staged_snapshot_counts_only_with_the_requested_checksum(void **sta
     snapshot_file_staged_path(fake.settings.data_dir, REQUEST_ID, path);
     scratch_write(path, zeros, sizeof zeros);
     write_plan_file(ETCD_END_FILE, "x");
-    observe_restore(&usher);
+    observe_restore_request(&usher);
     assert_int_equal(facts->snapshot.bytes, 0);
     snprintf(usher.record.restore.sha256, SHA256_TEXT_BYTES, "%064d", 0);
-    observe_restore(&usher);
+    observe_restore_request(&usher);
     assert_int_equal(facts->snapshot.bytes, 100);
     assert_non_null(strstr(usher.observed.restore_status, "failed: x"));
     write_plan_file(ETCD_END_FILE, "");
-    observe_restore(&usher);
+    observe_restore_request(&usher);
     assert_string_equal(usher.observed.restore_status, "");
     request_restore("etcd-1");
-    observe_restore(&usher);
+    observe_restore_request(&usher);
     assert_int_equal(facts->snapshot.bytes, 0);
 }
 

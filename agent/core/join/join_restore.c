@@ -114,12 +114,17 @@ static struct join_decision while_stopping(const struct join_facts *facts)
     return join_bootstraps_restore(facts) ? begin(facts) : wait_for(facts, REASON_RESTORE_AWAITED);
 }
 
+static bool has_restored_data(const struct join_facts *facts)
+{
+    return facts->wal.state == WAL_IDS && !set_record_replaced(facts->record, facts->wal.cluster);
+}
+
 /* False: the restored data is in place, and starts like any other. */
 static bool while_bootstrapping(const struct join_facts *facts, struct join_decision *out)
 {
     if (!join_bootstraps_restore(facts))
         *out = wait_for(facts, REASON_RESTORE_AWAITED);
-    else if (facts->wal.state == WAL_IDS && !set_record_replaced(facts->record, facts->wal.cluster))
+    else if (has_restored_data(facts))
         return false;
     else if (restore_object_beyond_trial(facts) != OBJECTION_NONE)
         *out = wait_for(facts, REASON_RESTORE_UNUSABLE);
@@ -134,6 +139,22 @@ bool join_bootstraps_restore(const struct join_facts *facts)
 {
     return set_record_is_restoring(facts->record) && facts->settings.slot_name[0] != '\0' &&
            strcmp(facts->record->restore.slot, facts->settings.slot_name) == 0;
+}
+
+bool join_restore_ignores_cluster(const struct join_facts *facts)
+{
+    const struct set_record *record = facts->record;
+    enum restore_phase phase = set_record_restore_phase(record);
+
+    if (!set_record_is_restoring(record) || restore_request_joins(&record->restore))
+        return false;
+    if (!join_bootstraps_restore(facts))
+        return phase != RESTORE_PHASE_TRYING;
+    if (phase == RESTORE_PHASE_TRYING)
+        return facts->trial.state == RESTORE_TRIAL_UNKNOWN || !record->restore.is_for_outage;
+    if (phase == RESTORE_PHASE_STOPPING)
+        return set_record_restore_awaited(record) != NULL;
+    return !has_restored_data(facts);
 }
 
 /* Only the record says whether a restored cluster is this set's. It may be unrecorded and about to be superseded, or be

@@ -194,6 +194,11 @@ static bool is_gone_but_ready(const struct restore_facts *facts, size_t index)
            facts->members.of[index].presence == PRESENCE_READY;
 }
 
+static bool may_be_starting(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && !is_gone_but_ready(facts, index);
+}
+
 bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
@@ -343,6 +348,8 @@ static struct restore_decision check_members(const struct restore_facts *facts, 
 
     if ((name = find(facts, restore_member_runs_elsewhere)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_SITE_RUNS, name);
+    if ((name = find(facts, is_gone_but_ready)) != NULL && !facts->is_node_wait_over) /* staging uses that time */
+        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
     if ((name = find(facts, restore_member_is_unknown)) != NULL || facts->members.is_incomplete)
         return step(STEP_REFUSE, REASON_RESTORE_UNREACHABLE, name);
     if ((name = find(facts, restore_member_is_unread)) != NULL || may_overlook_a_volume(facts))
@@ -412,9 +419,7 @@ static struct restore_decision await_members(const struct restore_facts *facts)
 
     if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_wait_over)
         return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
-    if ((name = find(facts, is_gone_but_ready)) != NULL && !facts->is_node_wait_over)
-        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
-    if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_wait_over) /* its pod may be starting */
+    if ((name = find(facts, may_be_starting)) != NULL && !facts->is_wait_over)
         return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
     return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
 }

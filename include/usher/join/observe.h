@@ -11,7 +11,7 @@
 enum {
     POLL_WITH_DATA_MS = 3000,
     CLUSTER_POLL_MS = 5000,
-    AWAITED_POLL_MS = 200, /* while the quorum waits for this new second voter; enough to see that an endpoint is up */
+    BRIEF_POLL_MS = 200, /* while clients wait for this member, and a missed response is harmless */
     RECORD_READ_MS = 1000,
     PEER_METRICS_READ_MS = 1000,
     API_READ_MS = 1000,
@@ -55,6 +55,8 @@ void observe_log(struct usher *usher);
 void observe_v2_keys(struct usher *usher);
 /* Fills facts.bootstrap, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
 void observe_bootstrap(struct usher *usher);
+/* Fills facts.snapshot and facts.trial, if a restore request names this pod as its bootstrap member. */
+void observe_restore_request(struct usher *usher);
 /* Fills facts.restore, if this pod is to bootstrap from a snapshot. Starts the download and reports its progress. */
 void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
