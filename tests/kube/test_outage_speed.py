@@ -26,7 +26,7 @@ def test_two_of_three_nodes_are_switched_off(tmp_path):
         durations.append(time.monotonic() - began)
         return re.search(r"`(kubectl usher rescue [^`\n]+)`", output)
 
-    with Lab() as lab:
+    with Lab(node_grace_s=50) as lab:  # Kubernetes' default since 1.32
         lab.up(nodes=3)
         lab.load_usual_images()
         release, shell = Release(lab, "default"), Shell(lab, "default", tmp_path)
