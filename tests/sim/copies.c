@@ -70,12 +70,13 @@ void copy_namespace(void)
     interrupt_original(original);
 }
 
+/* A record without addresses would need --endpoints, which the simulated operator cannot add. */
 static bool may_become_a_site(const struct sim_set *copy)
 {
     const struct sim_set *original = &sim_pods.sets[WEST];
 
     return sim_is_calm && !has_volumes && !sim_pods.is_ephemeral && copy->minor == original->minor &&
-           sim_is_converged();
+           copy->record.endpoint_count > 0 && sim_is_converged();
 }
 
 /* The original takes its record over. A copy stays as it is, or joins as another site. */
