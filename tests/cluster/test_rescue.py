@@ -47,6 +47,10 @@ def test_one_volume_of_three_is_left(bed):
     assert order(pods[2], "rescue", "--gone=etcd-9").returncode == 2
     allowed = order(pods[2], "rescue", f"--gone={pods[1].name}")
     assert allowed.returncode == 0 and allowed.stdout.splitlines()[-1].startswith(f"{pods[2].name} "), allowed.stdout
+    pods[2].sidecar.kill()
+    pods[2].start_sidecar(f"--listen={pods[2].ip}:2393")
+    assert order(pods[2], "rescue", f"--gone={pods[1].name}", "--listen=:2393").returncode == 0
+    assert order(pods[2], "rescue", f"--gone={pods[1].name}", "--timeout=1s").returncode == 3, "its port is unknown"
     file = bed.folder / "rescued.db"
     taken = order(pods[2], "snapshot", file, "--from-volume")
     assert taken.returncode == 0, taken.stderr

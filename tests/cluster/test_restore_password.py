@@ -81,7 +81,8 @@ def test_a_running_cluster_is_restored_with_the_current_password(bed, deploy):
         plans = [check(west, snapshot, OPTION)[1]["plan"] for _ in range(2)]
         assert plans[0] == plans[1] != refusal["plan"]
         assert b"the password of root will be" in west.exec(pods[0], "restore", snapshot, OPTION, "--dry-run").stdout
-    assert west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes").outcome == COMPLETE
+    done = west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes")
+    assert done.outcome == COMPLETE and "estart all clients" in done.output.splitlines()[-1], "simple tokens hang"
     restored = Cluster.of(pods[0])
     for pod in pods:
         assert "kept" in read_keys(pod.client)
