@@ -74,7 +74,7 @@
       "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it "  \
       "there first. The old data stays on each volume")                                                                \
     X(261, RESTORE_TRYING, "restore-trying", "Restore",                                                                \
-      "one member has stopped to try the restored data, and the others keep running",                                  \
+      "one member has stopped to try the restored data before the old cluster is given up",                            \
       "if this takes long, read the log of that member's etcd container. To continue with the old data: `kubectl "     \
       "usher restore --cancel`")                                                                                       \
     X(262, RESTORE_TIMED_OUT, "restore-timed-out", "Restore", "the restore made no progress",                          \
