@@ -17,14 +17,11 @@ enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iter
     return leave_pod_is_deleted(&leaving->pod, iteration->usher->settings->pod_uid);
 }
 
-/* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
-static void update_limit(struct leaving *leaving, const struct iteration *iteration)
+/* The kubelet's grace period began with its request to us, from which the limit counts too. */
+static void update_limit(const struct leaving *leaving, const struct iteration *iteration)
 {
-    /* The limit counts from leaving_since_ms. */
-    int64_t asked_for_ms = iteration_now_ms(iteration) - iteration->leaving_since_ms;
-
-    if (iteration->usher->settings->uses_grace_period && leaving->pod.grace_left_ms >= 0)
-        iteration_limit_leave(iteration, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
+    if (iteration->usher->settings->uses_grace_period && leaving->pod.deletion_grace_ms >= 0)
+        iteration_limit_leave(iteration, grace_for_leaving_ms(leaving->pod.deletion_grace_ms));
 }
 
 /* A deletion is irreversible, so our pod is not read again once one was seen. It may be gone from the API by then. */

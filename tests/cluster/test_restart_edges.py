@@ -40,6 +40,18 @@ def test_a_slow_api_server_does_not_hide_a_terminating_pod(bed, api):  # noqa: F
     assert second.wait(60) == 0
 
 
+def test_the_clock_of_the_api_server_does_not_shorten_a_hold(bed, api):  # noqa: F811
+    """By this node's clock, two seconds of the grace period are left."""
+    pods = list(api.pods.values())
+    pods[0].kill()
+    api.ends[pods[1].name] = (pods[1].uid, time.time() + 2, 300)
+    hook = start_hook(pods[1])
+    wait_until_held(pods[1], hook, "restart-quorum")
+    assert_stays_held(hook, 4)
+    pods[0].start()
+    assert hook.wait(60) == 0
+
+
 def test_a_hung_member_does_not_wait_for_its_turn(bed, api):  # noqa: F811
     """etcd-2 goes first, but needs etcd-1 to be back. If etcd-1 waited for its turn, both would stop when their grace periods end."""
     pods = list(api.pods.values())

@@ -12,11 +12,11 @@ static void feed_objects(const char *bytes, size_t length)
 
     if (root == NULL)
         return;
-    kube_pod_from_json(root, "/var/lib/etcd", "", 1700000000, &pod);
+    kube_pod_from_json(root, "/var/lib/etcd", "", &pod);
     fuzz_require(pod.answer == API_FOUND || pod.answer == API_UNKNOWN, "an object is never `not found`");
     fuzz_require(pod.answer != API_FOUND || (pod.uid[0] != '\0' && fuzz_is_terminated(pod.uid, sizeof pod.uid)),
                  "a pod has its UID");
-    fuzz_require(pod.grace_left_ms >= -1 && pod.ordinal >= -1, "figures in their ranges");
+    fuzz_require(pod.deletion_grace_ms >= -1 && pod.ordinal >= -1, "figures in their ranges");
     kube_stateful_set_from_json(root, &set);
     fuzz_require(set.answer == API_FOUND || set.answer == API_UNKNOWN, "an object is never `not found`");
     fuzz_require(set.answer != API_FOUND ||

@@ -57,7 +57,7 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     int slot = caller->slot;
     const struct pod *pod;
 
-    *out = (struct pod_facts){.ordinal = -1, .grace_left_ms = -1};
+    *out = (struct pod_facts){.ordinal = -1, .deletion_grace_ms = -1};
     if (!api_answers(caller, deadline, err)) {
         out->again_in_ms = again_in_ms(caller);
         return;
@@ -79,7 +79,7 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     out->is_ready = sim_now_ms() < pod->ready_until_ms;
     out->is_unscheduled = pod->is_unscheduled;
     out->ordinal = pod_ordinal(slot);
-    out->grace_left_ms = pod->is_deleted ? pod->deleted_at_ms + sim_grace_ms() - sim_now_ms() : -1;
+    out->deletion_grace_ms = pod->is_deleted ? sim_grace_ms() : -1;
     out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_EPHEMERAL : VOLUME_PERSISTENT;
 }
 

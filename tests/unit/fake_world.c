@@ -232,7 +232,7 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
         fake->other_pod_reads++;
     if (name != NULL)
         snprintf(fake->other_pod_name, sizeof fake->other_pod_name, "%s", name);
-    *out = fake->api_hangs ? (struct pod_facts){.ordinal = -1, .grace_left_ms = -1}
+    *out = fake->api_hangs ? (struct pod_facts){.ordinal = -1, .deletion_grace_ms = -1}
            : name == NULL  ? fake->own_pod
                            : fake->other_pod;
     if (out->answer == API_UNKNOWN)
@@ -393,10 +393,10 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
                                        .uid = "pod-uid",
                                        .set_name = "etcd",
                                        .set_uid = "set-uid",
-                                       .grace_left_ms = -1,
+                                       .deletion_grace_ms = -1,
                                        .data_volume = VOLUME_PERSISTENT,
                                        .wal_volume = VOLUME_PERSISTENT};
-    fake->other_pod = (struct pod_facts){.answer = API_NOT_FOUND, .ordinal = -1, .grace_left_ms = -1};
+    fake->other_pod = (struct pod_facts){.answer = API_NOT_FOUND, .ordinal = -1, .deletion_grace_ms = -1};
     fake->set = (struct stateful_set_facts){
         .answer = API_FOUND, .name = "etcd", .uid = "set-uid", .replicas = (int64_t)voters, .created = (int64_t)voters};
 }

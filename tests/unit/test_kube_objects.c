@@ -36,14 +36,12 @@ static json_t *parse(const char *text)
     "\"/var/lib/etcd\"}]}],\"volumes\":[{\"name\":\"plan\",\"emptyDir\":{}},{\"name\":\"data\"," volume "}]}}"
 #define CLAIM "\"persistentVolumeClaim\":{\"claimName\":\"data-etcd-2\"}"
 
-enum { NOW_S = 1795600800 }; /* 2026-11-25T10:00:00Z */
-
 static struct pod_facts pod(const char *text, const char *data_dir, const char *wal_dir)
 {
     json_t *object = parse(text);
     struct pod_facts facts;
 
-    kube_pod_from_json(object, data_dir, wal_dir, NOW_S, &facts);
+    kube_pod_from_json(object, data_dir, wal_dir, &facts);
     json_decref(object);
     return facts;
 }
@@ -59,7 +57,7 @@ static void a_running_pod_is_parsed(void **state)
     assert_string_equal(facts.set_uid, "s1");
     assert_int_equal(facts.ordinal, 2);
     assert_false(facts.is_deleted);
-    assert_int_equal(facts.grace_left_ms, -1);
+    assert_int_equal(facts.deletion_grace_ms, -1);
     assert_int_equal(facts.grace_ms, 45000);
     assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
     assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
@@ -71,7 +69,7 @@ static void a_terminating_pod_is_parsed(void **state)
 
     (void)state;
     assert_true(facts.is_deleted);
-    assert_int_equal(facts.grace_left_ms, 30000);
+    assert_int_equal(facts.deletion_grace_ms, 60000); /* whatever deletionTimestamp and our clock say */
     assert_int_equal(facts.data_volume, VOLUME_PERSISTENT);
 }
 
@@ -136,17 +134,17 @@ static void odd_deletion_fields_are_tolerated(void **state)
     facts =
         pod(POD_HEAD ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM),
             "/d", "");
-    assert_true(facts.is_deleted && facts.grace_left_ms == 60000);
+    assert_true(facts.is_deleted && facts.deletion_grace_ms == 60000);
     facts =
         pod(POD_HEAD ",\"deletionTimestamp\":\"2027-11-25T10:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM),
             "/d", "");
-    assert_true(facts.is_deleted && facts.grace_left_ms == 60000);
+    assert_true(facts.is_deleted && facts.deletion_grace_ms == 60000);
     facts =
         pod(POD_HEAD
             ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":9223372036854775807" SPEC(
                 CLAIM),
             "/d", "");
-    assert_true(facts.is_deleted && facts.grace_left_ms == -1);
+    assert_true(facts.is_deleted && facts.deletion_grace_ms == -1);
 }
 
 static void an_invalid_pod_is_unknown(void **state)

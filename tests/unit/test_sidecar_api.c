@@ -29,10 +29,10 @@ static int set_up(void **state)
     return 0;
 }
 
-static void our_pod_terminates(int64_t grace_left_ms)
+static void our_pod_terminates(int64_t grace_ms)
 {
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = grace_left_ms;
+    fake.own_pod.deletion_grace_ms = grace_ms;
     fake.set.replicas = 3;
 }
 
@@ -336,7 +336,7 @@ static void the_grace_period_bounds_the_leave(void **state)
     fake.set.start = 1;
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
-    assert_in_range(sidecar.iteration.leave_limit_ms, 57000, 57500);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 37000);
 }
 
 static void the_grace_period_of_another_pod_is_ignored(void **state)

@@ -113,7 +113,7 @@ static void the_second_request_gets_the_remaining_time(void **state)
 {
     (void)state;
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.set.start = 1; /* the pod is scaled down, and the quorum is lost */
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_in_range(answered_after_ms(LEAVE_ASKED_HOOK), 56500, 57500);

@@ -28,7 +28,7 @@ static int set_up(void **state)
 static void our_pod_terminates(void)
 {
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 30000;
+    fake.own_pod.deletion_grace_ms = 30000;
 }
 
 /* etcd keeps refusing the removal. An expired request must not remove the member later. */

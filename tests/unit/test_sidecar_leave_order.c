@@ -35,7 +35,7 @@ static int set_up(void **state)
 static void scaled_down_with_a_dead_node(void)
 {
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.set.start = fake.set.replicas = 1;
     fake.answers_status[DEAD] = false;
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true};
@@ -140,7 +140,7 @@ static void migrated_with_a_dead_node(void **state)
         snprintf(view->list.members[i].peer_urls.url[0], URL_BYTES, "http://east-%zu.peers:2380", i);
     fake.record.slot_count = 2;
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.set.replicas = 0;
     fake.set.created = 2;
     fake.answers_status[1] = false;

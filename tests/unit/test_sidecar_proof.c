@@ -35,7 +35,7 @@ static void read_pod_without_response(void *self, const char *name, struct deadl
 {
     (void)self, (void)name, (void)err;
     timeout_ms = deadline_left_ms(deadline);
-    *out = (struct pod_facts){.ordinal = -1, .grace_left_ms = -1};
+    *out = (struct pod_facts){.ordinal = -1, .deletion_grace_ms = -1};
 }
 
 /* A verdict may take 25 s here. */
@@ -96,7 +96,7 @@ static void brief_forbidden_responses_are_tolerated(void **state)
 static void we_are_scaled_down(void)
 {
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.set.start = 1;
     fake.set.replicas = 2;
     sidecar.usher.view.live = LIVE_NO_QUORUM; /* so the leave goes on */
@@ -185,12 +185,12 @@ static void a_limit_comes_from_the_grace_period(void **state)
 {
     (void)state;
     we_are_scaled_down();
-    fake.own_pod.grace_left_ms = -1;
+    fake.own_pod.deletion_grace_ms = -1;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
     fake_world_sidecar(&fake, &sidecar);
     sidecar.usher.view.live = LIVE_NO_QUORUM;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.settings.uses_grace_period = false;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 25000);
@@ -199,14 +199,14 @@ static void a_limit_comes_from_the_grace_period(void **state)
     fake.settings.uses_grace_period = true;
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake) - 5000; /* the limit is relative to this time */
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
-    assert_int_equal(sidecar.iteration.leave_limit_ms, 62000);
+    assert_int_equal(sidecar.iteration.leave_limit_ms, 57000);
 }
 
 static void an_expired_grace_period_leaves_two_seconds(void **state)
 {
     (void)state;
     we_are_scaled_down();
-    fake.own_pod.grace_left_ms = 0;
+    fake.own_pod.deletion_grace_ms = 0;
     fake_world_leave(&sidecar, LEAVE_ASKED_HTTP);
     assert_int_equal(sidecar.iteration.leave_limit_ms, 2000);
 }

@@ -24,7 +24,7 @@ static int set_up(void **state)
         fake.view.endpoints[i].leader.value = 2; /* not us */
     fake_world_sidecar(&fake, &sidecar);
     fake.own_pod.is_deleted = true;
-    fake.own_pod.grace_left_ms = 60000;
+    fake.own_pod.deletion_grace_ms = 60000;
     fake.other_pod.answer = API_FOUND;
     return 0;
 }
@@ -353,7 +353,7 @@ static void a_learner_that_becomes_the_third_voter_is_waited_for(void **state)
 static void the_wait_for_a_replacement_is_limited(void **state)
 {
     (void)state;
-    fake.own_pod.grace_left_ms = 300000;
+    fake.own_pod.deletion_grace_ms = 300000;
     sidecar.usher.view.list.count = 2;
     sidecar.iteration.three_voters_at_ms = fake.world.clock.now_ms(&fake);
     assert_held_because("the third voter was removed");

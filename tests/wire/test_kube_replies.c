@@ -48,7 +48,7 @@ static struct pod_facts pod(const char *name)
     struct recorded recorded = load(name);
     struct pod_facts facts;
 
-    kube_pod_from_json(recorded.body, DATA_DIR, "", 0, &facts);
+    kube_pod_from_json(recorded.body, DATA_DIR, "", &facts);
     done(&recorded);
     return facts;
 }
@@ -68,7 +68,7 @@ static void pods_are_parsed(void **state)
     struct pod_facts facts = pod("pod"), terminating = pod("pod-terminating"), orphan = pod("pod-orphaned");
 
     (void)state;
-    assert_true(facts.answer == API_FOUND && !facts.is_deleted && facts.grace_left_ms == -1);
+    assert_true(facts.answer == API_FOUND && !facts.is_deleted && facts.deletion_grace_ms == -1);
     assert_string_equal(facts.set_name, "etcd");
     assert_string_equal(facts.set_uid, set("statefulset").uid);
     assert_int_equal(facts.ordinal, 1);
@@ -76,7 +76,7 @@ static void pods_are_parsed(void **state)
     assert_int_equal(facts.wal_volume, VOLUME_PERSISTENT);
     assert_true(terminating.answer == API_FOUND && terminating.is_deleted);
     assert_string_equal(terminating.uid, facts.uid);
-    assert_int_equal(terminating.grace_left_ms, 30000); /* the clock is at 1970, so the whole grace period is left */
+    assert_int_equal(terminating.deletion_grace_ms, 30000);
     assert_true(orphan.answer == API_FOUND && !orphan.is_deleted);
     assert_string_equal(orphan.set_uid, "");
 }

@@ -30,8 +30,7 @@ USHER_MUST_CHECK bool kube_older_volumes(struct kube_client *client, const char 
                                          const struct stateful_set_facts *set, struct deadline deadline,
                                          struct older_volumes *out, struct usher_error *err);
 
-/* The parsers, exposed for tests. `now_s` is the wall clock. */
-void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal_dir, int64_t now_s,
-                        struct pod_facts *out);
+/* The parsers, exposed for tests. */
+void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal_dir, struct pod_facts *out);
 void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out);
 void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *out);

@@ -27,7 +27,7 @@ struct pod_facts {
     bool is_unscheduled;                       /* it is Pending, and has no node */
     char node[NAME_BYTES];                     /* spec.nodeName; "" = none */
     char waiting_reason[WAITING_REASON_BYTES]; /* of its first waiting container, such as ImagePullBackOff; "" = none */
-    int64_t grace_left_ms;                     /* time until the kubelet sends SIGKILL; -1 = not deleted, or unknown */
+    int64_t deletion_grace_ms;                 /* the grace period of its deletion; -1 = not deleted, or unknown */
     int64_t grace_ms;                          /* the termination grace period in the pod's spec; 0 = unknown */
     char set_name[NAME_BYTES], set_uid[UID_BYTES]; /* the StatefulSet that controls it; "" = none */
     int64_t ordinal;                               /* from the pod-index label, else from the name; -1 = none */
