@@ -188,7 +188,10 @@ static bool has_tool(const char *program, const char *name)
 void report_etcd_limits(char **argv)
 {
     const char *program = program_of(argv), *quota = etcd_quota(argv);
+    const char *election = etcd_setting_value(argv, "election-timeout", "ETCD_ELECTION_TIMEOUT");
 
+    /* A script or a config file usually leaves the variable as it is, and a wrong value only lengthens a hold. */
+    (void)write_in_plan_directory(ETCD_ELECTION_FILE, election != NULL ? election : "0");
     if (program != NULL)
         (void)write_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
                                                       : has_tool(program, "etcdctl") ? "etcdctl"

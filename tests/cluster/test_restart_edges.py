@@ -9,6 +9,7 @@ from bed import Writer
 from bed.bed import LAUNCHER
 from bed.process import wait_until
 from kube_api import KubeApi
+from test_orders import leader_of
 from test_restarts import api, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
@@ -50,6 +51,25 @@ def test_the_clock_of_the_api_server_does_not_shorten_a_hold(bed, api):  # noqa:
     assert_stays_held(hook, 4)
     pods[0].start()
     assert hook.wait(60) == 0
+
+
+@pytest.mark.slow
+def test_a_hold_lasts_for_a_slow_election(bed):
+    """The leader dies, and a second pod is evicted before the others have elected a new one."""
+    pods, flags = bed.set(3, leave="proven"), ["--heartbeat-interval=1000", "--election-timeout=12000"]
+    with contextlib.closing(KubeApi(bed, pods)) as server:
+        for pod in pods:
+            pod.etcd_flags = flags
+        bed.grow(pods)
+        leader = leader_of(pods)
+        evicted = next(pod for pod in pods if pod is not leader)
+        leader.kill()
+        server.delete(evicted, grace=300)
+        hook = start_hook(evicted)
+        wait_until(lambda: hook.poll() is not None or said(evicted, "restart-quorum"), "the election has ended", 150)
+        assert hook.poll() is None and said(evicted, "restart-election")
+        leader.start()
+        assert hook.wait(120) == 0
 
 
 def test_a_hung_member_does_not_wait_for_its_turn(bed, api):  # noqa: F811

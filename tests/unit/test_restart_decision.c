@@ -96,12 +96,19 @@ static void alone_and_learner_joins(struct fixture *b)
 static void learner_beside_three(struct fixture *b) { add(b), b->view.list.members[3].is_learner = true, down(b, 2); }
 static void of_two(struct fixture *b) { b->view.list.count = 2, down(b, 0); }
 static void alone(struct fixture *b) { b->view.list.members[0] = b->view.list.members[OURS], b->view.list.count = 1; }
-static void no_quorum(struct fixture *b)
-{
-    b->view.live = LIVE_NO_QUORUM, b->facts.without_quorum_ms = RESTART_ELECTION_MS;
-}
+static void no_quorum(struct fixture *b) { b->view.live = LIVE_NO_QUORUM, b->facts.without_quorum_ms = 10000; }
 static void no_quorum_ever(struct fixture *b) { no_quorum(b), b->facts.without_quorum_ms = -1; }
-static void election(struct fixture *b) { no_quorum(b), b->facts.without_quorum_ms = RESTART_ELECTION_MS - 1; }
+static void election(struct fixture *b) { no_quorum(b), b->facts.without_quorum_ms = 9999; }
+static void slow_election(struct fixture *b)
+{
+    no_quorum(b), b->leave.election_timeout_ms = 5000, b->facts.without_quorum_ms = 49999;
+}
+static void slow_election_over(struct fixture *b) { slow_election(b), b->facts.without_quorum_ms++; }
+static void fast_election(struct fixture *b) { election(b), b->leave.election_timeout_ms = 100; }
+static void endless_election(struct fixture *b)
+{
+    no_quorum(b), b->leave.election_timeout_ms = INT64_MAX, b->facts.without_quorum_ms = 500000;
+}
 static void another_cluster(struct fixture *b)
 {
     one_down(b), b->view.cluster.value = 0xc2, b->facts.without_quorum_ms = -1;
@@ -321,6 +328,10 @@ static const struct row {
     {"two of five may restart together", higher_of_five_terminates, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead: transfer to the member that was already restarted", we_lead, RESTART_MOVE_LEADER,
      REASON_RESTART_MOVE_LEADER, 0xa2},
+    {"a long election timeout", slow_election, RESTART_HOLD, REASON_RESTART_ELECTION, 0},
+    {"ten long election timeouts have passed", slow_election_over, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a short election timeout", fast_election, RESTART_HOLD, REASON_RESTART_ELECTION, 0},
+    {"an election timeout above etcd's maximum", endless_election, RESTART_GO, REASON_UNKNOWN, 0},
     {"an election has just begun", election_begins, RESTART_HOLD, REASON_RESTART_ELECTION, 0},
     {"an election, but our member is unknown", election_without_our_id, RESTART_GO, REASON_UNKNOWN, 0},
     {"a pod is gone, and the last pod of our set stays", first_is_gone_for_long, RESTART_HOLD, REASON_RESTART_QUORUM,

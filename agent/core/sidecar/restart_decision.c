@@ -213,7 +213,8 @@ struct restart_decision restart_decide(const struct restart_facts *facts)
         return (struct restart_decision){0};
     if (cluster_has_member_list(&facts->leave->cluster))
         return decide_by_voters(facts);
-    if (!facts->has_api || facts->without_quorum_ms < 0 || facts->without_quorum_ms >= RESTART_ELECTION_MS)
+    if (!facts->has_api || facts->without_quorum_ms < 0 ||
+        facts->without_quorum_ms >= election_over_ms(facts->leave->election_timeout_ms))
         return (struct restart_decision){0};
     return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_RESTART_ELECTION};
 }

@@ -28,6 +28,8 @@
  * --quota-backend-bytes. */
 #define ETCD_TOOL_FILE "etcd-restore-tool"
 #define ETCD_QUOTA_FILE "etcd-quota"
+/* Likewise its --election-timeout, or 0, for a restart hold. */
+#define ETCD_ELECTION_FILE "etcd-election-timeout"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
 #define ETCD_STOP_SOCKET "etcd.sock"
 #define ETCD_KILL_SOCKET "etcd-kill.sock" /* the same for SIGKILL */

@@ -8,7 +8,7 @@
     X(451, RESTART_TURN, "restart-turn", "Restart",                                                                    \
       "delaying this restart: another pod is terminating, and stopping both would cost the quorum", "nothing")         \
     X(452, RESTART_ELECTION, "restart-election", "Restart",                                                            \
-      "delaying this restart for up to 10 s: the quorum was just lost, possibly to an election", "nothing")            \
+      "delaying this restart: the quorum was just lost, possibly to an election", "nothing")                           \
     X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart",                                                      \
       "this member is the leader: transferring the leadership before it restarts", "nothing")                          \
     X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", "nothing")       \

@@ -45,7 +45,8 @@ struct leave_facts {
     int64_t list_age_ms;  /* since the linearizable read of `view`; API calls in between can take seconds */
     bool outsiders_voted; /* the last linearizable list had voters that are not in the set record */
     bool has_other_sites; /* a voter of another StatefulSet was seen while this agent ran; it may have left since */
-    bool has_lost_quorum; /* our etcd has answered no linearizable read for ELECTION_OVER_MS */
+    int64_t election_timeout_ms;   /* of the local etcd; 0 = unknown */
+    bool has_lost_quorum;          /* our etcd has answered no linearizable read for election_over_ms() */
     bool removal_was_acknowledged; /* etcd answered our own removal with success */
     bool was_last_voter; /* the last linearizable list had no other voter, so no quorum can exist without us */
 };
@@ -89,8 +90,9 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 /* True if our leave ends a migration: the set has no listed member and wants no pods, and other voters remain. */
 bool leave_was_last_of_set(const struct cluster_facts *facts);
 
-/* An election finishes within this time, even between distant regions. */
-enum { ELECTION_OVER_MS = 10 * 1000 };
+/* Returns how long a loss of quorum may still be an election. `timeout_ms` is etcd's --election-timeout; 0 = unknown.
+ */
+int64_t election_over_ms(int64_t timeout_ms);
 
 /* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Else no member could leave if all polls time out. */
 enum { LEAVE_LIST_FRESH_MS = 3000, LEADER_MOVES_MAX = 3 };

@@ -59,8 +59,6 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index);
 bool restart_awaits_replacement(const struct restart_facts *facts);
 
 enum {
-    /* If the quorum has been lost for longer than this, holding our pod will not bring it back. */
-    RESTART_ELECTION_MS = ELECTION_OVER_MS,
     /* A pod that replaces a removed voter adds its learner within this time, including a slow start. */
     RESTART_REPLACEMENT_MS = 2 * 60 * 1000,
     /* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
