@@ -1,6 +1,8 @@
 """Members of two versions of etcd in one cluster, as on the way from one Kubernetes cluster to another; and those that must not meet."""
 import http.client
+import shutil
 import signal
+import subprocess
 import time
 
 import pytest
@@ -325,29 +327,43 @@ def test_keys_of_the_old_api_are_cleared(bed):
     bed.check(pods)
 
 
-@pytest.mark.one_version
-def test_a_log_that_is_older_than_its_etcd(bed):
-    """Founded with 3.5, 3.6 throughout by now, few writes: 3.7 would end on the log. What is said to do helps."""
+def upgraded_from_3_5(bed):
+    """Returns a cluster of etcd 3.6 whose logs still have the requests of 3.5. The first pod is stopped."""
     needs("3.5", "3.6", "3.7")
     pods = old_cluster(bed, "3.5", leave="asked")
     for pod in pods:
         pod.stop()
         pod.version = "3.6"
         pod.start_and_wait()
+    bed.settle(pods)
     pods[0].stop()
+    return pods
+
+
+@pytest.mark.one_version
+def test_the_current_etcd_reads_a_log_of_3_5(bed):
+    pods = upgraded_from_3_5(bed)
     pods[0].version = "3.7"
+    pods[0].start_and_wait()
+    bed.settle(pods)
+    bed.check(pods)
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_a_log_that_is_older_than_its_etcd(bed):
+    """The refusal prevents a crash, which the next release does not have."""
+    pods = upgraded_from_3_5(bed)
+    pods[0].version = "3.7.3"
     pods[0].new_life()
     result = pods[0].init()
     assert result.returncode == 3 and "log-too-old" in result.stderr, result.stderr
-    pods[0].version = "3.6"
-    for flags in (["--snapshot-count=1"], []):
-        for pod in pods:
-            pod.stop()
-            pod.etcd_flags = flags
-            pod.start_and_wait()
-            bed.settle([pod])
-    pods[0].stop()
-    pods[0].version = "3.7"
+    shutil.copytree(pods[0].data, bed.folder / "copy")
+    crashed = subprocess.run([bed.etcd_of("3.7.3"), f"--data-dir={bed.folder / 'copy'}", f"--listen-peer-urls={pods[0].peer}",
+                              f"--listen-client-urls=http://{pods[0].client}",
+                              f"--advertise-client-urls=http://{pods[0].client}"], capture_output=True, text=True, timeout=120)
+    assert crashed.returncode != 0 and "panic" in crashed.stderr, crashed.stderr[-2000:]
+    pods[0].version = "3.7.4"
     pods[0].start_and_wait()
     bed.settle(pods)
     bed.check(pods)

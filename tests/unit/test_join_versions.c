@@ -110,9 +110,10 @@ static void incompatible_data_is_reported_before_etcd_starts(void **state)
         enum reason reason;
     } rows[] = {
         {"3.5.36", WAL_COMPAT_UP_TO_3_5, REASON_START_LISTED}, {"3.6.17", WAL_COMPAT_UP_TO_3_5, REASON_LOG_OF_V2},
-        {"3.6.17", WAL_COMPAT_UP_TO_3_6, REASON_START_LISTED}, {"3.7.4", WAL_COMPAT_UP_TO_3_6, REASON_LOG_TOO_OLD},
-        {"3.7.4", WAL_COMPAT_UP_TO_3_5, REASON_LOG_OF_V2},     {"3.7.4", WAL_COMPAT_ALL, REASON_START_LISTED},
-        {"3.7.4", WAL_COMPAT_UNKNOWN, REASON_START_LISTED},    {"", WAL_COMPAT_UP_TO_3_5, REASON_START_LISTED},
+        {"3.6.17", WAL_COMPAT_UP_TO_3_6, REASON_START_LISTED}, {"3.7.3", WAL_COMPAT_UP_TO_3_6, REASON_LOG_TOO_OLD},
+        {"3.7.4", WAL_COMPAT_UP_TO_3_6, REASON_START_LISTED},  {"3.7.4", WAL_COMPAT_UP_TO_3_5, REASON_LOG_OF_V2},
+        {"3.7.4", WAL_COMPAT_ALL, REASON_START_LISTED},        {"3.7.4", WAL_COMPAT_UNKNOWN, REASON_START_LISTED},
+        {"", WAL_COMPAT_UP_TO_3_5, REASON_START_LISTED},
     };
     struct bench *bench = bench_new();
 

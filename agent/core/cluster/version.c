@@ -55,6 +55,7 @@ static const unsigned first_patch[][MINORS] = {
     [ETCD_REPORTS_DOWNGRADE] = {NEVER, NEVER, NEVER, NEVER, 0, 0},
     [ETCD_NEEDS_V3] = {NEVER, NEVER, NEVER, NEVER, 0, 0},
     [ETCD_NEEDS_V3_MEMBERS] = {NEVER, NEVER, NEVER, NEVER, NEVER, 0},
+    [ETCD_SKIPS_V2_MEMBERS] = {NEVER, NEVER, NEVER, NEVER, NEVER, 4},
     [ETCD_PROPAGATES_ROLES] = {NEVER, NEVER, NEVER, 26, 0, 0},
     [ETCD_ADDS_BY_QUORUM] = {NEVER, NEVER, NEVER, 30, 11, 0},
     [ETCD_READY_FOR_NEXT] = {0, 0, 0, 32, 11, 0},
@@ -70,7 +71,8 @@ bool etcd_has(struct etcd_version version, enum etcd_feature feature)
     if (!version_is_known(version))
         return false;
     first = first_patch[feature][column < MINORS ? column : MINORS - 1];
-    return first != NEVER && (version.patch_plus_one == VERSION_PATCH_UNKNOWN || version.patch_plus_one > first);
+    return first != NEVER &&
+           (column >= MINORS || version.patch_plus_one == VERSION_PATCH_UNKNOWN || version.patch_plus_one > first);
 }
 
 static void add_number(char *out, size_t out_bytes, size_t *length, unsigned value)

@@ -54,8 +54,9 @@ enum reason join_log_problem(const struct join_facts *facts)
 
     if (facts->log == WAL_COMPAT_UP_TO_3_5 && etcd_has(ours, ETCD_NEEDS_V3))
         return REASON_LOG_OF_V2;
-    return facts->log >= WAL_COMPAT_UP_TO_3_6 && etcd_has(ours, ETCD_NEEDS_V3_MEMBERS) ? REASON_LOG_TOO_OLD
-                                                                                       : REASON_UNKNOWN;
+    if (facts->log < WAL_COMPAT_UP_TO_3_6 || etcd_has(ours, ETCD_SKIPS_V2_MEMBERS))
+        return REASON_UNKNOWN;
+    return etcd_has(ours, ETCD_NEEDS_V3_MEMBERS) ? REASON_LOG_TOO_OLD : REASON_UNKNOWN;
 }
 
 bool join_object_to_start(const struct join_facts *facts, struct join_decision *out)
