@@ -134,12 +134,13 @@ void old_usher_reads(struct set_record *record)
     record->has_migrated_away = record->has_others = false;
 }
 
-/* The first release preserves fields that it does not know. */
+/* The first release preserves fields that it does not know. A mark expires with its member (`marked`). */
 void old_usher_writes(const struct set_record *stored, struct set_record *record)
 {
     for (size_t i = 0; i < stored->slot_count; i++)
         for (size_t k = 0; k < record->slot_count; k++)
-            if (strcmp(stored->slots[i].name, record->slots[k].name) == 0) {
+            if (strcmp(stored->slots[i].name, record->slots[k].name) == 0 &&
+                stored->slots[i].id.value == record->slots[k].id.value) {
                 record->slots[k].has_left = stored->slots[i].has_left;
                 record->slots[k].is_empty = stored->slots[i].is_empty;
             }
