@@ -163,7 +163,8 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
     facts->removals_tried = leaving->removals_tried;
     facts->list_age_ms = iteration_now_ms(iteration) - iteration->list_read_at_ms;
     facts->removal_may_have_applied = iteration->state.removal_was_asked && leaving->removals_tried > 0;
-    facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id);
+    facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, iteration->id) ||
+                                      member_id_equals(usher->state_file.left.member, iteration->id);
     facts->election_timeout_ms = observe_election_timeout_ms(usher);
     facts->has_lost_quorum = iteration_without_quorum_ms(iteration) >= election_over_ms(facts->election_timeout_ms);
     facts->has_other_sites = usher->has_seen_other_site;

@@ -30,6 +30,19 @@ def test_after_a_migration(bed, deploy):
     assert_replaced(original, [pod], has=["kept"], lacks=["later"])
 
 
+@pytest.mark.slow
+def test_a_migrated_source_terminates_after_its_cluster_was_restored(bed, deploy):
+    """Its member has left, so no member list is needed, and none of that cluster will ever come."""
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    pod, = west.pods
+    west.scale_to_zero()
+    assert east.kubectl.usher("restore", "--from", save_snapshot(east, "snapshot.db"), "--yes").outcome == COMPLETE
+    west.api.grace_s, west.replicas = 300, 1
+    wait_until(lambda: pod in west.running and pod.etcd is not None and pod.etcd.is_running, "the launcher runs")
+    west.replicas = 0
+    wait_until(lambda: not west.running, "the pod has terminated long before its grace period ends", 60)
+
+
 def test_rollback_of_two_healthy_sites(bed, deploy):
     """The procedure of docs/across-clusters.md. The site that bootstraps is the one whose settings say bootstrap=never."""
     west, east = deploy_two_sites(bed, deploy, 1, 1)

@@ -47,7 +47,7 @@ struct leave_facts {
     bool has_other_sites; /* a voter of another StatefulSet was seen while this agent ran; it may have left since */
     int64_t election_timeout_ms;   /* of the local etcd; 0 = unknown */
     bool has_lost_quorum;          /* our etcd has answered no linearizable read for election_over_ms() */
-    bool removal_was_acknowledged; /* etcd answered our own removal with success */
+    bool removal_was_acknowledged; /* etcd answered our own removal with success, or the data has the left mark */
     bool was_last_voter; /* the last linearizable list had no other voter, so no quorum can exist without us */
 };
 
