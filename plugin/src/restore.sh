@@ -67,6 +67,8 @@ call_restore() { # FLAGS...; standard input is passed on
     if [ $# -eq 0 ]; then answer=$(within_seconds 30 exec_restore); else answer=$(exec_restore "$@"); fi 2>"$scratch/stderr"
     status=$?
     answer_text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
+    # The check of the set record's owner precedes the command, and its answer has no step.
+    case $status/$answer in 3/'{"step":'*) ;; 3/'{'*'"reason":'*'}') answer="{\"step\":\"refuse\",${answer#\{}" ;; esac
     case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
     case $#/$status/$answer/$answer_text in 0/*) ;; */2//*etcd-usher*) fail_for_usage "$@" ;; esac
     case $(field_of reason) in restore-old-agent | restore-complete) return 0 ;; esac

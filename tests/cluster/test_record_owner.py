@@ -83,6 +83,7 @@ def assert_original_is_untouched(production, copy, reason):
     assert json.loads(copy.exec(copy.pods[0], "replace", "etcd-2", "--output=json").stdout)["reason"] == reason
     assert copy.exec(copy.pods[1], "leave").returncode == 3
     assert copy.kubectl.usher("replace", "etcd-1", "--new-volume", "--yes").code == 3
+    assert copy.kubectl.usher("rescue", "--dry-run").outcome == (3, reason)
     time.sleep(max(0, until - time.monotonic()))
     copy.replicas = 1
     wait_until(lambda: len(copy.running) == 1, "the copy is scaled down")
