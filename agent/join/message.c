@@ -342,7 +342,7 @@ void message_for_join(const struct join_facts *facts, const struct join_decision
 
     if (facts->record != NULL &&
         (decision->reason == REASON_FOREIGN_RECORD || decision->reason == REASON_OWNER_UNPROVEN)) {
-        message_for_owner(facts->record, details->set_record, out);
+        message_for_owner(facts->record, details->set_record, &facts->settings.peer_urls, out);
         return;
     }
     message_add_seen(&seen, facts, decision, details);

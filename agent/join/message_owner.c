@@ -15,7 +15,8 @@ static void add_patch(struct message *message, const struct record_ownership *ow
                  more);
 }
 
-void message_for_owner(const struct set_record *record, const char *set_record, struct message *out)
+void message_for_owner(const struct set_record *record, const char *set_record, const struct url_list *peer_urls,
+                       struct message *out)
 {
     const struct record_ownership *ownership = &record->ownership;
     bool has_cluster = cluster_id_is_known(ownership->cluster);
@@ -31,6 +32,13 @@ void message_for_owner(const struct set_record *record, const char *set_record, 
     else
         message_seen(out, "it has no owner, and no pod of this StatefulSet is known to be ready");
     message_seen(out, ". The agent changes no member and takes no snapshot");
+    if (record_owner_urls_are_copied(record, peer_urls)) {
+        message_seen(out, ". This pod's peer URL is %s, a name in another namespace", peer_urls->url[0]);
+        message_next(out, "render the StatefulSet for this namespace, and delete its pods; they then list the choices. "
+                          "Do not run `helm upgrade` on a copied release, because that changes the original "
+                          "(docs/disaster-recovery.md, A namespace was copied or restored)");
+        return;
+    }
     if (ownership->verdict != OWNERSHIP_FOREIGN)
         message_next(out, "nothing, if a pod with the cluster's data is about to start. Otherwise ");
     message_next(out, "choose one (docs/disaster-recovery.md, A namespace was copied or restored). For a new cluster "

@@ -29,11 +29,12 @@ bool admin_may_act(struct admin_command *admin, struct usher_error *err)
     observe_record(usher);
     admin->owner_was_checked = record_owner_may_act(&usher->record);
     if (admin->owner_was_checked) {
+        admin->recorded_cluster = usher->record.cluster;
         /* A command that does not read the record itself must not poll the endpoints in it. */
         observe_discard_record(usher);
         return true;
     }
-    message_for_owner(&usher->record, admin->settings->set_record, &message);
+    message_for_owner(&usher->record, admin->settings->set_record, &admin->settings->join.peer_urls, &message);
     usher_error_message(err, &message);
     err->exit = USHER_EXIT_REFUSED;
     admin_redirect_progress(admin, false);

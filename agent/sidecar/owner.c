@@ -31,7 +31,7 @@ static void stand_back(struct memory *memory, const struct iteration *iteration)
     enum reason reason = record_owner_reason(&usher->record);
     struct message message;
 
-    message_for_owner(&usher->record, usher->settings->set_record, &message);
+    message_for_owner(&usher->record, usher->settings->set_record, &usher->settings->join.peer_urls, &message);
     /* While etcd is down, the join decision reports it. */
     if (iteration->own.port_accepts == TRI_YES && record_is_withheld(&usher->record)) {
         if (!memory->was_reported)

@@ -8,6 +8,7 @@
 
 #include "join_bench.h"
 #include "usher/core/cluster/record_owner.h"
+#include "usher/join/message.h"
 
 #define HERE "prod/cm1"
 
@@ -134,6 +135,34 @@ static void a_foreign_record_can_only_be_forgotten(void **state)
     free(bench);
 }
 
+static void a_copy_with_the_urls_of_the_original_bootstraps_nothing(void **state)
+{
+    static const struct {
+        const char *url;
+        bool is_copied;
+    } rows[] = {
+        {"https://pod-0.peers.other.svc.cluster.local:2380", true},
+        {"https://pod-0.peers.prod2.svc:2380", true},
+        {"https://pod-0.peers.prod.svc.cluster.local:2380", false},
+        {"https://pod-0.svc.example.com:2380", false},
+        {"https://pod-0.peers:2380", false},
+        {"https://[fd00::1]:2380", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_with(MEMBERS, "test/cm0", HERE);
+        struct message message;
+        permit_list_parse(&bench->record.permits, "forget=c1", PERMIT_FROM_RECORD);
+        bench_set(bench->facts.settings.peer_urls.url[0], URL_BYTES, rows[i].url);
+        judge(bench);
+        assert_int_equal(join_decide(&bench->facts).action, rows[i].is_copied ? JOIN_REFUSE : JOIN_FORGET);
+        message_for_owner(&bench->record, "configmap:etcd-usher", &bench->facts.settings.peer_urls, &message);
+        assert_int_equal(strstr(message.text, "patch configmap") == NULL, rows[i].is_copied);
+        free(bench);
+    }
+}
+
 static void the_owner_is_written_once(void **state)
 {
     struct bench *bench = bench_with(MEMBERS, "", HERE);
@@ -203,6 +232,7 @@ int main(void)
         cmocka_unit_test(the_verdict_follows_the_uids_and_the_evidence),
         cmocka_unit_test(a_file_has_no_owner),
         cmocka_unit_test(a_foreign_record_can_only_be_forgotten),
+        cmocka_unit_test(a_copy_with_the_urls_of_the_original_bootstraps_nothing),
         cmocka_unit_test(the_owner_is_written_once),
         cmocka_unit_test(the_join_decision_holds_a_copy),
     };

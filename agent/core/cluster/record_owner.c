@@ -147,3 +147,32 @@ const struct permit *record_owner_find_forget(const struct set_record *record, c
     return permit_find(permits, PERMIT_FORGET, ownership->cluster.value,
                        cluster_id_is_known(ownership->cluster) ? NULL : ownership->nonce);
 }
+
+/* Returns the label before "svc", as in POD.SERVICE.NAMESPACE.svc.cluster.local. Empty for any other host. */
+static struct url_span namespace_of(struct url_span host)
+{
+    struct url_span previous = {0};
+
+    for (size_t at = 0, labels = 0; at < host.length; labels++) {
+        struct url_span label = {.start = host.start + at};
+        while (at + label.length < host.length && label.start[label.length] != '.')
+            label.length++;
+        if (labels >= 2 && url_span_is(label, "svc"))
+            return previous;
+        previous = label;
+        at += label.length + 1;
+    }
+    return (struct url_span){0};
+}
+
+bool record_owner_urls_are_copied(const struct set_record *record, const struct url_list *urls)
+{
+    struct url_span ours = part_of(record->ownership.place, PART_NAMESPACE);
+
+    for (size_t i = 0; i < urls->count && ours.length > 0; i++) {
+        struct url_span named = namespace_of(url_split(urls->url[i]).host);
+        if (named.length > 0 && (named.length != ours.length || memcmp(named.start, ours.start, ours.length) != 0))
+            return true;
+    }
+    return false;
+}

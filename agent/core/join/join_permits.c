@@ -69,7 +69,9 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
         return find_granted(facts, kind, facts->wal.member.value,
                             facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
     if (blocked->reason == REASON_FOREIGN_RECORD || blocked->reason == REASON_OWNER_UNPROVEN)
-        return facts->wal.state == WAL_NONE ? record_owner_find_forget(record, &record->permits) : NULL;
+        return facts->wal.state == WAL_NONE && !record_owner_urls_are_copied(record, &facts->settings.peer_urls)
+                   ? record_owner_find_forget(record, &record->permits)
+                   : NULL;
     if (blocked->reason == REASON_CLAIMED_BY_OTHER)
         return find_granted(facts, kind, 0, record->claim.nonce);
     return blocked->reason == REASON_MOVED_AWAY || join_set_has_no_data(facts)

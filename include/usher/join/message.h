@@ -21,7 +21,8 @@ enum { PERMIT_TEXT_BYTES = PERMIT_NAME_BYTES + 16 };
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details, struct message *out);
 /* Explains why record_owner_may_act() is false. `set_record` is the setting, such as configmap:NAME. */
-void message_for_owner(const struct set_record *record, const char *set_record, struct message *out);
+void message_for_owner(const struct set_record *record, const char *set_record, const struct url_list *peer_urls,
+                       struct message *out);
 /* Writes KIND=TARGET for the permit that would unblock the decision. Returns false if it offers none. */
 bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES]);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */

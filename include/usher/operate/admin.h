@@ -18,12 +18,13 @@ struct admin_command {
     struct cluster_facts facts; /* from that poll: the input for leadership and removal decisions */
     size_t target_count;        /* the members that the arguments name; an ID need not be in the member list */
     struct member_id targets[ADMIN_ARGUMENTS_MAX];
-    bool was_checked;            /* all targets were resolved, and the command's check passed */
-    bool owner_was_checked;      /* admin_may_act() has passed */
-    bool is_retry;               /* this step is a retry, and is not announced again */
-    char refusal[PROBLEM_BYTES]; /* etcd's or libcurl's error for the last step; "" = it succeeded */
-    struct deadline deadline;    /* --timeout; never = no limit while there is progress */
-    enum reason waiting_for;     /* these three belong to admin_note_waiting() */
+    bool was_checked;                   /* all targets were resolved, and the command's check passed */
+    bool owner_was_checked;             /* admin_may_act() has passed */
+    struct cluster_id recorded_cluster; /* as admin_may_act() has read it; 0 = unknown */
+    bool is_retry;                      /* this step is a retry, and is not announced again */
+    char refusal[PROBLEM_BYTES];        /* etcd's or libcurl's error for the last step; "" = it succeeded */
+    struct deadline deadline;           /* --timeout; never = no limit while there is progress */
+    enum reason waiting_for;            /* these three belong to admin_note_waiting() */
     int64_t waiting_since_ms;
     bool has_reported_network;
     struct admin_decision decision; /* the last one of admin_run() */

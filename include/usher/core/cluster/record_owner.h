@@ -27,3 +27,7 @@ bool record_owner_may_act(const struct set_record *record);
 enum reason record_owner_reason(const struct set_record *record);
 /* Returns the permit forget= that names the withheld cluster or claim, or NULL. */
 const struct permit *record_owner_find_forget(const struct set_record *record, const struct permit_list *permits);
+
+/* True if one of `urls` is the DNS name of a Service in another namespace than the record's ConfigMap. A copied
+ * StatefulSet has such URLs until it is rendered again, and must not start a cluster under the original's names. */
+bool record_owner_urls_are_copied(const struct set_record *record, const struct url_list *urls);
