@@ -74,6 +74,8 @@ static void poll_all(struct admin_command *admin)
         .first_linearizable_read_is_enough = true, .includes_own = true, .wanted = admin->facts.cluster};
     struct poll_request all = {.includes_own = true};
 
+    /* A restored cluster may leave a request with a token of the old one unanswered. */
+    first.wanted_is_ours = all.wanted_is_ours = cluster_id_is_known(admin->facts.cluster);
     if (admin->member_url_count == 0) {
         add_configured_endpoints(admin, &first);
         poll_endpoints(admin, &first, FIRST_POLL_MS);
@@ -91,20 +93,23 @@ static void poll_all(struct admin_command *admin)
     remember_members(admin);
 }
 
-/* In a split brain the member list may come from either cluster, and a command is about that of the local member. */
-static bool is_list_of_other_cluster(const struct admin_command *admin, struct cluster_id *out_local)
+/* In a split brain the member list may come from either cluster. A command is about that of the local member or, while
+ * that does not respond, about the recorded one. */
+static bool is_list_of_other_cluster(const struct admin_command *admin, struct cluster_id *out_ours)
 {
     const struct cluster_view *view = &admin->usher.view;
+    const struct url_list *urls = &admin->settings->client_urls;
     struct etcd_status local;
-    bool has_two = false;
+    struct cluster_id ours = admin->recorded_cluster;
+    bool is_in_doubt = cluster_id_differs(ours, view->cluster);
 
     for (size_t i = 0; i < view->endpoint_count; i++)
-        has_two |= cluster_id_differs(view->endpoints[i].cluster, view->cluster);
-    if (!has_two || admin->settings->client_urls.count == 0 ||
-        !admin_read_status(admin, admin->settings->client_urls.url[0], &local) ||
-        !cluster_id_differs(local.cluster, view->cluster))
+        is_in_doubt |= cluster_id_differs(view->endpoints[i].cluster, view->cluster);
+    if (is_in_doubt && urls->count > 0 && admin_read_status(admin, urls->url[0], &local))
+        ours = local.cluster;
+    if (!cluster_id_differs(ours, view->cluster))
         return false;
-    *out_local = local.cluster;
+    *out_ours = ours;
     return true;
 }
 

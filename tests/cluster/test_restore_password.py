@@ -175,3 +175,15 @@ def test_a_rescue_with_a_new_password(bed, deploy):
     client.ROOT_PASSWORD[:] = ["a new one"]
     client.HEADERS_OF.clear()
     assert_replaced(old, pods, has=["kept"])
+
+
+@pytest.mark.slow
+def test_the_command_does_not_use_its_token_of_the_old_cluster(bed, deploy):
+    """etcd would wait for the Raft index in that token, which the restored cluster has not reached."""
+    west = start_with_auth(deploy(new_pods(bed)))
+    pod, snapshot = west.pods[0], bed.folder / "snapshot.db"
+    assert west.exec(pod, "snapshot", snapshot).returncode == 0
+    for number in range(100):
+        put(pod, f"later-{number}")
+    done = west.exec(pod, "restore", snapshot, "--yes", "--timeout=60s")
+    assert done.returncode == 0 and b"timed out" not in done.stdout and b"auth token" not in done.stdout, done
