@@ -290,6 +290,9 @@ static void write_restore(const struct join_facts *facts, json_t *root)
                                   (int)facts->is_record_denied, "trial", (int)facts->trial.state, "trial-revision",
                                   (json_int_t)facts->trial.revision, "trial-was-raised", (int)facts->trial.was_raised,
                                   "restored-cluster", cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
+    if (facts->lost_revision > 0)
+        json_object_set_new(json_object_get(root, "restore-facts"), "lost-revision",
+                            json_integer((json_int_t)facts->lost_revision));
     if (facts->restored.is_given_up)
         json_object_set_new(json_object_get(root, "restore-facts"), "join-is-given-up", json_true());
 }
@@ -444,7 +447,8 @@ static bool read_restore(const json_t *root, struct set_record *record, struct j
     out->trial.state = (enum restore_trial_state)read_enum_number(object, "trial", RESTORE_TRIAL_SERVED);
     out->trial.was_raised = json_is_true(json_object_get(object, "trial-was-raised"));
     return json_is_object(object) && json_read_count(object, "trial-revision", &out->trial.revision) &&
-           out->snapshot.bytes >= 0 && out->snapshot.bytes < INT64_MAX / 2 &&
+           json_read_count(object, "lost-revision", &out->lost_revision) && out->snapshot.bytes >= 0 &&
+           out->snapshot.bytes < INT64_MAX / 2 &&
            (request == NULL || restore_request_read(request, &record->restore)) &&
            json_read_text(object, "snapshot-version", out->snapshot.version, sizeof out->snapshot.version) &&
            json_read_id(object, "restored-cluster", &out->restored.cluster.value);

@@ -15,7 +15,7 @@
 #include "usher/join/plan.h"
 #include "usher/join/restore.h"
 
-enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, REPORT_BYTES = 64 };
+enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, ASK_LOST_MS = 1000, REPORT_BYTES = 64 };
 
 /* With an init container the launcher has not run yet, and only the pod's spec is available. */
 static void observe_quota_here(struct usher *usher)
@@ -97,7 +97,7 @@ static bool waits_to_join(const struct set_record *record)
     return set_record_restore_phase(record) == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore);
 }
 
-void observe_volumes(const struct usher *usher, struct asked_volumes *out)
+static void ask_volumes(const struct usher *usher, int64_t limit_ms, struct asked_volumes *out)
 {
     const struct world *world = usher->world;
     const struct set_record *record = &usher->record;
@@ -113,11 +113,13 @@ void observe_volumes(const struct usher *usher, struct asked_volumes *out)
         add_urls(out, record->restore.old_endpoints, record->restore.old_endpoint_count);
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
     if (out->count > 0)
-        world->agents.read_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+        world->agents.read_volumes(world->self, out->urls, out->count, deadline_in_ms(limit_ms), out->volumes);
     keep_relatives(out, first_old, record);
     for (size_t i = 0; i < out->count; i++)
         snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
 }
+
+void observe_volumes(const struct usher *usher, struct asked_volumes *out) { ask_volumes(usher, ASK_VOLUMES_MS, out); }
 
 void observe_prompt_agents(const struct usher *usher)
 {
@@ -179,9 +181,11 @@ static void find_cluster_to_join(struct usher *usher)
             facts->restored.cluster = survey->asked.volumes[i].cluster;
             snprintf(facts->restored.address, sizeof facts->restored.address, "%s", survey->asked.urls[i]);
         }
-    facts->restored.is_given_up = restore_join_gives_up(&usher->observed.join_wait, &usher->record.restore,
-                                                        &survey->members, world_now_ms(usher->world)) &&
-                                  !cluster_id_is_known(facts->restored.cluster);
+    facts->restored.is_given_up =
+        (restore_join_gives_up(&usher->observed.join_wait, &usher->record.restore, &survey->members,
+                               world_now_ms(usher->world)) ||
+         restore_join_target_has_left(&usher->record, survey->asked.volumes, survey->asked.count)) &&
+        !cluster_id_is_known(facts->restored.cluster);
     free(survey);
 }
 
@@ -269,6 +273,27 @@ static void observe_configured(struct usher *usher)
         facts->others_may_run = others_may_run(usher);
 }
 
+/* A member that was declared lost may have returned during the trial, with newer data. Nothing waits for its stop. */
+static void observe_lost_members(struct usher *usher)
+{
+    const struct restore_request *request = &usher->record.restore;
+    struct join_facts *facts = &usher->facts;
+    struct asked_volumes *asked;
+    bool has_lost = false;
+
+    for (size_t i = 0; i < request->member_count; i++)
+        has_lost |= request->members[i].is_lost && !request->members[i].has_stopped;
+    if (!has_lost || request->accepts_newer_data || join_decide(facts).action != JOIN_BEGIN_RESTORE ||
+        (asked = calloc(1, sizeof *asked)) == NULL)
+        return;
+    ask_volumes(usher, ASK_LOST_MS, asked);
+    for (size_t i = 0; i < asked->count; i++)
+        if (cluster_id_equals(asked->volumes[i].cluster, request->replaces) &&
+            asked->volumes[i].data.revision > facts->lost_revision)
+            facts->lost_revision = asked->volumes[i].data.revision;
+    free(asked);
+}
+
 void observe_restore_request(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
@@ -276,6 +301,7 @@ void observe_restore_request(struct usher *usher)
     usher->observed.restore_status[0] = '\0';
     facts->snapshot = (struct snapshot_file){0};
     facts->trial = (struct restore_trial){0};
+    facts->lost_revision = 0;
     if (join_bootstraps_restore(facts))
         observe_staged(usher);
 }
@@ -285,8 +311,8 @@ void observe_restore(struct usher *usher)
     struct join_facts *facts = &usher->facts;
 
     if (join_bootstraps_restore(facts))
-        return;
-    if (join_decide(facts).reason == REASON_BOOTSTRAP)
+        observe_lost_members(usher);
+    else if (join_decide(facts).reason == REASON_BOOTSTRAP)
         facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
     else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
         observe_configured(usher);

@@ -121,8 +121,8 @@ void restore_describe_decision(const struct usher *usher, const struct join_deci
     else if (decision->reason == REASON_RESTORE_CHANGED)
         snprintf(out, out_bytes, "the restore was confirmed during an outage, and the cluster has a quorum again");
     else if (decision->reason == REASON_RESTORE_OLDER)
-        snprintf(out, out_bytes, "a member stopped at revision %" PRIu64 ", and the snapshot has revision %" PRIu64,
-                 restore_request_highest_stopped(request), request->revision);
+        snprintf(out, out_bytes, "a member has revision %" PRIu64 ", and the snapshot has revision %" PRIu64,
+                 join_highest_old_revision(&usher->facts), request->revision);
     else if (decision->reason == REASON_RESTORE_STOPPING || decision->reason == REASON_RESTORE_SITE_RUNS)
         describe_stopping(usher, out, out_bytes);
     else if (decision->reason == REASON_RESTORE_AWAITED)

@@ -124,6 +124,16 @@ static void report_rescued_volume(const struct restore_run *run)
     }
 }
 
+static void report_lost_members(const struct restore_run *run)
+{
+    const struct restore_members *members = &run->facts.members;
+
+    for (size_t i = 0; i < members->list.count; i++)
+        if (members->of[i].is_ours && restore_member_is_lost(&run->facts, i))
+            admin_print(run->admin, "%s %s. The restore does not wait for it; it joins when it starts again.",
+                        members->list.members[i].name, members->of[i].is_gone ? "is declared lost" : "is not running");
+}
+
 void restore_report_plan(const struct restore_run *run)
 {
     const struct settings *settings = run->admin->settings;
@@ -140,6 +150,7 @@ void restore_report_plan(const struct restore_run *run)
                     ". All later writes will be lost. Clients are not served until the new cluster is up.",
                     settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
+    report_lost_members(run);
     if (run->reset_users[0] != '\0')
         admin_print(run->admin,
                     "In the restored data, the password of %s will be the agent's current one (--reset-root-password). "

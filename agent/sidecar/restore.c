@@ -71,6 +71,8 @@ static bool hold_etcd(const struct iteration *iteration)
         log_failure(LOG_LEVEL_ERROR, &err, "cannot stop etcd for the restore");
         return false;
     }
+    if (!apply_state_needs_record(iteration->usher, &err)) /* or one failed read of the record would start etcd again */
+        log_failure(LOG_LEVEL_WARN, &err, "cannot note in usher.json that this member has stopped for a restore");
     iteration_change_state(iteration, MEMBER_STATE_START_OPEN);
     iteration_report(iteration, "stop", REASON_RESTORE_STOPPING, NULL);
     return true;

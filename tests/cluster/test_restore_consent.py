@@ -1,8 +1,10 @@
 """A confirmation covers the situation that it was given in, and exit code 0 means that the cluster has the data."""
 import json
+import signal
 import time
 
 import pytest
+from bed.bed import unless_refused
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.restore import (COMPLETE, Cluster, assert_replaced, deploy_fixture, nothing_changes,  # noqa: F401
@@ -75,3 +77,48 @@ def test_the_advice_knows_a_snapshot_that_the_record_does_not(bed, deploy):
                         "the status names a command", every=0.5)
     assert west.kubectl.usher(*printed_command(advice[0]), "--yes").outcome == COMPLETE
     assert_replaced(original, pods, has=["kept"])
+
+
+@pytest.mark.slow
+def test_a_newer_volume_that_returns_during_the_trial_ends_the_rescue(bed, deploy):
+    pods = bed.set(3)
+    west = deploy(pods).start()
+    put_on_disk(pods, "early")
+    west.lose_nodes(pods[0])
+    wait_until(lambda: unless_refused(lambda: put(pods[1], "probe")), "two members serve")
+    put_on_disk(pods[1:], "acknowledged")
+    west.lose_nodes(*pods[1:])
+    west.return_nodes(pods[0])
+    run = west.kubectl.start_usher("rescue", "--gone=etcd-1,etcd-2", "--yes")
+    wait_until((pods[0].plan / "etcd-restore-trial").exists, lambda: run.output, 120, every=0.005)
+    launcher = pods[0].etcd
+    launcher.signal(signal.SIGSTOP)  # the trial of a large database takes this long
+    west.return_nodes(pods[1])
+    wait_until(lambda: status_of(pods[1]).get("last_data"), "the agent of etcd-1 reports its volume")
+    launcher.signal(signal.SIGCONT)
+    assert run.wait().outcome == (1, "restore-withdrawn")
+    wait_until(lambda: unless_refused(lambda: put(pods[0], "served")), "the old cluster serves")
+    assert "acknowledged" in read_keys(pods[0].client)
+
+
+@pytest.mark.slow
+def test_an_old_unfinished_restore_does_not_stand_for_a_new_one(bed, deploy):
+    """A node fails during the first restore, and the command is interrupted. The second follows a month later."""
+    pods, location = bed.set(3), f"file:{bed.folder}"
+    west = deploy(pods).start()
+    assert west.exec(pods[0], "snapshot", location).returncode == 0
+    original = Cluster.of(pods[0])
+    west.api.when_request_is("started", lambda: west.unschedulable.add(pods[2]))
+    run = west.kubectl.start_usher("restore", "--from", location, "--yes")
+    wait_until(lambda: west.record.get("cluster-id") not in (None, "", original.id), lambda: run.output, 90)
+    west.wait_ready(pods[:2])
+    run.signal(signal.SIGKILL)
+    wait_until(lambda: all(command.poll() is not None for command in west.commands), "the command in the pod ends")
+    west.replicas = 2
+    with west.api.lock:
+        request = west.request
+        assert request["state"] == "started"
+        west.api.write_record({**west.record, "restore": json.dumps(request | {"time": request["time"] - 30 * 86400})})
+    put(pods[0], "precious")
+    assert west.exec(pods[0], "snapshot", location).returncode == 0
+    assert west.kubectl.usher("restore", "--from", location, "--yes").outcome == (3, "restore-repeated")

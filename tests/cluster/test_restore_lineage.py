@@ -4,6 +4,7 @@ import re
 
 import pytest
 from bed.bed import unless_refused
+from bed.client import read_keys
 from bed.process import wait_until
 from bed.restore import (COMPLETE, Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes,  # noqa: F401
                          printed_command, put, put_on_disk, save_snapshot)
@@ -86,6 +87,50 @@ def test_a_site_of_two_pods_returns_to_the_original_cluster(bed, deploy):
         assert json.loads(saved.stdout)["place"].endswith(f"-{Cluster.of(site.pods[0]).id:0>16}.db")
     assert east.kubectl.usher("restore", f"--join={original.id}", "--yes").outcome == COMPLETE
     assert {Cluster.of(pod).id for pod in pods} == {original.id} and len(bed.members(pods[0])) == 5
+
+
+def split_brain(bed, deploy, west_size=2, east_size=1):
+    """Returns both sites: west runs the original cluster, and east a rescued one."""
+    west, east = deploy_two_sites(bed, deploy, west_size, east_size)
+    put_on_disk(west.pods + east.pods, "kept")
+    if east_size > 1:
+        east.lose_nodes(*east.pods[1:])
+    rescue_without(east, west)
+    west.return_nodes(*west.pods)
+    west.wait_ready()
+    return west, east
+
+
+def test_a_command_leaves_the_other_cluster_alone_while_the_local_etcd_is_down(bed, deploy):
+    west, east = split_brain(bed, deploy)
+    pod, = east.pods
+    pod.etcd_flags = ["--no-such-flag"]
+    pod.etcd.kill()
+    for command in (["snapshot", f"file:{bed.folder}"], ["remove-member", "east-etcd-0"], ["defrag", "--keep=1"]):
+        assert east.exec(pod, *command, "--timeout=3s").returncode == 4, command
+    assert len(bed.members(west.pods[0])) == 3
+
+
+def test_a_pod_that_was_lost_before_the_rescue_returns_with_its_site(bed, deploy):
+    west, east = split_brain(bed, deploy, 3, 2)
+    original = west.record["cluster-id"]
+    run = east.kubectl.start_usher("restore", f"--join={original}", "--yes")
+    wait_until(lambda: east.record.get("cluster-id") == original, lambda: run.output, 60)
+    east.replace_volumes(east.pods[1])
+    east.wait_ready()
+    assert {Cluster.of(pod).id for pod in east.pods} == {original} and len(bed.members(west.pods[0])) == 5
+
+
+def test_two_sites_that_join_each_other_do_not_stay_down(bed, deploy):
+    """Either both requests are withdrawn, or one of them wins."""
+    west, east = split_brain(bed, deploy)
+    runs = [site.kubectl.start_usher("restore", f"--join={other.record['cluster-id']}", "--yes")
+            for site, other in ((west, east), (east, west))]
+    outcomes = [run.wait().outcome for run in runs]
+    assert any(outcome != COMPLETE for outcome in outcomes), outcomes
+    west.wait_ready()
+    east.wait_ready()
+    assert all("kept" in read_keys(site.pods[0].client) for site in (west, east))
 
 
 def test_a_site_stops_waiting_when_the_other_restore_is_withdrawn(bed, deploy):

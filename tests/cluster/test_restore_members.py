@@ -112,3 +112,10 @@ def test_the_sidecar_deletes_the_snapshot_of_a_killed_command(bed, deploy):
     deploy([pod]).start()
     (pod.data / f".usher-request-{'a' * 32}.db").write_bytes(b"left behind")
     wait_until(lambda: not staged_files([pod]), "the copy is deleted", 90, every=1)
+
+
+def test_the_plan_names_a_pod_that_is_left_out(bed, deploy):
+    west = deploy(bed.set(3)).start()
+    snapshot = save_snapshot(west, "snapshot.db")
+    west.lose_nodes(west.pods[2])
+    assert "etcd-2 is not running" in west.kubectl.usher("restore", "--from", snapshot, "--dry-run").output

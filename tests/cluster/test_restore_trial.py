@@ -9,7 +9,7 @@ from bed import client
 from bed.bed import unless_refused
 from bed.client import call
 from bed.process import wait_until
-from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, put,  # noqa: F401
+from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, log_of, put,  # noqa: F401
                          save_snapshot, staged_files)
 from test_restore_interrupted import assert_old_cluster_continues, start_with_snapshot
 from test_rolled_back import programs_of
@@ -86,6 +86,19 @@ def test_a_container_that_is_killed_during_the_trial(bed, deploy):
     assert state["stopped-for-restore"], "an unreadable set record would have started the old data during the trial"
     assert result.outcome == WITHDRAWN and "memory limit" in result.output
     assert_old_cluster_continues(west, original)
+
+
+def test_the_old_data_stays_stopped_while_the_record_is_unreadable(bed, deploy):
+    """The API fails while etcd shuts down for the trial. Another site would take a running etcd for no restore."""
+    west, snapshot, original = start_with_snapshot(deploy, bed.set(1))
+    pod, = west.pods
+    west.api.mood = lambda path: (500, {}) if "configmaps" in path and log_of(pod, "restore-stopping") else None
+    run = west.kubectl.start_usher("restore", "--from", snapshot, "--yes")
+    wait_until(lambda: log_of(pod, "record-not-readable") or log_of(pod, "start-unseen"), lambda: run.output)
+    assert not log_of(pod, "start-unseen")
+    west.api.mood = lambda path: None
+    assert west.kubectl.usher("restore", "--wait").outcome == COMPLETE
+    assert_replaced(original, [pod], has=["kept"], lacks=["later"])
 
 
 def test_with_tls_and_authentication_twice(bed, password_file, deploy):

@@ -72,13 +72,15 @@ static void left_behind(struct bench *b)
 {
     lost_no_record(b), restore_request_name_cluster(&b->record.restore, b->record.cluster);
     bench_set(b->record.restore.id, NONCE_BYTES, "ab");
-    (void)restore_request_add(&b->record.restore, b->facts.settings.slot_name);
 }
 static void left_behind_connected(struct bench *b)
 {
     left_behind(b), b->facts.our_connectivity = CONNECTIVITY_CONNECTED;
 }
-static void left_by_another_slot(struct bench *b) { left_behind(b), b->record.restore.member_count = 0; }
+static void left_but_since_replaced(struct bench *b)
+{
+    left_behind(b), b->record.slot_count = 1, b->record.slots[0].id.value = 0xee;
+}
 static void left_with_another_name(struct bench *b)
 {
     left_behind(b), bench_set(b->facts.settings.name, NAME_BYTES, "x");
@@ -249,7 +251,7 @@ static const struct join_case cases[] = {
     CASE(lost_no_record, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(left_behind, REMOVE, REPLACE_LOST, 0xa0, 0xc1, ""),
     CASE(left_behind_connected, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
-    CASE(left_by_another_slot, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
+    CASE(left_but_since_replaced, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(left_with_another_name, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(left_in_another_cluster, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),
     CASE(lost_no_metrics, WAIT, LOST_UNPROVEN_WAIT, 0xa0, 0xc1, ""),

@@ -111,6 +111,7 @@ static void stopped_without_others(void)
     others_lost();
 }
 
+static void lost_one_is_newer(void) { bench->facts.lost_revision = SCENE_REVISION + 1; }
 static void third_has_left(void) { bench->record.slots[2].has_left = true; }
 
 static const struct row {
@@ -219,6 +220,10 @@ static const struct row {
      REASON_RESTORE_AWAITED},
     {"R4 the snapshot is gone", {requested, we_stopped, no_snapshot}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
     {"R4 newer data", {requested, all_stopped, one_has_newer_data}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER},
+    {"R4 a lost member has returned with newer data",
+     {requested, stopped_without_others, lost_one_is_newer},
+     JOIN_WITHDRAW_RESTORE,
+     REASON_RESTORE_OLDER},
     {"R5", {requested, we_stopped}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R6 a quorum", {requested, all_stopped, old_quorum_responds}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
     {"R6 one member", {requested, all_stopped, old_member_responds}, JOIN_WAIT, REASON_RESTORE_STOPPING},

@@ -237,6 +237,7 @@ static void restored(void)
         reports[n].member.value = 0xb0 + n;
     }
 }
+static void restored_recently(void) { restored(), recent(); }
 
 #define PASSES STEP_REQUEST, REASON_RESTORE_CHECKED
 #define FOLLOWS STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS
@@ -365,7 +366,11 @@ static const struct row {
     {"restored: written since", {restored, verified, recent, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: interrupted, and written since", {restored, recent, written_since}, FOLLOWS},
     {"restored: never verified", {restored, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
-    {"restored: written while members join", {restored, third_has_not_joined, written_since}, FOLLOWS},
+    {"restored: written while members join", {restored, recent, third_has_not_joined, written_since}, FOLLOWS},
+    {"restored long ago: a member never joined",
+     {restored, third_has_not_joined, written_since},
+     STEP_REFUSE,
+     REASON_RESTORE_REPEATED},
     {"another site is unresponsive", {east_is_listed}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"another site is gone", {east_is_listed, east_is_gone}, PASSES},
     {"another site runs", {east_is_listed, east_runs, east_is_gone}, STEP_REFUSE, REASON_RESTORE_SITE_RUNS},
@@ -408,7 +413,9 @@ static const struct row {
     {"restored: the same", {restored, verified}, FOLLOWS},
     {"restored: --again", {restored, again}, PASSES},
     {"restored: another", {restored, other_snapshot, similar_folder}, PASSES},
-    {"restored: the same folder, interrupted", {restored, folder, other_snapshot, third_has_not_joined}, FOLLOWS},
+    {"restored: the same folder, interrupted",
+     {restored_recently, folder, other_snapshot, third_has_not_joined},
+     FOLLOWS},
     {"restored: finished unobserved", {restored, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: the same folder, reported", {restored, verified, folder}, FOLLOWS},
     {"restored: a newer snapshot there",

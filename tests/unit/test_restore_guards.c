@@ -129,6 +129,7 @@ static void a_finished_restore_is_repeated_only_on_request(void **state)
     check(restore_decide(&facts), FOLLOWS); /* the same file under another name */
     facts.folder = "s3://backups/west";
     bench->record.slots[0].id.value = 0;
+    facts.is_request_recent = true;
     check(restore_decide(&facts), FOLLOWS);
     assert_true(set_record_note_verified(&bench->record));
     check(restore_decide(&facts), STEP_REFUSE, REASON_RESTORE_REPEATED, "");

@@ -57,11 +57,35 @@ static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
 }
 
+static bool has_left(struct volume_report other)
+{
+    static struct set_record record = {.state = RECORD_CLUSTER, .cluster = {0xc1}, .restore.id = "1"};
+
+    restore_request_name_cluster(&record.restore, (struct cluster_id){0xc2});
+    return restore_join_target_has_left(&record, &other, 1);
+}
+
+static void two_sites_do_not_wait_for_each_other(void **state)
+{
+    (void)state;
+    assert_true(has_left((struct volume_report){.cluster = {0xc2}, .is_stopped = true}));
+    assert_true(has_left((struct volume_report){.replaced_count = 1, .replaced = {{0xc2}}}));
+    assert_false(has_left((struct volume_report){0}));
+    assert_false(has_left((struct volume_report){.cluster = {0xc2}}));
+    /* It is being restored, or has been. */
+    assert_false(has_left((struct volume_report){.cluster = {0xc2}, .is_stopped = true, .bootstraps = true}));
+    assert_false(has_left((struct volume_report){.replaced_count = 2, .replaced = {{0xc1}, {0xc2}}}));
+    /* Our own agents, if our cluster once replaced the named one. */
+    assert_false(has_left((struct volume_report){.cluster = {0xc1}, .replaced_count = 1, .replaced = {{0xc2}}}));
+    assert_false(has_left((struct volume_report){.is_restoring = true, .replaced_count = 1, .replaced = {{0xc2}}}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_accepts_only_the_cluster_that_it_means),
         cmocka_unit_test(a_wait_ends_only_while_no_other_site_relies_on_it),
+        cmocka_unit_test(two_sites_do_not_wait_for_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,6 +73,13 @@ static struct join_decision while_trying(const struct join_facts *facts)
     return about_old_cluster(facts, join_act(JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING));
 }
 
+uint64_t join_highest_old_revision(const struct join_facts *facts)
+{
+    uint64_t stopped = restore_request_highest_stopped(&facts->record->restore);
+
+    return stopped > facts->lost_revision ? stopped : facts->lost_revision;
+}
+
 /* The last point at which the old cluster can continue, so every doubt is settled here. */
 static struct join_decision begin(const struct join_facts *facts)
 {
@@ -80,7 +87,7 @@ static struct join_decision begin(const struct join_facts *facts)
 
     if (restore_object_beyond_trial(facts) != OBJECTION_NONE)
         return withdraw(facts, REASON_RESTORE_UNUSABLE);
-    if (!request->accepts_newer_data && restore_request_highest_stopped(request) > request->revision)
+    if (!request->accepts_newer_data && join_highest_old_revision(facts) > request->revision)
         return withdraw(facts, REASON_RESTORE_OLDER);
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);

@@ -42,8 +42,10 @@ static bool runs_unattended(const struct member_facts *member)
 }
 
 /* A pod that does not exist runs no etcd, so only its data is in question. */
-static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
+bool restore_member_is_lost(const struct restore_facts *facts, size_t index)
 {
+    const struct member_facts *member = &facts->members.of[index];
+
     return member->is_gone || (member->presence == PRESENCE_DOWN &&
                                (member->is_empty || ignores_unknown_data(facts) || is_abandoned(facts)));
 }
@@ -56,7 +58,7 @@ bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
         return false;
     if (member->is_ours && runs_unattended(member))
         return !member->is_empty;
-    return !responds(member) && !member->is_empty && !is_lost(facts, member);
+    return !responds(member) && !member->is_empty && !restore_member_is_lost(facts, index);
 }
 
 /* A pod stays ready for up to a minute after its node has failed. */
@@ -379,7 +381,7 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
         struct restore_member *member =
             facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
         if (member != NULL)
-            member->is_lost = is_lost(facts, &facts->members.of[i]);
+            member->is_lost = restore_member_is_lost(facts, i);
     }
     if (facts->mode == RESTORE_BY_JOINING && cluster_id_is_known(restore_cluster_to_join(facts)))
         restore_request_name_cluster(out, restore_cluster_to_join(facts));

@@ -73,7 +73,7 @@ static bool is_ambiguous(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
 
-    if (record->restore.state != REQUEST_VERIFIED && !all_have_joined(record))
+    if (record->restore.state != REQUEST_VERIFIED && facts->is_request_recent && !all_have_joined(record))
         return false;
     if (facts->mode == RESTORE_BY_JOINING)
         return !cluster_id_equals(facts->joins, record->cluster);

@@ -62,3 +62,21 @@ bool restore_join_gives_up(struct restore_join_wait *wait, const struct restore_
             now_ms - wait->since_ms >= RESTORE_JOIN_PATIENCE_MS) &&
            restore_join_objection_to_withdraw(members) == REASON_UNKNOWN && all_agents_answer_elsewhere(members);
 }
+
+bool restore_join_target_has_left(const struct set_record *record, const struct volume_report *volumes, size_t count)
+{
+    struct cluster_id named = restore_request_joined_cluster(&record->restore);
+    bool has_left = false;
+
+    if (set_record_restore_awaited(record) != NULL) /* one of our own agents may not know of the request yet */
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        const struct volume_report *volume = &volumes[i];
+        if (volume->bootstraps) /* the named cluster gets a successor, or another site relies on our stop */
+            return false;
+        has_left |= (cluster_id_equals(volume->cluster, named) && volume->is_stopped) ||
+                    (volume_report_replaced(volume, named) && !volume_report_replaced(volume, record->cluster) &&
+                     !volume->is_restoring && !cluster_id_equals(volume->cluster, record->cluster));
+    }
+    return has_left;
+}

@@ -59,7 +59,8 @@ void observe_v2_keys(struct usher *usher);
 void observe_bootstrap(struct usher *usher);
 /* Fills facts.snapshot and facts.trial, if a restore request names this pod as its bootstrap member. */
 void observe_restore_request(struct usher *usher);
-/* Fills facts.restore, if this pod is to bootstrap from a snapshot. Starts the download and reports its progress. */
+/* Fills facts.restore, if this pod is to bootstrap from a snapshot. Starts the download and reports its progress.
+ * For a restore request it fills facts.lost_revision instead. */
 void observe_restore(struct usher *usher);
 /* Fills facts.quota_bytes, if the facts so far lead to ADD. */
 void observe_quota(struct usher *usher);

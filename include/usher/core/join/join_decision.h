@@ -103,6 +103,9 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
 /* True while a restore request is in progress that names this member as the one that bootstraps. */
 bool join_bootstraps_restore(const struct join_facts *facts);
 
+/* The highest revision that a member of the cluster that is being replaced is known to have. Needs a record. */
+uint64_t join_highest_old_revision(const struct join_facts *facts);
+
 /* True if the next step of a restore request is safe even if the poll has missed a running member. Reads no `view`. */
 bool join_restore_ignores_cluster(const struct join_facts *facts);
 

@@ -183,6 +183,8 @@ struct join_facts {
         char address[URL_BYTES];
         bool is_given_up; /* none will come, and no other site relies on our stop */
     } restored;
+    uint64_t
+        lost_revision; /* the highest that an agent of the old cluster reports just before R7; 0 = none, or not asked */
     struct restore_trial trial; /* read only while this member tries the snapshot of a restore request */
     bool is_cluster_restored;   /* the cluster that answers came from a snapshot; determined only while the record is
                                    unreadable */

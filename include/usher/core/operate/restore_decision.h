@@ -66,6 +66,8 @@ struct restore_decision restore_decide(const struct restore_facts *facts);
 /* --cancel: STEP_DONE if the pending request may be withdrawn, or has been; else STEP_REFUSE. */
 struct restore_decision restore_decide_cancel(const struct restore_facts *facts);
 
+/* True if the restore neither waits for this member nor uses it. */
+bool restore_member_is_lost(const struct restore_facts *facts, size_t index);
 /* True if the restore cannot go on until this member answers or is named by --gone. */
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index);
 /* True if its agent answers, but the member cannot take part: its volume is full, or read-only. */

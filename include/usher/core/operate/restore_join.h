@@ -24,3 +24,7 @@ enum reason restore_join_objection_to_withdraw(const struct restore_members *mem
  * has made one in time. */
 bool restore_join_gives_up(struct restore_join_wait *wait, const struct restore_request *request,
                            const struct restore_members *members, int64_t now_ms);
+
+/* True if the request names a cluster whose own site has stopped, or given it up, to join another one. Two sites that
+ * join each other would otherwise both stay down. A withdrawal only brings back what ran before the request. */
+bool restore_join_target_has_left(const struct set_record *record, const struct volume_report *volumes, size_t count);

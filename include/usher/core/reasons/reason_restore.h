@@ -105,7 +105,8 @@
       "name the cluster to keep with --join=CLUSTER_ID. It needs a quorum, and its agents must be reachable on "       \
       "port 2383; if they run at other addresses, add one to --endpoints (chart: join.endpoints)")                     \
     X(277, RESTORE_NOTHING_TO_JOIN, "restore-nothing-to-join", "Restore",                                              \
-      "no cluster to join: the other site has withdrawn its restore, or started none for an hour",                     \
-      "to try again, run `kubectl usher restore --join` here, and then the restore at the other site")                 \
+      "no cluster to join: the other site has withdrawn, joins too, or did nothing for an hour",                       \
+      "to try again, run `kubectl usher restore --join` only here. If the other site has no running cluster, then "    \
+      "restore one there")                                                                                             \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")

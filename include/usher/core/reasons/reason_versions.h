@@ -7,7 +7,7 @@
 
 #define USHER_REASONS_VERSIONS(X)                                                                                      \
     X(187, LOG_TOO_OLD, "log-too-old", "J3",                                                                           \
-      "this member's WAL contains requests written by etcd 3.5, on which etcd 3.7.0 to 3.7.3 crash",                   \
+      "this member's WAL contains requests of etcd 3.5, on which etcd 3.7.0 to 3.7.3 crash",                           \
       "use etcd 3.7.4 or later" ROLL_OUT_WAITS)                                                                        \
     X(188, V2_KEYS, "v2-keys", "J10",                                                                                  \
       "cannot join: the cluster has v2 API keys, with which etcd 3.6 and later do not start",                          \
