@@ -105,33 +105,39 @@ static void check_unresponsive_pods(struct restore_run *run)
     }
 }
 
-/* Would the pod `slot` of our StatefulSet have this client URL, and does that pod exist? */
-static bool is_our_pod(const struct restore_run *run, const char *slot, const char *client_url)
+/* Would a pod of our StatefulSet have this client URL? */
+static bool is_url_of_our_set(const struct settings *settings, const char *client_url)
 {
-    const struct settings *settings = run->admin->settings;
-    const struct world *world = run->admin->world;
     const struct stateful_set_facts set = stateful_set_named(settings->join.slot_name);
     const struct member_owners owners = {.set = &set, .peer_urls = &settings->client_urls};
     struct member by_url = {.peer_urls.count = 1};
-    struct pod_facts pod;
 
     snprintf(by_url.peer_urls.url[0], URL_BYTES, "%s", client_url);
-    if (!world->has_kubernetes || !member_owner_may_be_our_set(&owners, &by_url))
-        return false;
-    world->kube.read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
+    return member_owner_may_be_our_set(&owners, &by_url);
+}
+
+static bool pod_exists(const struct world *world, const char *slot)
+{
+    struct pod_facts pod = {0};
+
+    if (world->has_kubernetes)
+        world->kube.read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
     return pod.answer == API_FOUND;
 }
 
-/* Only for members that the record does not name, since each takes a call to the API server. */
+/* Only for agents whose member the record does not name, since a pod takes a call to the API server. */
 static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOLUMES_MAX])
 {
     const struct usher *usher = &run->admin->usher;
 
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct volume_report *volume = &run->asked.volumes[i];
-        out[i] = member_id_is_known(volume->member) && !set_record_has_id(&usher->record, volume->member) &&
-                 (member_id_equals(volume->member, usher->facts.wal.member) ||
-                  is_our_pod(run, volume->slot, run->asked.urls[i]));
+        bool has_our_url = is_url_of_our_set(usher->settings, run->asked.urls[i]);
+        if (!member_id_is_known(volume->member))
+            out[i] = has_our_url;
+        else if (!set_record_has_id(&usher->record, volume->member))
+            out[i] = member_id_equals(volume->member, usher->facts.wal.member) ||
+                     (has_our_url && pod_exists(usher->world, volume->slot));
     }
 }
 

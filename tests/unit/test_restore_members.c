@@ -142,6 +142,16 @@ static void an_empty_volume_is_matched_by_name_unless_the_member_answers(void **
     assert_string_equal(gathered(), "a=a0 agent, b=b0");
 }
 
+static void an_empty_pod_of_another_site_does_not_stand_for_ours(void **state)
+{
+    (void)state;
+    answer("http://a.north", "a", 0, false)->abilities.free_bytes = 1;
+    answer("http://a", "a", 0, true)->abilities.free_bytes = 2;
+    answer("http://a.east", "a", 0, false)->abilities.free_bytes = 3;
+    gather();
+    assert_int_equal(members.of[0].abilities.free_bytes, 2);
+}
+
 static void other_sites_come_from_the_live_list_or_the_newest_volume(void **state)
 {
     (void)state;
@@ -317,6 +327,7 @@ int main(void)
         cmocka_unit_test_setup(every_recorded_pod_that_has_not_left_is_a_member, set_up),
         cmocka_unit_test_setup(an_agent_reports_for_its_member, set_up),
         cmocka_unit_test_setup(an_empty_volume_is_matched_by_name_unless_the_member_answers, set_up),
+        cmocka_unit_test_setup(an_empty_pod_of_another_site_does_not_stand_for_ours, set_up),
         cmocka_unit_test_setup(other_sites_come_from_the_live_list_or_the_newest_volume, set_up),
         cmocka_unit_test_setup(an_unrecorded_member_of_our_pod_replaces_its_predecessor, set_up),
         cmocka_unit_test_setup(an_unrecorded_pod_is_ours_if_its_member_is_listed, set_up),

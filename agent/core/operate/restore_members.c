@@ -78,13 +78,17 @@ static void fill_last(struct restore_members *members, struct cluster_id cluster
     struct member *member = &members->list.members[members->list.count - 1];
     struct member_facts *facts = &members->of[members->list.count - 1];
     const struct endpoint_view *etcd = cluster_view_find_endpoint(view, cluster, member->id);
-    bool has_answer_by_id = false;
+    bool has_answer_by_id = false, has_answer_of_our_pod = false;
 
-    for (size_t i = 0; i < answers->count; i++)
-        if (!has_answer_by_id && describes(&answers->volumes[i], cluster, member, facts->is_ours)) {
-            apply_report(&answers->volumes[i], facts);
-            has_answer_by_id = member_id_is_known(answers->volumes[i].member);
-        }
+    for (size_t i = 0; i < answers->count && !has_answer_by_id; i++) {
+        const struct volume_report *volume = &answers->volumes[i];
+        if (!describes(volume, cluster, member, facts->is_ours) ||
+            (has_answer_of_our_pod && !member_id_is_known(volume->member))) /* other sites have the same pod names */
+            continue;
+        apply_report(volume, facts);
+        has_answer_by_id = member_id_is_known(volume->member);
+        has_answer_of_our_pod = answers->is_our_pod[i];
+    }
     if (etcd == NULL)
         return;
     /* Another site may have an empty pod of the same name, so a responding etcd takes precedence. */
