@@ -70,13 +70,21 @@ void copy_namespace(void)
     interrupt_original(original);
 }
 
-/* A record without addresses would need --endpoints, which the simulated operator cannot add. */
+/* Any other record would need --endpoints, which the simulated operator cannot add. */
+static bool has_reachable_endpoint(const struct sim_set *copy)
+{
+    for (size_t i = 0; i < copy->record.endpoint_count; i++)
+        if (sim_reach(copy->first_slot, copy->record.endpoints[i]) == REACH_ACCEPTS)
+            return true;
+    return false;
+}
+
 static bool may_become_a_site(const struct sim_set *copy)
 {
     const struct sim_set *original = &sim_pods.sets[WEST];
 
     return sim_is_calm && !has_volumes && !sim_pods.is_ephemeral && copy->minor == original->minor &&
-           copy->record.endpoint_count > 0 && sim_is_converged();
+           has_reachable_endpoint(copy) && sim_is_converged();
 }
 
 /* The original takes its record over. A copy stays as it is, or joins as another site. */

@@ -241,6 +241,8 @@ static bool return_to_cluster(const struct command *command)
 {
     const struct sim_set *set = pod_set(command->slot);
 
+    if (set->is_foreign) /* the advice was printed for the installation before this one */
+        return true;
     for (int slot = set->first_slot; slot < set->first_slot + set->slot_count; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         pod->settings.join.bootstrap = BOOTSTRAP_NEVER;
