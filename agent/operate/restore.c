@@ -18,7 +18,7 @@
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };
 /* Kubernetes marks the pods of a silent node as unready after 50 s by default (node-monitor-grace-period). */
-enum { NODE_WAIT_MS = 60 * 1000 };
+enum { NODE_WAIT_MS = 60 * 1000, MEMBERS_AGAIN_MS = 15 * 1000 };
 
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
@@ -142,12 +142,31 @@ static bool fail_to_settle(struct restore_decision *out, enum reason reason)
     return false;
 }
 
-static void print_wait(const struct restore_run *run, const struct restore_decision *decision)
+static bool waits_for_node(const struct restore_run *run, const struct restore_decision *decision)
 {
     const struct restore_members *members = &run->facts.members;
     size_t at = decision->slot != NULL ? restore_members_find(members, decision->slot) : members->list.count;
 
-    if (at < members->list.count && members->of[at].is_gone && members->of[at].presence == PRESENCE_READY)
+    return decision->step == STEP_WAIT && at < members->list.count && members->of[at].is_gone &&
+           members->of[at].presence == PRESENCE_READY;
+}
+
+/* Each query of a dead member takes its whole timeout, so only Kubernetes is asked meanwhile. The facts about the
+ * members age by some seconds, as they do during the trial: the agents check them again before they abandon a cluster.
+ */
+static void await_node(struct restore_run *run, struct deadline by, struct restore_decision *decision)
+{
+    by = deadline_earlier(by, deadline_in_ms(MEMBERS_AGAIN_MS));
+    while (waits_for_node(run, decision) && !deadline_is_over(by) && !admin_is_interrupted(run->admin)) {
+        (void)admin_sleep(run->admin, RETRY_MS, by);
+        restore_observe_pods(run);
+        *decision = restore_decide(&run->facts);
+    }
+}
+
+static void print_wait(const struct restore_run *run, const struct restore_decision *decision)
+{
+    if (waits_for_node(run, decision))
         admin_print(run->admin, "waiting up to %d s for Kubernetes to report %s as not ready", NODE_WAIT_MS / 1000,
                     decision->slot);
     else
@@ -192,7 +211,11 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
         if (!has_printed)
             print_wait(run, out);
         has_printed = true;
-        (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
+        if (!waits_for_node(run, out))
+            (void)admin_sleep(run->admin, RETRY_MS, deadline_never());
+        await_node(run, node_deadline, out);
+        if (out->step == STEP_REQUEST && !admin_is_interrupted(run->admin))
+            return true;
     }
 }
 

@@ -88,20 +88,21 @@ static void add_own_answer(struct restore_run *run)
 }
 
 /* The Kubernetes API is reached by another route than the pods, so it also knows pods behind a network partition. */
-static void check_unresponsive_pods(struct restore_run *run)
+void restore_observe_pods(struct restore_run *run)
 {
     const struct world *world = run->admin->world;
     struct restore_members *members = &run->facts.members;
 
     for (size_t i = 0; world->has_kubernetes && i < members->list.count; i++) {
         struct pod_facts pod;
-        if (!members->of[i].is_ours || members->of[i].presence != PRESENCE_UNRESPONSIVE)
+        if (!members->of[i].is_ours ||
+            (members->of[i].presence != PRESENCE_UNRESPONSIVE && members->of[i].presence != PRESENCE_READY))
             continue;
         world->kube.read_pod(world->self, members->list.members[i].name, deadline_in_ms(API_READ_MS), &pod, NULL);
         if (pod.answer == API_NOT_FOUND || (pod.answer == API_FOUND && pod.is_unscheduled))
             members->of[i].presence = PRESENCE_DOWN;
-        else if (pod.answer == API_FOUND && pod.is_ready)
-            members->of[i].presence = PRESENCE_READY;
+        else if (pod.answer == API_FOUND)
+            members->of[i].presence = pod.is_ready ? PRESENCE_READY : PRESENCE_UNRESPONSIVE;
     }
 }
 
@@ -210,7 +211,7 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
     for (size_t i = 0; i < run->backup_count; i++)
         restore_sources_add(&facts->sources, &run->backups[i]);
-    check_unresponsive_pods(run);
+    restore_observe_pods(run);
     for (size_t i = 0; i < usher->settings->gone_count; i++)
         if (!mark_gone(run, usher->settings->gone[i], err))
             return false;

@@ -36,6 +36,8 @@ struct restore_run {
 void restore_observe_cluster(struct restore_run *run);
 /* Reads the local StatefulSet. out->answer is API_UNKNOWN outside Kubernetes, or if the API does not respond. */
 void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out);
+/* Refreshes only what Kubernetes reports about the pods of members that did not respond. */
+void restore_observe_pods(struct restore_run *run);
 /* Refreshes run->facts. False, with a usage error, if --gone names no member. */
 USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_error *err);
 

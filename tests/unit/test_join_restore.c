@@ -293,9 +293,12 @@ static void a_rescue_waits_for_dead_members_only_twice(void **state)
 {
     static const struct {
         void (*change)(void);
-        bool ignores_cluster;
-    } steps[] = {
-        {trying, true}, {confirmed_in_outage, true}, {served, false}, {we_stopped, true}, {others_lost, false}};
+        bool ignores_cluster, has_polled_in_full;
+    } steps[] = {{trying, true, false},
+                 {confirmed_in_outage, true, false},
+                 {served, false, false},
+                 {we_stopped, true, true},
+                 {others_lost, false, true}};
 
     (void)state;
     bench = scene_new();
@@ -303,7 +306,10 @@ static void a_rescue_waits_for_dead_members_only_twice(void **state)
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         steps[i].change();
         assert_int_equal(join_restore_ignores_cluster(&bench->facts), steps[i].ignores_cluster);
+        assert_int_equal(join_restore_has_polled_in_full(&bench->facts), steps[i].has_polled_in_full);
     }
+    bench->record.restore.is_for_outage = false; /* then R6 is the only step that waits for dead members */
+    assert_false(join_restore_has_polled_in_full(&bench->facts));
     assert_true(set_record_begin_restore(&bench->record, SCENE_BUMP));
     assert_true(join_restore_ignores_cluster(&bench->facts));
     restored_data();

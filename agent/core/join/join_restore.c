@@ -164,6 +164,12 @@ bool join_restore_ignores_cluster(const struct join_facts *facts)
     return !has_restored_data(facts);
 }
 
+bool join_restore_has_polled_in_full(const struct join_facts *facts)
+{
+    return join_bootstraps_restore(facts) && facts->record->restore.is_for_outage &&
+           set_record_restore_phase(facts->record) == RESTORE_PHASE_STOPPING;
+}
+
 /* Only the record says whether a restored cluster is this set's. It may be unrecorded and about to be superseded, or be
  * another site's. A set that has no access to its record takes no part in restores. */
 static bool would_join_restored_cluster(const struct join_facts *facts)

@@ -109,6 +109,9 @@ uint64_t join_highest_old_revision(const struct join_facts *facts);
 /* True if the next step of a restore request is safe even if the poll has missed a running member. Reads no `view`. */
 bool join_restore_ignores_cluster(const struct join_facts *facts);
 
+/* True if the step before this one (R9, in an outage) has already waited for all members. Reads no `view`. */
+bool join_restore_has_polled_in_full(const struct join_facts *facts);
+
 /* True if `decision` waits for a cluster that cannot come back, because too many of its volumes are lost. */
 bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision);
 
