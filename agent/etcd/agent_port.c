@@ -157,6 +157,29 @@ void etcd_agents_free_space(void *client, const struct member_list *list, struct
                         (struct agent_query){.on_reply = on_free_space_reply, .out = out_bytes});
 }
 
+/* Returns 0 for a value that is missing or absurd. */
+static int64_t microseconds_of(const json_t *object, const char *key)
+{
+    double seconds = json_number_value(json_object_get(object, key));
+
+    return seconds > 0 && seconds < INT16_MAX ? (int64_t)(seconds * 1e6 + 0.5) : 0;
+}
+
+struct disk_report etcd_agent_disk(const json_t *status)
+{
+    static const enum disk_state states[] = {DISK_OK, DISK_SLOW, DISK_STALLED};
+    const json_t *disk = json_object_get(status, "disk");
+    const char *state = json_get_text(disk, "state");
+    struct disk_report report = {.fsync_us = microseconds_of(disk, "fsync_seconds"),
+                                 .commit_us = microseconds_of(disk, "commit_seconds"),
+                                 .has_passed_leadership = json_is_true(json_object_get(disk, "has_passed_leadership"))};
+
+    for (size_t i = 0; state != NULL && i < sizeof states / sizeof states[0]; i++)
+        if (strcmp(state, disk_state_name(states[i])) == 0)
+            report.state = states[i];
+    return report;
+}
+
 static void on_termination_reply(void *out, const struct agent_reply *reply)
 {
     struct termination_report *report = (struct termination_report *)out + reply->index;
@@ -169,6 +192,7 @@ static void on_termination_reply(void *out, const struct agent_reply *reply)
     (void)json_read_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
     report->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
     report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
+    report->disk = etcd_agent_disk(reply->status);
 }
 
 void etcd_agents_terminations(void *client, const struct member_list *list, struct deadline deadline,

@@ -26,7 +26,7 @@ static bool find_text(const char *text, size_t bytes, const char *start, char en
     return true;
 }
 
-static bool find_number(const char *text, size_t bytes, const char *start, uint64_t *out)
+static bool find_real(const char *text, size_t bytes, const char *start, double *out)
 {
     char number[NUMBER_BYTES], *end = NULL;
     double value;
@@ -35,6 +35,16 @@ static bool find_number(const char *text, size_t bytes, const char *start, uint6
         return false;
     value = strtod(number, &end);
     if (*end != '\0' || !(value >= 0 && value < (double)INT64_MAX))
+        return false;
+    *out = value;
+    return true;
+}
+
+static bool find_number(const char *text, size_t bytes, const char *start, uint64_t *out)
+{
+    double value;
+
+    if (!find_real(text, bytes, start, &value))
         return false;
     *out = (uint64_t)value;
     return true;
@@ -71,6 +81,30 @@ bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_stat
     (void)find_text(text, bytes, "\netcd_server_version{server_version=\"", '"', status.version, sizeof status.version);
     *out = status;
     *out_sees_leader = has_leader == 1;
+    return true;
+}
+
+#define WAL_FSYNC "\netcd_disk_wal_fsync_duration_seconds"
+#define BACKEND_COMMIT "\netcd_disk_backend_commit_duration_seconds"
+
+bool etcd_wire_read_disk_counters(const char *text, size_t bytes, struct disk_counters *out)
+{
+    struct disk_counters counters = {0};
+    struct etcd_status status;
+    uint64_t defragmentations = 0;
+
+    if (!etcd_wire_read_own_metrics(text, bytes, &status, &counters.sees_leader) ||
+        !find_real(text, bytes, WAL_FSYNC "_sum ", &counters.fsyncs.seconds) ||
+        !find_number(text, bytes, WAL_FSYNC "_count ", &counters.fsyncs.count) ||
+        !find_real(text, bytes, BACKEND_COMMIT "_sum ", &counters.commits.seconds) ||
+        !find_number(text, bytes, BACKEND_COMMIT "_count ", &counters.commits.count))
+        return false;
+    counters.member = status.member;
+    counters.committed_index = status.raft_index;
+    counters.applied_index = status.raft_applied_index;
+    counters.is_defragmenting =
+        find_number(text, bytes, "\netcd_disk_defrag_inflight ", &defragmentations) && defragmentations > 0;
+    *out = counters;
     return true;
 }
 

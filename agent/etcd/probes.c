@@ -157,6 +157,23 @@ void etcd_read_flags(void *client, const char *const *addresses, size_t count, s
     etcd_send_all(client, addresses, count, &vars, deadline, on_vars_reply, out);
 }
 
+/* --- disk metrics --- */
+static void on_disk_reply(void *self, size_t index, const struct http_reply *reply)
+{
+    (void)index;
+    if (http_reply_is_ok(reply))
+        (void)etcd_wire_read_disk_counters(reply->body, reply->body_bytes, self);
+}
+
+/* Compression would cost both sides more than the bytes do, since the address is local. */
+void etcd_read_disk_counters(void *client, const char *address, struct deadline deadline, struct disk_counters *out)
+{
+    const struct etcd_request metrics = {
+        .path = "/metrics", .is_anonymous = true, .max_body_bytes = METRICS_BYTES, .can_be_interrupted = true};
+
+    etcd_send_all(client, &address, 1, &metrics, deadline, on_disk_reply, out);
+}
+
 /* --- cluster version --- */
 /* Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
  * member may report an older version. */

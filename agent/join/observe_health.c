@@ -50,22 +50,39 @@ static bool has_peer_traffic(const struct usher *usher, const char *address, str
     return increases >= INCREASES_MIN;
 }
 
-void observe_peer_traffic(const struct usher *usher, struct quorum_health *health)
+/* An etcd whose disk has stalled acknowledges no entry. It still answers status requests with the leader that it last
+ * knew, and its connections still carry keep-alive messages. Only its commit index shows the difference. */
+static bool has_fallen_behind(const struct cluster_view *view, struct member_id id)
+{
+    const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, id);
+
+    return endpoint != NULL && cluster_view_is_ahead_of(view, endpoint->raft_index);
+}
+
+/* `is_judged` marks the members whose own status has already decided; NULL = none. */
+static void add_peer_traffic(const struct usher *usher, const bool *is_judged, struct quorum_health *health)
 {
     const struct member_list *list = &usher->view.list;
     const char *address = usher->view.live == LIVE_REACHABLE ? leader_address(usher, health) : NULL;
 
     for (size_t i = 0; address != NULL && i < list->count; i++)
-        if (!health->is_healthy[i] && !list->members[i].is_learner && member_is_started(&list->members[i]))
+        if (!health->is_healthy[i] && !list->members[i].is_learner && member_is_started(&list->members[i]) &&
+            !(is_judged != NULL && is_judged[i]) && !has_fallen_behind(&usher->view, list->members[i].id))
             health->is_healthy[i] = has_peer_traffic(usher, address, list->members[i].id);
 }
 
-/* A member is healthy if it responded to the poll, or reports its own ID to a status request at its client URLs. */
+void observe_peer_traffic(const struct usher *usher, struct quorum_health *health)
+{
+    add_peer_traffic(usher, NULL, health);
+}
+
+/* A member is healthy if it served the poll's read. Otherwise it must report its own ID and a leader to a status
+ * request at its client URLs, and by then have committed what the others had in the poll. */
 void observe_health(const struct usher *usher, struct quorum_health *out)
 {
     const struct member_list *list = &usher->view.list;
     struct member_answers answers;
-    bool wanted[MEMBERS_MAX] = {false};
+    bool wanted[MEMBERS_MAX] = {false}, is_behind[MEMBERS_MAX] = {false};
 
     quorum_health_from_view(&usher->view, out);
     if (usher->view.live != LIVE_REACHABLE)
@@ -73,9 +90,11 @@ void observe_health(const struct usher *usher, struct quorum_health *out)
     for (size_t i = 0; i < list->count; i++)
         wanted[i] = !out->is_healthy[i] && member_is_started(&list->members[i]);
     ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
-    for (size_t i = 0; i < list->count; i++)
-        out->is_healthy[i] |= answers.address[i] != NULL &&
-                              cluster_id_equals(answers.status[i].cluster, usher->view.cluster) &&
-                              member_id_is_known(answers.status[i].leader);
-    observe_peer_traffic(usher, out);
+    for (size_t i = 0; i < list->count; i++) {
+        if (answers.address[i] == NULL || !cluster_id_equals(answers.status[i].cluster, usher->view.cluster))
+            continue;
+        is_behind[i] = cluster_view_is_ahead_of(&usher->view, answers.status[i].raft_index);
+        out->is_healthy[i] |= !is_behind[i] && member_id_is_known(answers.status[i].leader);
+    }
+    add_peer_traffic(usher, is_behind, out);
 }

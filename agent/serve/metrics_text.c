@@ -258,6 +258,19 @@ static void write_schedule(struct bounded_text *text, const struct published_sch
             schedule->failures);
 }
 
+static void write_disk(struct bounded_text *text, const struct disk_report *disk)
+{
+    gauge(text, "disk_fsync_seconds",
+          "Average duration of the local etcd's WAL fsyncs in the last window, in seconds. NaN without recent writes.",
+          nan_unless(disk->fsync_us > 0, (double)disk->fsync_us / 1e6));
+    gauge(text, "disk_slow", "1 while the local member's disk is slow, otherwise 0. NaN without recent writes.",
+          nan_unless(disk->state != DISK_UNKNOWN, disk->state == DISK_SLOW));
+    gauge(text, "disk_stalled",
+          "1 while the local etcd reports a leader, but serves no read and completes no write to its disk, otherwise "
+          "0.",
+          disk->state == DISK_STALLED);
+}
+
 static void write_alarms(struct bounded_text *text, const struct alarm_list *list)
 {
     family(text, "alarms", "gauge",
@@ -345,6 +358,7 @@ bool metrics_text_write(const struct published_status *published, const struct h
           published->other_cluster.has_quorum);
     gauge(out_text, "auth_disabled", "1 if --user is set but etcd has authentication disabled, otherwise 0.",
           published->auth_is_enabled == TRI_NO);
+    write_disk(out_text, &published->disk);
     write_alarms(out_text, &published->alarms);
     write_archives(out_text, &published->archives);
     write_counters(out_text, &published->counters);

@@ -131,6 +131,8 @@ static void merge_member(const struct published_member *polled, struct published
         row->raft_applied_index = polled->raft_applied_index;
         row->received_at_ms = polled->received_at_ms;
     }
+    if (polled->disk_at_ms > row->disk_at_ms)
+        row->disk = polled->disk;
     row->has_lag = polled->has_lag;
     row->lag = polled->lag;
     row->has_connections = polled->has_connections;
@@ -180,11 +182,22 @@ static void warn_of_version(struct published_status *out, size_t first)
     published_status_add_warning(out, &warning);
 }
 
+/* A stalled etcd still answers status requests, and reports the leader that it last knew. */
+static void discount_stalled(struct published_status *out)
+{
+    for (size_t i = 0; i < out->member_count; i++)
+        if (out->members[i].disk.state == DISK_STALLED) {
+            out->members[i].is_healthy = TRI_NO;
+            out->members[i].has_no_quorum = out->members[i].is_leader = false;
+        }
+}
+
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published)
 {
     (void)pthread_mutex_lock(&board->lock);
     *out_published = board->value;
     add_round(&board->round, out_published, monotonic_ms());
+    discount_stalled(out_published);
     for (size_t i = 0; i < out_published->member_count; i++) /* all versions are known only after the merge */
         warn_of_version(out_published, i);
     uint64_t version = atomic_load_explicit(&board->version, memory_order_relaxed);

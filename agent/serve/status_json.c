@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "usher/core/sidecar/disk_verdict.h"
 #include "usher/core/sidecar/quorum.h"
 #include "usher/record/record_json.h"
 #include "usher/serve/probe_verdict.h"
@@ -139,6 +140,15 @@ static json_t *learner_object(const struct published_learner *learner)
     return object;
 }
 
+static json_t *seconds_of(int64_t us) { return us > 0 ? json_real((double)us / 1e6) : json_null(); }
+
+static json_t *disk_object(const struct disk_report *disk)
+{
+    return json_pack("{ss so so sb}", "state", disk_state_name(disk->state), "fsync_seconds",
+                     seconds_of(disk->fsync_us), "commit_seconds", seconds_of(disk->commit_us), "has_passed_leadership",
+                     disk->has_passed_leadership);
+}
+
 /* Whether `member` reaches each other member, by ID. An unknown entry is null, as is the object if all are unknown. */
 static json_t *reaches_object(const struct published_status *published, const struct published_member *member)
 {
@@ -172,6 +182,7 @@ static void put_reported(json_t **object, const struct published_status *publish
     put(object, "snapshot_failed",
         json_boolean(is_own ? published->schedule.failure[0] != '\0' : member->snapshot_failed));
     put(object, "reaches", reaches_object(published, member));
+    put(object, "disk", disk_object(&member->disk));
 }
 
 static json_t *member_object(const struct published_status *published, const struct published_member *member,
@@ -418,6 +429,7 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "archives", archives_object(&published->archives));
     put(&root, "restore", restore_object(published));
     put_leave_and_counters(&root, published);
+    put(&root, "disk", disk_object(&published->disk));
     put(&root, "commit", text_or_null(build_commit()));
     put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
     return root;

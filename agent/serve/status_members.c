@@ -38,6 +38,7 @@ static struct cell state_of(const json_t *member)
 {
     const json_t *is_healthy = json_object_get(member, "is_healthy");
     const char *alarm = json_string_value(json_array_get(json_object_get(member, "alarms"), 0));
+    const char *disk = value_text(json_object_get(member, "disk"), "state");
 
     if (alarm != NULL) {
         struct cell cell = {.tone = TONE_BAD};
@@ -48,6 +49,10 @@ static struct cell state_of(const json_t *member)
         return (struct cell){"joining", TONE_WARNING}; /* its etcd is starting, or receiving the snapshot */
     if (!value_is_true(member, "is_started"))
         return (struct cell){"not started", TONE_WARNING};
+    if (strcmp(disk, "stalled") == 0)
+        return (struct cell){"stalled", TONE_BAD};
+    if (json_is_true(is_healthy) && strcmp(disk, "slow") == 0)
+        return (struct cell){"slow disk", TONE_WARNING};
     if (json_is_true(is_healthy))
         return (struct cell){"healthy", TONE_GOOD};
     if (!json_is_false(is_healthy))

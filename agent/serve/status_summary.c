@@ -307,6 +307,24 @@ static void print_snapshots(const struct display *display, const json_t *status,
     print_snapshot_failures(display, status, sink);
 }
 
+/* Skips our own member, whose disk is among the warnings. */
+static void print_disks(const struct display *display, const json_t *status, const struct summary_sink *sink)
+{
+    for (size_t i = 0; i < display->count; i++) {
+        const json_t *member = display->rows[i].member, *disk = json_object_get(member, "disk");
+        char name[CELL_BYTES];
+        if (strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
+            continue;
+        display_name(display, i, name);
+        if (strcmp(value_text(disk, "state"), "stalled") == 0)
+            summary_printf(sink, "disk", TONE_BAD, "%s completes no write to its disk: check its volume and its node",
+                           name);
+        else if (strcmp(value_text(disk, "state"), "slow") == 0)
+            summary_printf(sink, "disk", TONE_WARNING, "%s has a slow disk: on average a WAL fsync takes %.1f ms", name,
+                           value_seconds(disk, "fsync_seconds") * 1000);
+    }
+}
+
 /* Other archives are deleted automatically, so they need no attention. */
 static void print_archives(const json_t *status, const struct summary_sink *sink)
 {
@@ -358,6 +376,7 @@ void display_summarize(const struct display *display, const json_t *status, cons
     next_is_printed = is_being_replaced(status) || print_missing_voters(display, status, sink);
     display_summarize_sites(display, status, sink);
     display_summarize_network(display, sink);
+    print_disks(display, status, sink);
     print_other_learners(display, status, sink);
     print_pod(display, status, next_is_printed, sink);
     print_clients(status, sink);

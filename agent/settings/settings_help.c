@@ -102,6 +102,7 @@ static const struct flag_help {
     {NULL, "leadership flags"},
     {"leader-preference", "preferred targets of a leadership transfer: member names or IDs, best first"},
     {"leader-side", "any | ours: with ours, transfer the leadership back to this StatefulSet"},
+    {"leader-disk", "any | fast: with fast, a leader with a slow disk transfers the leadership"},
 
     {NULL, "backup and maintenance flags"},
     {"snapshot-every", "interval between scheduled snapshots; one member's agent takes each (default: off)"},

@@ -84,7 +84,7 @@ struct setting {
     int commands;
 };
 
-enum { SETTING_COUNT = 99 };
+enum { SETTING_COUNT = 100 };
 extern const struct setting settings_table[SETTING_COUNT];
 /* The older spelling of the flag, which also has its USHER_ variable; NULL = none. */
 const char *setting_alias(const struct setting *setting);

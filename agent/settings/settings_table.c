@@ -196,6 +196,7 @@ static const struct choice lost_data_policies[] = {{"replace", DATA_POLICY_ACT},
 static const struct choice unreadable_policies[] = {{"refuse", DATA_POLICY_REFUSE}, {"archive", DATA_POLICY_ACT}, {0}};
 static const struct choice orphan_policies[] = {{"own", true}, {"never", false}, {0}};
 static const struct choice leader_sides[] = {{"any", false}, {"ours", true}, {0}};
+static const struct choice leader_disks[] = {{"any", false}, {"fast", true}, {0}};
 static const struct choice log_formats[] = {{"text", LOG_FORMAT_TEXT}, {"json", LOG_FORMAT_JSON}, {0}};
 static const struct choice log_levels[] = {
     {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO}, {"warn", LOG_LEVEL_WARN}, {"error", LOG_LEVEL_ERROR}, {0}};
@@ -275,6 +276,7 @@ const struct setting settings_table[] = {
     {"leave-timeout", {NULL}, DURATION(leave_timeout_ms), "25s", "DURATION", FOR_PLAN},
     {"leader-preference", {NULL}, CUSTOM(set_preference), NULL, "LIST", FOR_SIDECAR | FOR_ADMIN},
     {"leader-side", {NULL}, BOOL(wants_to_lead, leader_sides), "any", "POLICY", FOR_SIDECAR},
+    {"leader-disk", {NULL}, BOOL(wants_fast_leader, leader_disks), "any", "POLICY", FOR_SIDECAR},
     {"rejoin", {NULL}, ENUM(join.rejoin, rejoin_policies), "at-start", "POLICY", FOR_AGENT | FOR_REPLACE},
     {"stale-data", {NULL}, ENUM(join.stale_data, stale_data_policies), "archive", "POLICY", FOR_AGENT},
     {"lost-data", {NULL}, ENUM(join.lost_data, lost_data_policies), NULL, "POLICY", FOR_AGENT},

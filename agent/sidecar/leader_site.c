@@ -4,7 +4,7 @@
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
-enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000, COOLDOWN_MS = 10 * 60 * 1000 };
+enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000 };
 
 struct memory {
     struct member_id leader; /* as last seen */
@@ -90,7 +90,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     verdict = decide(memory, iteration, now_ms);
     memory->is_settled = verdict == LEADER_SITE_KEEP;
-    memory->again_at_ms = now_ms + (verdict == LEADER_SITE_TRANSFER ? COOLDOWN_MS : ASK_AGAIN_MS);
+    memory->again_at_ms = now_ms + (verdict == LEADER_SITE_TRANSFER ? LEADER_TRANSFER_PAUSE_MS : ASK_AGAIN_MS);
     if (verdict == LEADER_SITE_UNREPORTED)
         warn_once(memory);
     if (verdict == LEADER_SITE_TRANSFER && member_id_equals(memory->leader, iteration->own.leader))

@@ -42,6 +42,7 @@ static const struct {
     {&task_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
     {&task_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
     {&task_volume, AS_TIME_ALLOWS},       /* could our volume follow a restore? */
+    {&task_disk, AS_TIME_ALLOWS},         /* is a member's disk slow or stalled? */
     {&task_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
     {&task_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
     {&task_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */

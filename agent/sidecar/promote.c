@@ -3,6 +3,7 @@
  * start of etcd, and none afterwards. */
 #include <string.h>
 
+#include "disk.h"
 #include "member_poll.h"
 #include "usher/disk/data_dir.h"
 #include "usher/sidecar/task.h"
@@ -11,6 +12,7 @@ enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
 struct memory {
+    bool disk_was_judged;
     struct promote_progress progress;
     struct promote_decision last;
     struct leader_watch leader;
@@ -130,11 +132,14 @@ static void watch_traffic_if_never_started(struct memory *memory, const struct i
         peer_metrics_begin_watch(&memory->leader.traffic, iteration->id, now_ms);
 }
 
-static void promote_now(const struct memory *memory, const struct iteration *iteration)
+static void promote_now(struct memory *memory, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     struct etcd_answer answer;
 
+    if (!memory->disk_was_judged)
+        disk_warn_before_promotion(iteration);
+    memory->disk_was_judged = true;
     progress_promote(iteration, &memory->leader, iteration->id, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;

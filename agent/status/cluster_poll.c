@@ -161,6 +161,8 @@ static void take_sidecar(struct cluster_poll *poller, size_t index, const struct
         row->has_connections = connections >= 0;
         row->connections = row->has_connections ? (uint64_t)connections : 0;
         take_learner(json_object_get(status, "learner"), &row->learner);
+        row->disk = etcd_agent_disk(status);
+        row->disk_at_ms = monotonic_ms();
         row->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
     }
     json_decref(status);

@@ -59,10 +59,11 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
                             sidecar->iteration.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
-    out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN ? sidecar->iteration.access
-                         : sidecar->report.has_moved                 ? REASON_ADDRESS_MOVED
-                         : is_down(sidecar)                          ? REASON_UNREADY_DOWN
-                                                                     : REASON_UNKNOWN;
+    out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN  ? sidecar->iteration.access
+                         : sidecar->report.has_moved                  ? REASON_ADDRESS_MOVED
+                         : is_down(sidecar)                           ? REASON_UNREADY_DOWN
+                         : sidecar->report.disk.state == DISK_STALLED ? REASON_DISK_STALLED
+                                                                      : REASON_UNKNOWN;
     out->is_corrupt = sidecar->iteration.is_corrupt;
     out->is_voter = sidecar->iteration.membership == MEMBERSHIP_VOTER && !sidecar->iteration.own.is_learner;
     out->is_learner = sidecar->iteration.membership == MEMBERSHIP_LEARNER ||
@@ -290,6 +291,21 @@ static void update_row(const struct sidecar *sidecar, struct published_member *r
     }
 }
 
+static void update_disk(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
+{
+    const struct member_disks *others = sidecar->report.other_disks;
+
+    row->disk = (struct disk_report){0};
+    row->disk_at_ms = others != NULL ? others->read_at_ms : 0;
+    for (size_t i = 0; others != NULL && i < others->count; i++)
+        if (member_id_equals(others->of[i].id, row->id))
+            row->disk = others->of[i].disk;
+    if (member_id_equals(row->id, sidecar->iteration.id)) {
+        row->disk = sidecar->report.disk;
+        row->disk_at_ms = now_ms;
+    }
+}
+
 static void fill_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
                          struct published_status *out)
 {
@@ -305,6 +321,7 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
         update_row(sidecar, row, now_ms);
+        update_disk(sidecar, row, now_ms);
         row->is_corrupt = alarm_list_has(&sidecar->report.alarms, ALARM_CORRUPT, row->id);
         row->has_no_space = alarm_list_has(&sidecar->report.alarms, ALARM_NO_SPACE, row->id);
     }
@@ -338,6 +355,8 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
     out->former_clusters = former_clusters_of(&sidecar->usher.record);
     (void)add_warning(out, sidecar->report.other_cluster_warning);
     fill_alarms(&sidecar->report, out);
+    out->disk = sidecar->report.disk;
+    (void)add_warning(out, sidecar->report.disk_warning);
     out->auth_is_enabled = sidecar->report.auth_is_enabled;
     (void)add_warning(out, sidecar->report.auth_warning);
     if (sidecar->iteration.access != REASON_UNKNOWN)

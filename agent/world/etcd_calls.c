@@ -148,6 +148,7 @@ const struct etcd_api etcd_calls = {
     .read_local_members = etcd_client_own_list,
     .read_peer_metrics = etcd_client_peer_metrics,
     .read_statuses_and_metrics = read_statuses_and_metrics,
+    .read_disk_counters = etcd_read_disk_counters,
     .read_cluster_version = etcd_cluster_version,
     .check_trial = etcd_check_trial,
     .read_flags = etcd_read_flags,

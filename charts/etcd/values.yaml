@@ -74,6 +74,8 @@ usher:
   # ours: transfer the leadership back to this StatefulSet when a member of another site leads; use it at the site with most clients. any:
   # leave it. Empty: any
   leaderSide: ""
+  # fast: a leader whose disk is slow transfers the leadership to a voter with a fast one. any: it keeps the leadership. Empty: any
+  leaderDisk: ""
   # When a member that was removed externally may rejoin: at-start (when its pod restarts), always (immediately) or never. Empty: at-start
   rejoin: ""
   # What to do with the data of a removed member: archive (move it aside) or refuse (to start). Empty: archive

@@ -49,6 +49,11 @@ static bool check_trial(void *self, const char *url, struct deadline deadline, s
     return usher_error_set(err, "no response");
 }
 
+static void read_disk_counters(void *self, const char *address, struct deadline deadline, struct disk_counters *out)
+{
+    (void)self, (void)address, (void)deadline, (void)out;
+}
+
 static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                        struct member_settings *out)
 {
@@ -273,6 +278,7 @@ struct world stub_world(void *self)
                 .read_peer_metrics = read_peer_metrics,
                 .read_statuses_and_metrics = read_statuses_and_metrics,
                 .read_cluster_version = read_cluster_version,
+                .read_disk_counters = read_disk_counters,
                 .read_flags = read_flags,
                 .check_trial = check_trial,
                 .add_learner = add_member,

@@ -85,12 +85,17 @@ static void a_lower_id_is_listed_last(void)
     s->reports[2].wants_to_lead = true;
 }
 
+static void both_disks_are_slow(void) { s->reports[0].disk.state = s->reports[1].disk.state = DISK_SLOW; }
+static void local_disk_is_slow(void) { s->reports[0].disk.state = DISK_SLOW, s->reports[1].disk.state = DISK_OK; }
+
 static const struct row {
     const char *name;
     void (*modify)(void);
     enum leader_site_verdict expected;
 } rows[] = {
     {"the leader is in another site", nothing, LEADER_SITE_TRANSFER},
+    {"only the local disk is slow", local_disk_is_slow, LEADER_SITE_RETRY},
+    {"the leader's disk is slow too", both_disks_are_slow, LEADER_SITE_TRANSFER},
     {"no quorum", no_quorum, LEADER_SITE_RETRY},
     {"the state is of another cluster", another_cluster, LEADER_SITE_RETRY},
     {"the agent has read-only access", read_only_access, LEADER_SITE_RETRY},
@@ -153,13 +158,69 @@ static void leadership_does_not_flap_between_two_sites(void **state)
         }
 }
 
+/* --leader-disk=fast: member 2 is local, leads, and takes 200 ms for an fsync. */
+static struct disk_report leaders_disk;
+static bool stays_at_site;
+
+static void first_is_fastest(void) { s->reports[0].disk.fsync_us = 900; }
+static void first_is_fastest_and_lags(void) { first_is_fastest(), first_lags(); }
+static void first_is_four_times_as_fast(void) { s->reports[0].disk.fsync_us = 50000; }
+static void first_is_not_much_faster(void) { s->reports[0].disk.fsync_us = 50001; }
+static void first_is_slow(void) { s->reports[0].disk.state = DISK_SLOW; }
+static void first_is_not_measured(void) { s->reports[0].disk.fsync_us = 0; }
+static void first_has_just_transferred(void) { s->reports[0].disk.has_passed_leadership = true; }
+static void leader_has_recovered(void) { leaders_disk.state = DISK_OK; }
+static void leader_has_changed(void) { s->seen.leader.value = 1; }
+static void site_is_to_lead(void) { stays_at_site = true; }
+static void only_leader_is_at_site(void) { stays_at_site = true, s->reports[0].wants_to_lead = false; }
+
+static void a_slow_leader_chooses_a_fast_voter(void **state)
+{
+    static const struct {
+        void (*modify)(void);
+        uint64_t expected;
+    } cases[] = {{nothing, 3},
+                 {first_is_fastest, 1},
+                 {first_is_fastest_and_lags, 3},
+                 {first_is_four_times_as_fast, 3},
+                 {first_is_not_much_faster, 0},
+                 {first_is_slow, 0},
+                 {first_is_not_measured, 0},
+                 {first_has_just_transferred, 0},
+                 {leader_has_recovered, 0},
+                 {leader_has_changed, 0},
+                 {site_is_to_lead, 1},
+                 {only_leader_is_at_site, 0},
+                 {no_quorum, 0},
+                 {read_only_access, 0},
+                 {a_learner, 0},
+                 {voter_unavailable, 0},
+                 {pod_terminating, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_int_equal(set_up(NULL), 0);
+        s->seen.ours = s->seen.leader;
+        stays_at_site = false;
+        leaders_disk = (struct disk_report){.state = DISK_SLOW, .fsync_us = 200000};
+        s->reports[0].disk = (struct disk_report){.state = DISK_OK, .fsync_us = 2000};
+        s->reports[1].disk = (struct disk_report){.state = DISK_OK, .fsync_us = 1}; /* our own, from before */
+        s->reports[2].disk = (struct disk_report){.state = DISK_OK, .fsync_us = 1000};
+        cases[i].modify();
+        if (leader_disk_choose(&s->facts, &leaders_disk, stays_at_site).value != cases[i].expected)
+            fail_msg("case %zu", i);
+        tear_down(NULL);
+    }
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[ROWS + 1];
+    struct CMUnitTest tests[ROWS + 2];
 
     for (size_t i = 0; i < ROWS; i++)
         tests[i] = (struct CMUnitTest){rows[i].name, check_row, NULL, NULL, (void *)(uintptr_t)&rows[i]};
     tests[ROWS] = (struct CMUnitTest)cmocka_unit_test_setup_teardown(leadership_does_not_flap_between_two_sites, set_up,
                                                                      tear_down);
+    tests[ROWS + 1] = (struct CMUnitTest)cmocka_unit_test(a_slow_leader_chooses_a_fast_voter);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,7 +45,8 @@ const char *cluster_view_remedy(const struct cluster_view *view, enum reason rea
                : reason_remedy(reason);
 }
 
-bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_index)
+/* The highest commit index of a member that has served a linearizable read; 0 = unknown. */
+static uint64_t served_index(const struct cluster_view *view)
 {
     uint64_t index = 0;
 
@@ -55,7 +56,17 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
             endpoint->raft_index > index)
             index = endpoint->raft_index;
     }
-    return index != 0 && applied_index > index;
+    return index;
+}
+
+bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_index)
+{
+    return served_index(view) != 0 && applied_index > served_index(view);
+}
+
+bool cluster_view_is_ahead_of(const struct cluster_view *view, uint64_t commit_index)
+{
+    return commit_index != 0 && commit_index < served_index(view);
 }
 
 const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)

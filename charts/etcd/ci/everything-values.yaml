@@ -14,6 +14,7 @@ usher:
   leaveTimeoutSeconds: 30
   leaderPreference: [store-0, store-1]
   leaderSide: ours
+  leaderDisk: fast
   rejoin: never
   staleData: refuse
   lostData: refuse

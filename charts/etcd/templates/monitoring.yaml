@@ -141,6 +141,20 @@ spec:
           annotations:
             summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} has credentials configured, but accepts anonymous clients. `etcd-usher status` shows the commands that enable authentication.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdAuthDisabled") }}
+        - alert: EtcdDiskSlow
+          expr: etcd_usher_disk_slow{ {{- $of -}} } == 1
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: 'The disk of {{ "{{ $labels.pod }}" }} has been slow for 10 minutes. `etcd-usher status` shows its latency.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdDiskSlow") }}
+        - alert: EtcdDiskStalled
+          expr: etcd_usher_disk_stalled{ {{- $of -}} } == 1
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: 'The etcd in {{ "{{ $labels.pod }}" }} completes no write to its disk, and does not count towards the quorum.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdDiskStalled") }}
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0

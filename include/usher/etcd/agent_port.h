@@ -1,6 +1,8 @@
 /* Queries /status of the agents that run beside other members: whether one exists, and the state of its volume. */
 #pragma once
 
+#include <jansson.h>
+
 #include "usher/core/cluster/agent_report.h"
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
@@ -24,3 +26,6 @@ void etcd_neighbours(void *client, const char *const *client_urls, size_t count,
                      struct peer_agent *out_neighbours);
 void etcd_identify_agent(void *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
                          struct agent_identity *out);
+
+/* Returns the verdict on its own disk from an agent's /status; zeroed if it has none. */
+struct disk_report etcd_agent_disk(const json_t *status);

@@ -31,3 +31,4 @@ enum tri etcd_has_v2_keys(void *client, const char *const *addresses, size_t cou
 /* Returns true if /members at this peer URL contains a member of `list`. Returns false for no response, another
  * cluster, a load balancer without backends, or a rejected certificate. */
 bool etcd_knows_members(void *client, const char *peer_url, const struct member_list *list, struct deadline deadline);
+void etcd_read_disk_counters(void *client, const char *address, struct deadline deadline, struct disk_counters *out);

@@ -5,6 +5,7 @@
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/core/cluster/member_settings.h"
+#include "usher/core/sidecar/disk_verdict.h"
 #include "usher/core/sidecar/peer_metrics.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
@@ -70,6 +71,8 @@ struct etcd_api {
     void (*read_statuses_and_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
                                       struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
                                       struct peer_metrics *out_readings);
+    /* Reads the disk metrics from /metrics of one address. Leaves `out` as it is if they cannot be read. */
+    void (*read_disk_counters)(void *self, const char *address, struct deadline deadline, struct disk_counters *out);
     /* Reads the cluster version, such as "3.5": the lowest that any address reports, or "" if none does. It does not
      * rise while an older member is in the list, responsive or not. */
     void (*read_cluster_version)(void *self, const char *const *addresses, size_t count, struct deadline deadline,

@@ -89,6 +89,8 @@ struct published_member {
     char peer_url[URL_BYTES];      /* the first */
     /* When it was last queried; -1 = never. The fields above date from then, except those from the member list. */
     int64_t received_at_ms;
+    struct disk_report disk; /* as its own agent reports it. A stalled member is read as unhealthy */
+    int64_t disk_at_ms;      /* when that agent was asked */
 
     /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;
@@ -112,6 +114,7 @@ struct published_status {
     char client_url[URL_BYTES]; /* of our etcd, from --client-url; "" = not set */
     enum wal_state volume;      /* what the volume holds; read by an agent that is about to bootstrap */
     enum tri volume_is_writable;
+    struct disk_report disk;
     char etcd_version[VERSION_BYTES]; /* in etcd's container, even if it does not run; "" = unknown */
     bool has_free_bytes;
     uint64_t free_bytes;        /* on the data volume; read by `shrink` */

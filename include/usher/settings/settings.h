@@ -94,6 +94,7 @@ struct settings {
     bool render_config;             /* init --render-config */
     bool with_init;                 /* sidecar --with-init */
     bool wants_to_lead;             /* --leader-side=ours */
+    bool wants_fast_leader;         /* --leader-disk=fast */
     size_t leader_preference_count;
     char leader_preferences[LEADER_PREFERENCES_MAX][NAME_BYTES]; /* member names or hex IDs, best first */
     char pod_name[NAME_BYTES], pod_namespace[NAME_BYTES], pod_uid[NAME_BYTES];

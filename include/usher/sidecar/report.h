@@ -40,6 +40,11 @@ struct report {
     struct archive_usage archives; /* archives.c */
     enum tri volume_is_writable;   /* volume.c */
 
+    /* -- disk.c -- */
+    struct disk_report disk;
+    const struct message *disk_warning;     /* empty or NULL = none */
+    const struct member_disks *other_disks; /* as their agents report them; NULL = none */
+
     /* -- alarms.c and inherited_alarms.c -- */
     struct alarm_list alarms;
     const struct message *no_space_alarm, *corrupt_alarm; /* a warning while one is active, else empty or NULL */

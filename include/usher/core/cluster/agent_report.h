@@ -19,11 +19,30 @@ struct pod_termination {
     int64_t ordinal;
 };
 
+enum disk_state { DISK_UNKNOWN = 0, DISK_OK, DISK_SLOW, DISK_STALLED };
+
+/* An agent's verdict on its member's disk (core/sidecar/disk_verdict.h). Zeroed = not reported. */
+struct disk_report {
+    enum disk_state state;
+    int64_t fsync_us, commit_us; /* averages of the last window; 0 = unknown */
+    bool has_passed_leadership;  /* because of this disk, within LEADER_TRANSFER_PAUSE_MS */
+};
+
+struct member_disks {
+    int64_t read_at_ms;
+    size_t count;
+    struct {
+        struct member_id id;
+        struct disk_report disk;
+    } of[MEMBERS_MAX];
+};
+
 /* One agent's report. `responded` is false if it did not respond. */
 struct termination_report {
     bool responded;
     struct pod_termination end;
     bool wants_to_lead; /* --leader-side=ours */
+    struct disk_report disk;
 };
 
 /* A summary of the data on a member's volume, used to choose a volume after a quorum loss

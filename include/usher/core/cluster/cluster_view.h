@@ -88,6 +88,9 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
  * data. A removal follows every entry that the removed member had, so they cannot have removed that member: they
  * restarted from an older copy of a volume. Returns false if no member reports its Raft index. */
 bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_index);
+/* Returns true if a member that served a linearizable read has committed more entries than `commit_index`, which
+ * another member reported in the same poll or later. Returns false if either index is unknown. */
+bool cluster_view_is_ahead_of(const struct cluster_view *view, uint64_t commit_index);
 
 /* Returns true if any endpoint responded or accepted a connection. Endpoints in ENDPOINT_UNKNOWN do not count, although
  * they alone can cause LIVE_NO_QUORUM. */

@@ -19,6 +19,7 @@
 #include "usher/core/reasons/reason_bootstrap.h"
 #include "usher/core/reasons/reason_dead_members.h"
 #include "usher/core/reasons/reason_defrag.h"
+#include "usher/core/reasons/reason_disk.h"
 #include "usher/core/reasons/reason_guard.h"
 #include "usher/core/reasons/reason_health.h"
 #include "usher/core/reasons/reason_import.h"
@@ -55,6 +56,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_ACCESS(X)                                                                                            \
     USHER_REASONS_HEALTH(X)                                                                                            \
     USHER_REASONS_REPORT(X)                                                                                            \
+    USHER_REASONS_DISK(X)                                                                                              \
     USHER_REASONS_ADMIN(X)                                                                                             \
     USHER_REASONS_REMOVE_MEMBER(X)                                                                                     \
     USHER_REASONS_REPLACE(X)                                                                                           \

@@ -21,6 +21,12 @@ enum leader_site_verdict {
     LEADER_SITE_TRANSFER,
 };
 
-enum { LEADER_SITE_STABLE_MS = 60 * 1000 };
+enum { LEADER_SITE_STABLE_MS = 60 * 1000, LEADER_TRANSFER_PAUSE_MS = 10 * 60 * 1000 };
 
 enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts);
+
+/* --leader-disk=fast, for a leader whose own disk is `ours`: returns the voter that is to lead instead, or 0 to keep
+ * the leadership. With `stays_at_site`, only a voter whose agent has --leader-side=ours is chosen. Does not read
+ * `leader_stable_ms`. */
+struct member_id leader_disk_choose(const struct leader_site_facts *facts, const struct disk_report *ours,
+                                    bool stays_at_site);

@@ -64,6 +64,7 @@ defaults apply. */}}
     (list "LEAVE_TIMEOUT" (printf "%ds" (int $s.leaveTimeoutSeconds)))
     (list "LEADER_PREFERENCE" (join "," $s.leaderPreference))
     (list "LEADER_SIDE" $s.leaderSide)
+    (list "LEADER_DISK" $s.leaderDisk)
     (list "REJOIN" $s.rejoin)
     (list "STALE_DATA" $s.staleData)
     (list "LOST_DATA" $s.lostData)

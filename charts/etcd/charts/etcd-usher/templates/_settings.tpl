@@ -55,6 +55,7 @@ leaveBy: hook
 leaveTimeoutSeconds: 280
 leaderPreference: []
 leaderSide: ""
+leaderDisk: ""
 rejoin: ""
 staleData: ""
 lostData: ""
