@@ -60,7 +60,9 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
 static void probe_pending(struct etcd_client *client, const char *const *urls, size_t count,
                           const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
-    const struct etcd_request request = {.path = "/version", .is_anonymous = true, .tls = tls_or_null};
+    /* Certificates are checked only on a new connection, which is_write forces. */
+    const struct etcd_request request = {
+        .path = "/version", .is_anonymous = true, .tls = tls_or_null, .is_write = tls_or_null != NULL};
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, on_version_reply, NULL, &batch, NULL))

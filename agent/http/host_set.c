@@ -56,10 +56,9 @@ static int verify(X509_STORE_CTX *store, void *self)
     int is_good = X509_verify_cert(store), error = X509_STORE_CTX_get_error(store);
 
     *out = (struct server_certificate){.host = host};
-    if (!certificate_times_read(X509_STORE_CTX_get0_cert(store), &out->times))
-        out->times = (struct certificate_times){0, 0};
+    out->times = certificate_chain_times(store);
     if (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID) {
-        struct certificate_times times = {0, 0};
+        struct certificate_times times = {0};
         const char *whose =
             X509_STORE_CTX_get_error_depth(store) > 0 ? "the server's CA certificate" : "the server's certificate";
         if (certificate_times_read(X509_STORE_CTX_get_current_cert(store), &times))

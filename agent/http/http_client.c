@@ -334,7 +334,7 @@ struct certificate_times http_client_certificate_times(const struct http_client 
 {
     const struct server_certificate *certificate = server_certificate_of(&client->certificates, url);
 
-    return certificate != NULL ? certificate->times : (struct certificate_times){0, 0};
+    return certificate != NULL ? certificate->times : (struct certificate_times){0};
 }
 
 bool http_client_speaks_grpc(const struct http_client *client, const char *url)

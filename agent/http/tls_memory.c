@@ -2,7 +2,6 @@
 
 #include <openssl/crypto.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "usher/core/net/url.h"
 #include "usher/util/deadline.h"
@@ -12,19 +11,9 @@ enum { PEM_BYTES = 512 * 1024, ROTATION_MS = 10 * 1000 };
 
 static bool is_set(const char *text) { return text != NULL && text[0] != '\0'; }
 
-static uint64_t stamp_of(const char *path)
-{
-    struct stat entry;
-
-    if (!is_set(path) || stat(path, &entry) != 0)
-        return 0;
-    return (uint64_t)entry.st_ino * 31 + (uint64_t)entry.st_mtim.tv_sec * 1000000007ULL +
-           (uint64_t)entry.st_mtim.tv_nsec + (uint64_t)entry.st_size * 131;
-}
-
 static uint64_t stamp_of_set(const struct http_tls *tls)
 {
-    return stamp_of(tls->ca_file) ^ stamp_of(tls->cert_file) * 3 ^ stamp_of(tls->key_file) * 7;
+    return text_file_stamp(tls->ca_file) ^ text_file_stamp(tls->cert_file) * 3 ^ text_file_stamp(tls->key_file) * 7;
 }
 
 static void clear_copy(struct tls_copy *copy)

@@ -180,6 +180,8 @@ static int launch(char **argv, bool leaves_first)
         print_message("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
+    copy_certificates_to_plan_directory(etcd_setting_value(argv, "peer-trusted-ca-file", "ETCD_PEER_TRUSTED_CA_FILE"),
+                                        ETCD_PEER_CA_FILE);
     /* The agent writes a hold, then looks for the stop socket. We do the reverse, so one of us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "launcher.h"
@@ -18,10 +19,9 @@ bool path_in_plan_directory(const char *name, char out[PATH_TEXT_BYTES])
     return concatenate(out, PATH_TEXT_BYTES, plan_directory(), "/", name, END);
 }
 
-ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1])
+static ssize_t read_file(const char *path, char out[LAUNCH_FILE_BYTES + 1])
 {
-    char path[PATH_TEXT_BYTES];
-    int fd = path_in_plan_directory(name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t length = 0, count;
 
     if (fd < 0)
@@ -33,6 +33,30 @@ ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]
     close(fd);
     out[length] = '\0';
     return count < 0 ? -1 : length;
+}
+
+ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1])
+{
+    char path[PATH_TEXT_BYTES];
+
+    return path_in_plan_directory(name, path) ? read_file(path, out) : -1;
+}
+
+void copy_certificates_to_plan_directory(const char *path_or_null, const char *name)
+{
+    static char text[LAUNCH_FILE_BYTES + 1];
+    char copy[PATH_TEXT_BYTES];
+    struct stat entry;
+    ssize_t length = -1;
+
+    /* What is read from a pipe would be missing for etcd. */
+    if (path_or_null != NULL && stat(path_or_null, &entry) == 0 && S_ISREG(entry.st_mode))
+        length = read_file(path_or_null, text);
+    if (length > 0 && length < LAUNCH_FILE_BYTES && strstr(text, "PRIVATE KEY") == NULL &&
+        write_in_plan_directory(name, text))
+        return;
+    if (path_in_plan_directory(name, copy))
+        unlink(copy);
 }
 
 bool write_in_plan_directory(const char *name, const char *text)

@@ -258,6 +258,22 @@ static void write_schedule(struct bounded_text *text, const struct published_sch
             schedule->failures);
 }
 
+static void write_certificates(struct bounded_text *text, const struct published_status *published)
+{
+    gauge(text, "certificate_end_timestamp_seconds",
+          "Earliest expiry in the certificate chains that the local etcd serves and the one that the agent uses, in "
+          "Unix seconds. NaN if none is known.",
+          nan_unless(published->certificate_until_s != 0, (double)published->certificate_until_s));
+    gauge(text, "certificate_due",
+          "1 if one of those certificates is invalid, or expires within two weeks and within the last tenth of its "
+          "lifetime, otherwise 0.",
+          published->certificate_is_due);
+    gauge(text, "peer_certificate_untrusted",
+          "1 while the CAs that the local etcd loaded at startup do not accept the peer certificate that it serves, "
+          "otherwise 0.",
+          published->peer_certificate_is_untrusted);
+}
+
 static void write_disk(struct bounded_text *text, const struct disk_report *disk)
 {
     gauge(text, "disk_fsync_seconds",
@@ -347,10 +363,7 @@ bool metrics_text_write(const struct published_status *published, const struct h
           "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host "
           "and from other members. NaN if unknown.",
           nan_unless(published->clients.was_read, published->clients.connections));
-    gauge(out_text, "certificate_end_timestamp_seconds",
-          "Earliest expiry among the certificates that the local etcd serves and those that the agent uses, in Unix "
-          "seconds. NaN if none is known.",
-          nan_unless(published->certificate_until_s != 0, (double)published->certificate_until_s));
+    write_certificates(out_text, published);
     write_schedule(out_text, &published->schedule);
     gauge(out_text, "split_brain",
           "1 while both this cluster and another one have quorum although a restore replaced one with the other, "

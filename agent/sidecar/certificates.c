@@ -1,78 +1,167 @@
 /* Warns days before a certificate expires. On expiry its member drops out of the cluster at once, and the others follow
- * a minute later. Checks the local etcd's server and peer certificates, and the files that the agent itself uses. */
+ * a minute later. Checks the chains of the local etcd's server and peer certificates, and that of the agent's own.
+ *
+ * Also warns once etcd serves a peer certificate that it does not trust itself. It reads its certificate for each
+ * connection, but its CAs only at startup. So after a change of the CA, only the open connections keep working. */
 #include <time.h>
+#include <unistd.h>
 
+#include "usher/core/join/trial_protocol.h"
+#include "usher/join/plan.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/certificate.h"
+#include "usher/util/text_file.h"
 
-enum { CHECK_EVERY_MS = 6 * 3600 * 1000 }; /* etcd logs every check if it rejects our certificate */
-enum { ASK_MS = 1000, SERVED = 2, FILES = 2 };
+/* etcd logs each check of its peer port, since the agent has no peer key. The agent cannot see the peer certificate's
+ * file either. But a change of its own files suggests one, which the kubelet may deliver a minute or two later. */
+enum { CHECK_EVERY_MS = 10 * 60 * 1000, CHECK_SOON_MS = 2000, STAT_EVERY_MS = 2000 };
+/* Before that, an etcd that does not respond is still starting. */
+enum { SILENT_AFTER_MS = 5000, ASK_MS = 1000 };
+enum kind { KIND_SERVER = 0, KIND_PEER, KIND_AGENT, KINDS };
 
 struct memory {
-    int64_t again_at_ms;
+    int64_t check_at_ms, interval_ms, stat_at_ms;
+    uint64_t stamp; /* of the agent's files */
+    bool etcd_was_down;
+    struct certificate_times chains[KINDS];
     int64_t until_s;    /* the earliest expiry; 0 = unknown */
     int64_t reported_s; /* the expiry that was last reported */
     struct message warning;
+
+    char peer_ca_path[PLAN_PATH_BYTES];
+    struct certificate_times tried_peer; /* the peer certificate for which `distrust` holds */
+    struct message distrust;             /* empty unless etcd distrusts its own peer certificate */
 };
 
-static void keep_earliest(struct memory *memory, const struct certificate_times *times, const char *label,
-                          const char *where)
+static void describe_expiry(struct memory *memory, const struct settings *settings, enum kind kind)
 {
-    int64_t now_s = (int64_t)time(NULL);
+    static const char *const labels[KINDS] = {"etcd's server certificate", "etcd's peer certificate",
+                                              "a certificate that the agent uses"};
+    const char *const places[KINDS] = {settings->local_endpoint, settings->join.peer_urls.url[0], settings->tls.cert};
+    const struct certificate_times *times = &memory->chains[kind];
     char dates[CERTIFICATE_DATES_BYTES], until[32];
 
-    if (times->until_s == 0 || (memory->until_s != 0 && times->until_s >= memory->until_s))
-        return;
-    memory->until_s = times->until_s;
-    message_clear(&memory->warning);
-    if (now_s < certificate_warn_from_s(times) && now_s >= times->from_s)
-        return;
-    message_set(&memory->warning, "%s (%.250s)", label, where);
+    message_set(&memory->warning, "%s%s (%.250s)", times->is_of_issuer ? "a CA in the chain of " : "", labels[kind],
+                places[kind]);
     certificate_write_time(times->until_s, until);
     if (certificate_is_valid_now(times, "it", dates))
         message_append(&memory->warning, " expires on %s", until);
     else
         message_append(&memory->warning, " is not valid: %s", dates);
-    message_next(&memory->warning,
-                 "renew it: members and clients cannot connect with an invalid certificate (docs/security.md)");
+    message_next(&memory->warning, "%s", reason_remedy(REASON_CERTIFICATE_ENDS));
 }
 
-static void check_certificates(struct memory *memory, const struct iteration *iteration)
+/* A short-lived certificate can be due before a long-lived one that expires earlier is. */
+static void judge_expiry(struct memory *memory, const struct iteration *iteration)
 {
-    const struct settings *settings = iteration->usher->settings;
-    const struct world *world = iteration->usher->world;
-    const char *urls[SERVED] = {settings->local_endpoint, settings->join.peer_urls.url[0]};
-    static const char *const label[SERVED] = {"etcd's server certificate", "etcd's peer certificate"};
-    const char *const files[FILES] = {settings->tls.cert, settings->tls.cacert};
-    struct certificate_times served[SERVED] = {{0, 0}};
+    int64_t now_s = (int64_t)time(NULL), due_s = 0;
 
     memory->until_s = 0;
     message_clear(&memory->warning);
-    world->network.read_certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SERVED : 1,
-                                     deadline_in_ms(ASK_MS), served);
-    for (size_t i = 0; i < SERVED; i++)
-        keep_earliest(memory, &served[i], label[i], urls[i]);
-    for (size_t i = 0; i < FILES; i++) {
-        struct certificate_facts facts = {.state = CERTIFICATE_NOT_GIVEN};
-        if (files[i][0] != '\0')
-            certificate_read(files[i], "", &facts);
-        if (facts.state == CERTIFICATE_READ)
-            keep_earliest(memory, &facts.times, "a certificate that the agent uses", files[i]);
+    for (enum kind kind = 0; kind < KINDS; kind++) {
+        const struct certificate_times *times = &memory->chains[kind];
+        if (times->until_s == 0)
+            continue;
+        if (memory->until_s == 0 || times->until_s < memory->until_s)
+            memory->until_s = times->until_s;
+        if ((now_s >= certificate_warn_from_s(times) || now_s < times->from_s) &&
+            (due_s == 0 || times->until_s < due_s)) {
+            due_s = times->until_s;
+            describe_expiry(memory, iteration->usher->settings, kind);
+        }
     }
+    if (due_s == 0 || memory->reported_s == due_s)
+        return;
+    memory->reported_s = due_s;
+    usher_warn(iteration->usher, REASON_CERTIFICATE_ENDS, "CertificateEnds", &memory->warning);
+}
+
+/* Verifies the served peer certificate against the launcher's copy of the CAs that etcd loaded. */
+static void check_trust(struct memory *memory, const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    const char *url = usher->settings->join.peer_urls.url[0];
+    const struct tls_files files = {plan_dir_path(usher->settings, ETCD_PEER_CA_FILE, memory->peer_ca_path), "", ""};
+    const struct certificate_times *served = &memory->chains[KIND_PEER];
+    bool was_distrusted = memory->distrust.text[0] != '\0';
+    struct port_answer answer = {0};
+
+    if (served->until_s == 0 || access(files.authority, R_OK) != 0 ||
+        (served->from_s == memory->tried_peer.from_s && served->until_s == memory->tried_peer.until_s &&
+         !was_distrusted))
+        return;
+    usher->world->network.identify_ports(usher->world->self, &url, 1, &files, deadline_in_ms(ASK_MS), &answer);
+    if (answer.result == PORT_UNKNOWN)
+        return;
+    memory->tried_peer = *served;
+    message_clear(&memory->distrust);
+    if (answer.result != PORT_SERVER_UNTRUSTED)
+        return;
+    message_set_reason(&memory->distrust, REASON_PEER_CERTIFICATE_UNTRUSTED);
+    message_seen(&memory->distrust, "%.250s: %s", url, answer.text);
+    if (!was_distrusted)
+        usher_warn(usher, REASON_PEER_CERTIFICATE_UNTRUSTED, "PeerCertificateUntrusted", &memory->distrust);
+}
+
+static void read_chains(struct memory *memory, const struct iteration *iteration)
+{
+    const struct settings *settings = iteration->usher->settings;
+    const struct world *world = iteration->usher->world;
+    const char *urls[] = {[KIND_SERVER] = settings->local_endpoint, [KIND_PEER] = settings->join.peer_urls.url[0]};
+
+    memory->chains[KIND_AGENT] = certificate_read_chain(settings->tls.cert, settings->tls.cacert);
+    if (iteration->own.port_accepts != TRI_NO) /* otherwise what etcd last served is the best that is known */
+        world->network.read_certificates(world->self, urls, settings->join.peer_urls.count > 0 ? 2 : 1,
+                                         deadline_in_ms(ASK_MS), memory->chains);
+}
+
+static void check_soon(struct memory *memory)
+{
+    memory->check_at_ms = 0;
+    memory->interval_ms = CHECK_SOON_MS;
+}
+
+static void watch_changes(struct memory *memory, const struct iteration *iteration)
+{
+    const struct tls_settings *tls = &iteration->usher->settings->tls;
+    uint64_t stamp;
+
+    if (memory->etcd_was_down && iteration->own.port_accepts == TRI_YES) {
+        memory->check_at_ms = 0;
+        memory->tried_peer = (struct certificate_times){0};
+    }
+    memory->etcd_was_down = iteration->own.port_accepts == TRI_NO;
+    if (!iteration_is_due(iteration, &memory->stat_at_ms, STAT_EVERY_MS))
+        return;
+    stamp = text_file_stamp(tls->cert) ^ text_file_stamp(tls->cacert) * 3;
+    if (stamp != memory->stamp && memory->interval_ms != 0)
+        check_soon(memory);
+    memory->stamp = stamp;
+}
+
+static bool has_had_time_to_start(const struct iteration *iteration)
+{
+    int64_t since_ms = iteration->port_accepted_at_ms >= 0 && iteration->own.port_accepts == TRI_NO
+                           ? iteration->port_accepted_at_ms
+                           : iteration->etcd_expected_since_ms;
+
+    return iteration->own.answered || (since_ms >= 0 && iteration_now_ms(iteration) - since_ms >= SILENT_AFTER_MS);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct memory *memory = own;
 
-    if (!iteration->own.answered || !iteration_is_due(iteration, &memory->again_at_ms, CHECK_EVERY_MS))
-        return;
-    check_certificates(memory, iteration);
-    if (memory->warning.text[0] == '\0' || memory->reported_s == memory->until_s)
-        return;
-    memory->reported_s = memory->until_s;
-    log_message(LOG_LEVEL_WARN, NULL, &memory->warning);
-    usher_event(iteration->usher, true, "CertificateEnds", &memory->warning);
+    watch_changes(memory, iteration);
+    if (has_had_time_to_start(iteration) && iteration_now_ms(iteration) >= memory->check_at_ms) {
+        read_chains(memory, iteration);
+        check_trust(memory, iteration);
+        memory->interval_ms = memory->interval_ms == 0 || memory->interval_ms >= CHECK_EVERY_MS / 2
+                                  ? CHECK_EVERY_MS
+                                  : 2 * memory->interval_ms;
+        memory->check_at_ms = iteration_now_ms(iteration) + memory->interval_ms;
+    }
+    judge_expiry(memory, iteration);
 }
 
 static void report(const void *own, struct report *out)
@@ -81,6 +170,7 @@ static void report(const void *own, struct report *out)
 
     out->certificate_until_s = memory->until_s;
     out->certificate_warning = &memory->warning;
+    out->peer_certificate_warning = &memory->distrust;
 }
 
 const struct sidecar_task task_certificates = {run_iteration, report, sizeof(struct memory)};

@@ -362,7 +362,8 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
     if (sidecar->iteration.access != REASON_UNKNOWN)
         add_reason_warning(out, sidecar->iteration.access);
     out->certificate_until_s = sidecar->report.certificate_until_s;
-    (void)add_warning(out, sidecar->report.certificate_warning);
+    out->certificate_is_due = add_warning(out, sidecar->report.certificate_warning);
+    out->peer_certificate_is_untrusted = add_warning(out, sidecar->report.peer_certificate_warning);
     fill_schedule(sidecar, out);
     out->archives = sidecar->report.archives;
     fill_restore(sidecar, out);

@@ -1,5 +1,6 @@
 #include "usher/util/certificate.h"
 
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
@@ -30,13 +31,64 @@ static bool read_time(const ASN1_TIME *time, int64_t *out_s)
 
 bool certificate_times_read(const X509 *certificate, struct certificate_times *out)
 {
-    struct certificate_times times;
+    struct certificate_times times = {0};
     bool is_read = certificate != NULL && read_time(X509_get0_notBefore(certificate), &times.from_s) &&
                    read_time(X509_get0_notAfter(certificate), &times.until_s);
 
     if (is_read)
         *out = times;
     return is_read;
+}
+
+struct certificate_times certificate_chain_times(const X509_STORE_CTX *verified)
+{
+    const STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(verified);
+    struct certificate_times first = {0}, times;
+
+    for (int i = 0; i < sk_X509_num(chain); i++)
+        if (certificate_times_read(sk_X509_value(chain, i), &times) &&
+            (first.until_s == 0 || times.until_s < first.until_s)) {
+            first = times;
+            first.is_of_issuer = i > 0;
+        }
+    return first;
+}
+
+/* Returns all certificates of a PEM file, or NULL. Free them with sk_X509_pop_free(). */
+static STACK_OF(X509) * read_all(const char *path)
+{
+    struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = CERTIFICATES_BYTES};
+    bool is_read = path[0] != '\0' && text_file_read(path, CERTIFICATES_BYTES, &text, NULL) == TEXT_FILE_READ;
+    BIO *in = is_read ? BIO_new_mem_buf(bounded_text_c(&text), (int)text.length_bytes) : NULL;
+    STACK_OF(X509) *all = in != NULL ? sk_X509_new_null() : NULL;
+    X509 *next;
+
+    while (all != NULL && (next = PEM_read_bio_X509(in, NULL, NULL, NULL)) != NULL)
+        if (sk_X509_push(all, next) <= 0)
+            X509_free(next);
+    BIO_free(in);
+    if (is_read) /* the file may have the key too */
+        OPENSSL_cleanse(text.data, text.length_bytes);
+    return all;
+}
+
+struct certificate_times certificate_read_chain(const char *path, const char *ca_path)
+{
+    STACK_OF(X509) *presented = read_all(path), *trusted = sk_X509_num(presented) > 0 ? read_all(ca_path) : NULL;
+    X509_STORE_CTX *context = sk_X509_num(presented) > 0 ? X509_STORE_CTX_new() : NULL;
+    struct certificate_times times = {0};
+
+    if (context != NULL && X509_STORE_CTX_init(context, NULL, sk_X509_value(presented, 0), presented) == 1) {
+        X509_STORE_CTX_set0_trusted_stack(context, trusted);
+        (void)X509_verify_cert(context); /* even a failure leaves the chain as far as it could be built */
+        times = certificate_chain_times(context);
+    }
+    X509_STORE_CTX_free(context);
+    sk_X509_pop_free(presented, X509_free);
+    sk_X509_pop_free(trusted, X509_free);
+    if (path[0] != '\0')
+        ERR_clear_error(); /* the end of a file is queued as an error, which libcurl would report as its own */
+    return times;
 }
 
 void certificate_write_time(int64_t time_s, char out[32])

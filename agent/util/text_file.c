@@ -135,3 +135,13 @@ bool text_file_remove(const char *path, struct usher_error *err)
 {
     return unlink(path) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot remove %s", path);
 }
+
+uint64_t text_file_stamp(const char *path_or_null)
+{
+    struct stat entry;
+
+    if (path_or_null == NULL || path_or_null[0] == '\0' || stat(path_or_null, &entry) != 0)
+        return 0;
+    return (uint64_t)entry.st_ino * 31 + (uint64_t)entry.st_mtim.tv_sec * 1000000007ULL +
+           (uint64_t)entry.st_mtim.tv_nsec + (uint64_t)entry.st_size * 131;
+}

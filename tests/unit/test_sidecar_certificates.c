@@ -25,8 +25,8 @@ static void certificates(void *self, const char *const *urls, size_t count, stru
 
     (void)self, (void)urls, (void)deadline;
     assert_int_equal(count, 2);
-    out[0] = (struct certificate_times){now_s - 100 * DAY_S, now_s + 265 * DAY_S};
-    out[1] = (struct certificate_times){now_s - 100 * DAY_S, now_s + peer_left_s};
+    out[0] = (struct certificate_times){now_s - 100 * DAY_S, now_s + 265 * DAY_S, false};
+    out[1] = (struct certificate_times){now_s - 100 * DAY_S, now_s + peer_left_s, false};
 }
 
 static int set_up(void **state)

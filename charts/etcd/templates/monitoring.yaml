@@ -155,6 +155,20 @@ spec:
           annotations:
             summary: 'The etcd in {{ "{{ $labels.pod }}" }} completes no write to its disk, and does not count towards the quorum.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdDiskStalled") }}
+        - alert: EtcdCertificateExpiring
+          expr: etcd_usher_certificate_due{ {{- $of -}} } == 1
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: 'A certificate of {{ "{{ $labels.pod }}" }} expires soon, or has expired. `etcd-usher status` in that pod names it.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdCertificateExpiring") }}
+        - alert: EtcdPeerCertificateUntrusted
+          expr: etcd_usher_peer_certificate_untrusted{ {{- $of -}} } == 1
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: 'The etcd in {{ "{{ $labels.pod }}" }} does not trust its own peer certificate. A member that restarts may not rejoin.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdPeerCertificateUntrusted") }}
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0

@@ -22,7 +22,7 @@ struct network_api {
     enum tri (*port_accepts)(void *self, const char *address, struct deadline deadline);
     /* True if an etcd responds at this peer URL and knows one of these members. Has no side effects. */
     bool (*knows_members)(void *self, const char *peer_url, const struct member_list *list, struct deadline deadline);
-    /* Reads the validity period of the certificate that each URL serves, in parallel; zeroed = none. */
+    /* Reads the validity period of the certificate chain that each URL serves, in parallel; zeroed = none. */
     void (*read_certificates)(void *self, const char *const *urls, size_t count, struct deadline deadline,
                               struct certificate_times *out);
     /* Lists the connections to the local peer port, from this machine's TCP table. */

@@ -181,6 +181,7 @@ struct published_status {
     } restore;
 
     int64_t certificate_until_s; /* earliest expiry, in Unix seconds; 0 = unknown */
+    bool certificate_is_due, peer_certificate_is_untrusted;
     size_t warning_count;
     char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_WARNING_BYTES];
 

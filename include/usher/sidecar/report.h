@@ -57,6 +57,7 @@ struct report {
     /* -- certificates.c -- */
     int64_t certificate_until_s;               /* earliest known expiry, in Unix seconds; 0 = unknown */
     const struct message *certificate_warning; /* a warning once a certificate is due for renewal, else empty or NULL */
+    const struct message *peer_certificate_warning; /* etcd distrusts its own peer certificate; else empty or NULL */
 
     struct snapshots_report snapshots; /* snapshot.c */
     const struct last_data *last_data; /* last_data.c; NULL or zeroed unless the quorum has been lost for a while */

@@ -1,6 +1,7 @@
 /* Small files: reads with a size limit, and atomic writes (temporary file, fsync, rename, fsync of the directory). */
 #pragma once
 
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "usher/util/bounded_text.h"
@@ -25,3 +26,6 @@ USHER_MUST_CHECK bool text_file_write_all(int fd, const char *text, size_t lengt
 USHER_MUST_CHECK int text_file_open_directory_of(const char *path);
 /* Creates `path` plus a suffix of six random letters, with mode 0600. Returns its descriptor, or -1 with err set. */
 USHER_MUST_CHECK int text_file_make_temporary(const char *path, char temporary[4096], struct usher_error *err);
+
+/* Returns a number that changes when the file is written or replaced; 0 if there is no such file. */
+uint64_t text_file_stamp(const char *path_or_null);

@@ -1,11 +1,13 @@
 /* A certificate's validity period, and when to warn about its expiry. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Seconds since the Unix epoch. Zeroed = unknown. */
 struct certificate_times {
     int64_t from_s, until_s;
+    bool is_of_issuer; /* for a chain: a CA in it expires first, and these are its times */
 };
 
 enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };

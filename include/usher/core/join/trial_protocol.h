@@ -30,6 +30,8 @@
 #define ETCD_QUOTA_FILE "etcd-quota"
 /* Likewise its --election-timeout, or 0, for a restart hold. */
 #define ETCD_ELECTION_FILE "etcd-election-timeout"
+/* A copy of --peer-trusted-ca-file, made as etcd starts, which is the only time that etcd reads it. */
+#define ETCD_PEER_CA_FILE "etcd-peer-ca.crt"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
 #define ETCD_STOP_SOCKET "etcd.sock"
 #define ETCD_KILL_SOCKET "etcd-kill.sock" /* the same for SIGKILL */

@@ -34,4 +34,10 @@
       "etcd's authentication is disabled: every client can read and write all keys",                                   \
       "give your clients credentials, then run the agent with --enable-auth, --user and --password-file (chart: "      \
       "auth.enabled, "                                                                                                 \
-      "auth.autoEnable and auth.existingSecret). It creates the user and enables authentication (docs/security.md)")
+      "auth.autoEnable and auth.existingSecret). It creates the user and enables authentication (docs/security.md)")   \
+    X(661, CERTIFICATE_ENDS, "certificate-ends", "Settings", "a certificate expires soon, or is not valid",            \
+      "renew it: members and clients cannot connect with an invalid certificate (docs/security.md)")                   \
+    X(662, PEER_CERTIFICATE_UNTRUSTED, "peer-certificate-untrusted", "Settings",                                       \
+      "etcd does not trust its own peer certificate: a member that restarts may not rejoin",                           \
+      "do not restart members. etcd reads its CAs only at startup, so restore a certificate that they accept, and "    \
+      "change the CA in steps (docs/monitoring.md#etcdpeercertificateuntrusted)")

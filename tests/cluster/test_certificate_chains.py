@@ -1,0 +1,93 @@
+"""The certificate chain that is in use: renewals in place, intermediates, unused CAs, and a new issuer."""
+import json
+import subprocess
+import time
+
+import pytest
+from bed.process import wait_until
+from test_disks import metric
+from test_restarts import said
+
+DAY = 86400
+pytestmark = pytest.mark.one_version
+
+
+class Certificate:
+    """A CA, or with `pod` a certificate for its address. It is self-signed without `signer`."""
+
+    def __init__(self, bed, name, days, signer=None, pod=None):
+        self.path, self.key = bed.folder / f"{name}.crt", bed.folder / f"{name}.key"
+        extensions = ["basicConstraints=critical,CA:FALSE", f"subjectAltName=IP:{pod.ip},IP:127.0.0.1"] if pod else []
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+                        "-nodes", "-subj", f"/O={name}", "-days", str(days), "-keyout", self.key, "-out", self.path,
+                        *(["-CA", signer.path, "-CAkey", signer.key] if signer else []),
+                        *(word for extension in extensions for word in ("-addext", extension))],
+                       check=True, capture_output=True, timeout=60)
+
+
+def mount(bed, trusted, chain):
+    """Replaces all files at once, as the kubelet does."""
+    folder = bed.folder / f"tls-{time.monotonic_ns()}"
+    folder.mkdir()
+    (folder / "ca.crt").write_bytes(b"".join(authority.path.read_bytes() for authority in trusted))
+    (folder / "tls.crt").write_bytes(b"".join(link.path.read_bytes() for link in chain))
+    (folder / "tls.key").write_bytes(chain[0].key.read_bytes())
+    (bed.folder / "next").symlink_to(folder)
+    (bed.folder / "next").rename(bed.folder / "tls")
+
+
+def use_tls(bed, pod):
+    """Mutual TLS on both ports. The test itself uses a plain third port."""
+    tls, url = bed.folder / "tls", f"https://{pod.ip}:2379"
+    pod.client, pod.peer = f"{pod.ip}:2377", f"https://{pod.ip}:2380"
+    pod.flags |= {"client-url": url, "local-endpoint": url, "cacert": tls / "ca.crt", "cert": tls / "tls.crt",
+                  "key": tls / "tls.key", "endpoints": ",".join(f"https://{other.ip}:2379" for other in bed.pods)}
+    pod.etcd_flags = [f"--listen-client-urls={url},http://{pod.client}"]
+    for port in ("", "peer-"):
+        pod.etcd_flags += [f"--{port}cert-file={tls}/tls.crt", f"--{port}key-file={tls}/tls.key",
+                           f"--{port}trusted-ca-file={tls}/ca.crt", f"--{port}client-cert-auth"]
+
+
+def wait_for_expiry_in(pod, days):
+    wait_until(lambda: abs(metric(pod, "certificate_end_timestamp_seconds") - time.time() - days * DAY) < DAY / 2,
+               f"the earliest expiry is in {days} days")
+
+
+def test_the_chain_in_use_is_judged_whenever_the_files_change(bed):
+    [pod] = bed.set(1)
+    unused, root = Certificate(bed, "unused", 1), Certificate(bed, "root", 3650)
+    intermediate = Certificate(bed, "intermediate", 20, root)
+    mount(bed, [unused, root], [Certificate(bed, "first", 90, root, pod)])
+    use_tls(bed, pod)
+    pod.start_and_wait()
+    wait_for_expiry_in(pod, 90)
+    mount(bed, [unused, root], [Certificate(bed, "second", 365, intermediate, pod), intermediate])
+    wait_for_expiry_in(pod, 20)
+    mount(bed, [unused, root], [Certificate(bed, "third", 365, root, pod)])
+    wait_for_expiry_in(pod, 365)
+    assert not said(pod, "peer-certificate-untrusted") and metric(pod, "certificate_due") == 0
+    pod.etcd.kill()
+    mount(bed, [root], [Certificate(bed, "fourth", 30, root, pod)])
+    wait_for_expiry_in(pod, 30)
+
+
+def test_a_new_issuer_is_reported_before_any_restart(bed):
+    [pod] = bed.set(1)
+    old, new = Certificate(bed, "old", 3650), Certificate(bed, "new", 3650)
+    first = Certificate(bed, "first", 90, old, pod)
+    mount(bed, [old], [first])
+    use_tls(bed, pod)
+    pod.start_and_wait()
+    wait_for_expiry_in(pod, 90)
+    mount(bed, [new], [Certificate(bed, "second", 91, new, pod)])
+    wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 1, pod.sidecar.tail)
+    assert any("does not trust" in warning for warning in json.loads(pod.probe("/status")[1])["warnings"])
+
+    mount(bed, [old, new], [first])  # the remedy: the old certificate, both CAs, a restart, and then the new issuer
+    wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 0, pod.sidecar.tail)
+    pod.etcd.kill()
+    pod.start_etcd()
+    pod.wait_serving()
+    mount(bed, [old, new], [Certificate(bed, "third", 100, new, pod)])
+    wait_for_expiry_in(pod, 100)
+    assert metric(pod, "peer_certificate_untrusted") == 0 and len(said(pod, "peer-certificate-untrusted")) == 1
