@@ -8,7 +8,7 @@ from pathlib import Path
 from guides import kubeconfig
 from release import ROOT, claims, read_keys
 
-ADVICE = re.compile(r"run `(kubectl usher [^`]+)`")
+ADVICE = re.compile(r"run\s+`(kubectl usher [^`]+)`")
 
 
 class Shell:
