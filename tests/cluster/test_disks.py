@@ -80,8 +80,8 @@ def test_a_stalled_member_is_named_and_does_not_count(bed, api):  # noqa: F811
         with slow_disk(stalled, STALLED_MS):
             wait_until(lambda: metric(stalled, "disk_stalled") == 1, stalled.sidecar.tail)
             assert "stalled" in stalled.probe("/readyz?verbose")[1] and said(stalled, "disk-stalled")
-            wait_until(lambda: metric(leader, "fault_tolerance_voters") == 0, "the leader's agent knows it")
-            assert disk_seen_by(leader, stalled)["state"] == "stalled"
+            wait_until(lambda: disk_seen_by(leader, stalled)["state"] == "stalled", "the leader's agent knows it")
+            assert metric(leader, "fault_tolerance_voters") == 0
             api.delete(drained, 600)
             hook = start_hook(drained)
             wait_until_held(drained, hook, "restart-quorum", stalled.name)

@@ -60,6 +60,7 @@ static const struct row {
     TEXT_ROW("set-record", NULL, "file:/r", set_record),
     TEXT_ROW("leader-preference", NULL, "a", leader_preferences[0]),
     INT_ROW("leader-side", NULL, "ours", wants_to_lead, 1),
+    INT_ROW("leader-disk", NULL, "fast", wants_fast_leader, 1),
     TEXT_ROW("listen", NULL, "127.0.0.1:1", listen),
     TEXT_ROW("pod-name", "POD_NAME", "pod-1", pod_name),
     TEXT_ROW("pod-name", "POD_NAME", "pod-1", join.slot_name),

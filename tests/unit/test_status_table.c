@@ -460,7 +460,7 @@ static void the_document_has_the_whole_matrix(void **state)
     assert_non_null(
         strstr(bounded_text_c(&json), "\"reaches\":{\"10000000000000a0\":false,\"20000000000000a0\":null}"));
     assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":{\"a0\":true,\"20000000000000a0\":true}"));
-    assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":null}]"));
+    assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":null,"));
     bounded_text_done(&json);
     free(published);
 }
