@@ -112,8 +112,10 @@ void rules_removed(const struct sim_member *removed, int asked_by)
         return;
     if (asked_by != removed->slot)
         rules_broken("I2: slot %d, whose seat was not given up, was removed by slot %d", removed->slot, asked_by);
-    /* On SIGTERM, init removes the learner that it has added, and that request may be applied late. */
-    if (removed->is_learner && sim_now_ms() - last_fault_ms < LATE_MS)
+    /* On SIGTERM, init removes the learner that it has added, and that request may be applied late: even after
+     * the next pod has started and promoted that member (docs/limitations.md). */
+    if ((removed->is_learner || sim_now_ms() - removed->added_at_ms < LATE_MS / 2) &&
+        sim_now_ms() - last_fault_ms < LATE_MS)
         return;
     if (data >= 0 && !(sim_pods.is_ephemeral && (pod->is_deleted || !pod->exists)))
         rules_broken("I2: slot %d was removed, whose seat was not given up and whose data is there", removed->slot);
