@@ -239,6 +239,15 @@ static void restored(void)
 }
 static void restored_recently(void) { restored(), recent(); }
 
+static void joined(void)
+{
+    restored(), bench->record.restore.slot[0] = bench->record.restore.location[0] = '\0', join();
+}
+static void left_cluster_runs(void)
+{
+    reports[EAST] = (struct volume_report){.cluster = bench->record.restore.replaces, .has_quorum = true};
+}
+
 #define PASSES STEP_REQUEST, REASON_RESTORE_CHECKED
 #define FOLLOWS STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS
 
@@ -364,6 +373,8 @@ static const struct row {
     {"--join=ID of another cluster", {join_c5, east_is_ancestor}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
     {"--join=ID of an unrelated cluster", {join_c5, east_is_unrelated}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
     {"restored: written since", {restored, verified, recent, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"joined: interrupted, while the old cluster still runs", {joined, recent, left_cluster_runs}, FOLLOWS},
+    {"joined and verified: --join leads back", {joined, recent, verified, left_cluster_runs}, PASSES},
     {"restored: interrupted, and written since", {restored, recent, written_since}, FOLLOWS},
     {"restored: never verified", {restored, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: written while members join", {restored, recent, third_has_not_joined, written_since}, FOLLOWS},

@@ -68,6 +68,16 @@ static bool was_written_since(const struct restore_facts *facts)
     return facts->live_revision != request->revision && facts->live_revision != request->min_revision;
 }
 
+/* The cluster that this site has left may still run. Repeating an interrupted --join must not lead back into it. */
+static bool completes_join(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+
+    return facts->mode == RESTORE_BY_JOINING && restore_request_joins(&record->restore) &&
+           record->restore.state != REQUEST_VERIFIED && facts->is_request_recent &&
+           !cluster_id_differs(facts->joins, record->cluster);
+}
+
 /* Exit 0 would report a second restore as done, although the cluster does not have the data that the user named. */
 static bool is_ambiguous(const struct restore_facts *facts)
 {
@@ -76,7 +86,7 @@ static bool is_ambiguous(const struct restore_facts *facts)
     if (record->restore.state != REQUEST_VERIFIED && facts->is_request_recent && !all_have_joined(record))
         return false;
     if (facts->mode == RESTORE_BY_JOINING)
-        return !cluster_id_equals(facts->joins, record->cluster);
+        return !cluster_id_equals(facts->joins, record->cluster) && !completes_join(facts);
     return facts->mode == RESTORE_FROM_SNAPSHOT &&
            (was_written_since(facts) ||
             (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0));
@@ -95,7 +105,8 @@ struct restore_decision restore_with_earlier_request(const struct restore_facts 
     bool is_pending =
         set_record_restore_is_pending(facts->local->record) && !is_gone(facts, facts->local->record->restore.slot);
     bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
-                       restore_has_quorum(facts) && !facts->is_again && !has_cluster_to_join(facts);
+                       restore_has_quorum(facts) && !facts->is_again &&
+                       (completes_join(facts) || !has_cluster_to_join(facts));
     enum tri is_same = is_same_restore(facts);
 
     if (is_abandoned(facts))
