@@ -15,6 +15,7 @@ from bed import Bed  # noqa: E402
 from bed.bed import BUILD  # noqa: E402
 from measure import Table  # noqa: E402
 import crowd  # noqa: E402
+import disks  # noqa: E402
 import distance  # noqa: E402
 import image  # noqa: E402
 import moves  # noqa: E402
@@ -94,7 +95,7 @@ def bench_restarts(table, wanted, quick):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p")
+    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q")
     parser.add_argument("--restore-megabytes", type=int, help="the data size of figure p (default: 1000; with --quick, 50)")
     options = parser.parse_args()
     wanted, table, bare = set(options.only.split(",")), Table(), build_bare()
@@ -116,6 +117,8 @@ def main():
         distance.apart(table, fresh_bed, (20,) if options.quick else (20, 50, 100), 1 if options.quick else 2)
     if "p" in wanted:
         restores.interruption(table, fresh_bed, options.restore_megabytes or (50 if options.quick else 1000))
+    if "q" in wanted:
+        disks.slow_leader(table, fresh_bed)
     table.show()
     (ROOT / "build/bench.json").write_text(json.dumps(table.rows, indent=1) + "\n")
 
