@@ -374,6 +374,7 @@ static const struct row {
     {"--join=ID of an unrelated cluster", {join_c5, east_is_unrelated}, STEP_REFUSE, REASON_RESTORE_JOIN_UNCLEAR},
     {"restored: written since", {restored, verified, recent, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"joined: interrupted, while the old cluster still runs", {joined, recent, left_cluster_runs}, FOLLOWS},
+    {"joined: interrupted, and that cluster has a successor", {joined, recent, east_succeeds}, PASSES},
     {"joined and verified: --join leads back", {joined, recent, verified, left_cluster_runs}, PASSES},
     {"restored: interrupted, and written since", {restored, recent, written_since}, FOLLOWS},
     {"restored: never verified", {restored, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},

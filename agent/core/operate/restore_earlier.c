@@ -73,6 +73,9 @@ static bool completes_join(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
 
+    for (size_t i = 0; i < facts->members.relative_count; i++)
+        if (!cluster_id_equals(facts->members.relatives[i].cluster, record->restore.replaces))
+            return false; /* the cluster that was joined has been restored since */
     return facts->mode == RESTORE_BY_JOINING && restore_request_joins(&record->restore) &&
            record->restore.state != REQUEST_VERIFIED && facts->is_request_recent &&
            !cluster_id_differs(facts->joins, record->cluster);
