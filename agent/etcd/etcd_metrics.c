@@ -84,6 +84,19 @@ bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_stat
     return true;
 }
 
+/* There is one sample for each member that has ever sent a snapshot. */
+static bool receives_snapshot(const char *text, size_t bytes)
+{
+    static const char name[] = "\netcd_network_snapshot_receive_inflights_total{";
+    const char *end = text + bytes;
+    uint64_t transfers = 0;
+
+    for (const char *at = text; (at = memmem(at, (size_t)(end - at), name, sizeof name - 1)) != NULL; at++)
+        if (find_number(at, (size_t)(end - at), "} ", &transfers) && transfers > 0)
+            return true;
+    return false;
+}
+
 #define WAL_FSYNC "\netcd_disk_wal_fsync_duration_seconds"
 #define BACKEND_COMMIT "\netcd_disk_backend_commit_duration_seconds"
 
@@ -102,8 +115,9 @@ bool etcd_wire_read_disk_counters(const char *text, size_t bytes, struct disk_co
     counters.member = status.member;
     counters.committed_index = status.raft_index;
     counters.applied_index = status.raft_applied_index;
-    counters.is_defragmenting =
-        find_number(text, bytes, "\netcd_disk_defrag_inflight ", &defragmentations) && defragmentations > 0;
+    counters.is_busy =
+        receives_snapshot(text, bytes) ||
+        (find_number(text, bytes, "\netcd_disk_defrag_inflight ", &defragmentations) && defragmentations > 0);
     *out = counters;
     return true;
 }

@@ -19,7 +19,7 @@ struct memory {
     struct member_disks others;
     int64_t others_fsync_us;
     uint64_t raft_index; /* of our etcd, at the last read */
-    int64_t read_at_ms, survey_at_ms, survey_until_ms;
+    int64_t read_at_ms, survey_at_ms, survey_until_ms, try_at_ms;
     int64_t transferred_at_ms; /* 0 = never */
     struct disk_report published;
     enum disk_state reported;
@@ -147,6 +147,15 @@ static struct disk_report own_report(const struct memory *memory, int64_t now_ms
     return report;
 }
 
+/* A silent member rules a transfer out, and each question to it would delay our readiness. */
+static bool all_have_reported(const struct member_disks *disks)
+{
+    for (size_t i = 0; i < disks->count; i++)
+        if (disks->of[i].disk.state != DISK_OK && disks->of[i].disk.state != DISK_SLOW)
+            return false;
+    return disks->count > 1;
+}
+
 /* A failed attempt pauses too: its outcome may be unknown. */
 static void pass_leadership(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
@@ -158,9 +167,12 @@ static void pass_leadership(struct memory *memory, const struct iteration *itera
     struct member_id target;
 
     if (!usher->settings->wants_fast_leader || ours.state != DISK_SLOW || ours.has_passed_leadership ||
-        !iteration_is_leader(iteration) || iteration->is_stopping)
+        !iteration_is_leader(iteration) || iteration->is_stopping || !all_have_reported(&memory->others) ||
+        now_ms < memory->try_at_ms)
         return;
     seen = iteration_poll_all(iteration);
+    if (iteration_now_ms(iteration) - now_ms >= READ_MS) /* a member is silent, although its agent is not */
+        memory->try_at_ms = now_ms + SURVEY_AFTER_WRITE_MS;
     observe_health(usher, &seen.health);
     read_reports(iteration, reports);
     target = leader_disk_choose(&(struct leader_site_facts){.seen = &seen, .reports = reports}, &ours,

@@ -105,7 +105,7 @@ static void a_stall_needs_all_its_signs(void **state)
         int64_t without_quorum_ms, election_ms;
         uint64_t fsyncs, to_apply;
         double commit_ms;
-        bool has_no_leader, is_defragmenting, is_stalled;
+        bool has_no_leader, is_busy, is_stalled;
     } rows[] = {
         {"no fsync", 5000, .is_stalled = true},
         {"an idle member that serves", 0, .is_stalled = false},
@@ -113,7 +113,7 @@ static void a_stall_needs_all_its_signs(void **state)
         {"a long election may be under way", 22999, 10000, .is_stalled = false},
         {"a long election would be over", 23000, 10000, .is_stalled = true},
         {"cut off", 5000, .has_no_leader = true},
-        {"being defragmented", 5000, .is_defragmenting = true},
+        {"being defragmented, or receiving a snapshot", 5000, .is_busy = true},
         {"the WAL is written", 5000, .fsyncs = 1},
         {"the WAL is written, and nothing is applied", 5000, .fsyncs = 1, .to_apply = 1, .is_stalled = true},
         {"catching up", 5000, .fsyncs = 1, .to_apply = 1, .commit_ms = 5},
@@ -124,7 +124,7 @@ static void a_stall_needs_all_its_signs(void **state)
         facts.without_quorum_ms = rows[i].without_quorum_ms;
         facts.election_timeout_ms = rows[i].election_ms;
         facts.counters.sees_leader = !rows[i].has_no_leader;
-        facts.counters.is_defragmenting = rows[i].is_defragmenting;
+        facts.counters.is_busy = rows[i].is_busy;
         facts.counters.committed_index = rows[i].to_apply;
         if ((window(rows[i].fsyncs, 2, rows[i].commit_ms) == DISK_STALLED) != rows[i].is_stalled)
             fail_msg("%s", rows[i].what);
@@ -170,7 +170,9 @@ static void metrics_are_read_whole_or_not_at_all(void **state)
                                "\netcd_disk_wal_fsync_duration_seconds_count 12"
                                "\netcd_disk_backend_commit_duration_seconds_sum 0.25"
                                "\netcd_disk_backend_commit_duration_seconds_count 4"
-                               "\netcd_disk_defrag_inflight 1"
+                               "\netcd_disk_defrag_inflight 0"
+                               "\netcd_network_snapshot_receive_inflights_total{From=\"a\"} 0"
+                               "\netcd_network_snapshot_receive_inflights_total{From=\"b\"} 1"
                                "\netcd_server_has_leader 1"
                                "\netcd_server_id{server_id=\"ab\"} 1"
                                "\netcd_server_proposals_applied_total 30"
@@ -182,7 +184,7 @@ static void metrics_are_read_whole_or_not_at_all(void **state)
     assert_false(etcd_wire_read_disk_counters(text, strlen(text) - 1, &read));
     assert_int_equal(read.member.value, 0);
     assert_true(etcd_wire_read_disk_counters(text, strlen(text), &read));
-    assert_true(read.member.value == 0xab && read.sees_leader && read.is_defragmenting);
+    assert_true(read.member.value == 0xab && read.sees_leader && read.is_busy);
     assert_true(read.applied_index == 30 && read.committed_index == 31);
     assert_int_equal(disk_judge_since_start(&read, 0).fsync_us, 125000);
     assert_int_equal(disk_judge_since_start(&read, 0).commit_us, 62500);

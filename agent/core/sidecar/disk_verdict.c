@@ -47,7 +47,7 @@ static bool is_stalled(const struct disk_watch *watch, const struct disk_facts *
     const struct disk_counters *now = &facts->counters;
     int64_t election_ms = facts->election_timeout_ms > 0 ? facts->election_timeout_ms : DEFAULT_ELECTION_MS;
 
-    if (facts->without_quorum_ms < 2 * election_ms + POLLS_MS || !now->sees_leader || now->is_defragmenting)
+    if (facts->without_quorum_ms < 2 * election_ms + POLLS_MS || !now->sees_leader || now->is_busy)
         return false;
     return facts->now_ms - watch->fsync_at_ms >= DISK_WINDOW_MS ||
            (now->applied_index < now->committed_index && facts->now_ms - watch->commit_at_ms >= DISK_WINDOW_MS);

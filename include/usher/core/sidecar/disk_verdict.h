@@ -15,7 +15,8 @@ struct disk_counters {
     struct member_id member;
     struct latency_total fsyncs, commits; /* of the WAL; of the database */
     uint64_t committed_index, applied_index;
-    bool sees_leader, is_defragmenting;
+    bool sees_leader;
+    bool is_busy; /* being defragmented, or receiving a snapshot: it then serves no read on a healthy disk either */
 };
 
 /* What is remembered between reads. Zeroed = nothing was read. */
