@@ -15,12 +15,12 @@ enum { COMMAND_LOGIN_MS = 10 * 1000 }; /* how long an admin command waits for a 
 /* A request, apart from its address. */
 struct etcd_request {
     const char *path;
-    const char *body;                               /* NULL = GET */
-    bool is_anonymous;                              /* send no auth token */
-    const struct http_tls *tls;                     /* NULL = the configuration for the address */
-    size_t max_body_bytes;                          /* 0 = REPLY_BYTES */
-    bool is_write, reuses_connection, accepts_gzip; /* see struct http_request */
-    bool can_be_interrupted;                        /* for etcd_send_all(); see http_batch_run() */
+    const char *body;                                                /* NULL = GET */
+    bool is_anonymous;                                               /* send no auth token */
+    const struct http_tls *tls;                                      /* NULL = the configuration for the address */
+    size_t max_body_bytes;                                           /* 0 = REPLY_BYTES */
+    bool is_write, reuses_connection, needs_handshake, accepts_gzip; /* see struct http_request */
+    bool can_be_interrupted;                                         /* for etcd_send_all(); see http_batch_run() */
 };
 
 /* Adds the request to a batch. `tag` is passed to the batch's callback. */

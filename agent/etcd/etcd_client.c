@@ -190,6 +190,7 @@ void etcd_batch_add(struct etcd_client *client, struct http_batch *batch, const 
     if (request->max_body_bytes != 0)
         http.max_body_bytes = request->max_body_bytes;
     http.is_write = request->is_write;
+    http.needs_handshake = request->needs_handshake;
     http.reuses_connection = request->reuses_connection;
     http.accepts_gzip = request->accepts_gzip;
     http.tag = tag;

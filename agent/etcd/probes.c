@@ -60,9 +60,7 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
 static void probe_pending(struct etcd_client *client, const char *const *urls, size_t count,
                           const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
-    /* Certificates are checked only on a new connection, which is_write forces. */
-    const struct etcd_request request = {
-        .path = "/version", .is_anonymous = true, .tls = tls_or_null, .is_write = tls_or_null != NULL};
+    const struct etcd_request request = {.path = "/version", .is_anonymous = true, .tls = tls_or_null};
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, on_version_reply, NULL, &batch, NULL))
@@ -95,17 +93,20 @@ static void ignore_reply(void *self, size_t index, const struct http_reply *repl
     (void)self, (void)index, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
-void etcd_read_certificates(void *client, const char *const *urls, size_t count, struct deadline deadline,
-                            struct certificate_times *out)
+struct certificate_times etcd_read_certificate(void *client, const char *url, const char *authority_or_null,
+                                               struct deadline deadline)
 {
-    const struct http_client *http = ((struct etcd_client *)client)->http;
-    /* is_write forces a new connection: a reused one may predate the certificate file. */
-    const struct etcd_request request = {
-        .path = "/version", .is_anonymous = true, .is_write = true, .can_be_interrupted = true};
+    const struct http_tls tls = {.ca_file = authority_or_null, .cert_file = "", .key_file = ""};
+    const struct etcd_request request = {.path = "/version",
+                                         .is_anonymous = true,
+                                         .tls = authority_or_null != NULL ? &tls : NULL,
+                                         .needs_handshake = true,
+                                         .can_be_interrupted = true};
 
-    etcd_send_all(client, urls, count, &request, deadline, ignore_reply, NULL);
-    for (size_t i = 0; i < count; i++)
-        out[i] = http_client_certificate_times(http, urls[i]);
+    if (!url_is_https(url))
+        return (struct certificate_times){0};
+    etcd_send_all(client, &url, 1, &request, deadline, ignore_reply, NULL);
+    return http_client_certificate_times(((struct etcd_client *)client)->http, url);
 }
 
 /* --- etcd flags --- */

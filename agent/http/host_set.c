@@ -82,3 +82,10 @@ const struct server_certificate *server_certificate_of(const struct server_certi
             return &seen->of[i];
     return NULL;
 }
+
+void server_certificate_forget(struct server_certificates *seen, const char *url)
+{
+    uint64_t host = (uintptr_t)host_fingerprint(url);
+
+    *entry_for(seen, host) = (struct server_certificate){.host = host};
+}

@@ -38,3 +38,5 @@ struct server_certificates {
 void server_certificate_watch(struct server_certificates *seen, SSL_CTX *context, const char *url);
 /* Returns NULL if this server has not presented a certificate. */
 const struct server_certificate *server_certificate_of(const struct server_certificates *seen, const char *url);
+/* Discards what is known about this host's certificate. */
+void server_certificate_forget(struct server_certificates *seen, const char *url);

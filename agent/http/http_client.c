@@ -101,6 +101,8 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
 
     if (client->open == 0)
         renew_pool_if_rotated(client);
+    if (request->needs_handshake)
+        server_certificate_forget(&client->certificates, request->url);
     if (transfer != NULL) {
         transfer->certificates = &client->certificates;
         transfer->tls = tls_memory_set(&client->tls, request);

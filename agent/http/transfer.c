@@ -274,7 +274,11 @@ bool transfer_set(struct transfer *transfer, int64_t left_ms)
         curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_S) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
-                         transfer->request.is_write && !transfer->request.reuses_connection ? 1L : 0L) == CURLE_OK &&
+                         transfer->request.needs_handshake ||
+                                 (transfer->request.is_write && !transfer->request.reuses_connection)
+                             ? 1L
+                             : 0L) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, transfer->request.needs_handshake ? 0L : 1L) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_on_body) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&

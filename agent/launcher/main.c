@@ -161,6 +161,15 @@ static bool wait_for_plan(char **argv)
     }
 }
 
+/* With --peer-auto-tls instead of a certificate file, etcd verifies no peer. */
+static void copy_peer_ca(char **argv)
+{
+    bool has_file = etcd_setting_value(argv, "peer-cert-file", "ETCD_PEER_CERT_FILE") != NULL;
+    const char *path = etcd_setting_value(argv, "peer-trusted-ca-file", "ETCD_PEER_TRUSTED_CA_FILE");
+
+    copy_certificates_to_plan_directory(has_file ? path : NULL, ETCD_PEER_CA_FILE);
+}
+
 static int launch(char **argv, bool leaves_first)
 {
     bool is_captured, is_final = false;
@@ -180,8 +189,7 @@ static int launch(char **argv, bool leaves_first)
         print_message("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
-    copy_certificates_to_plan_directory(etcd_setting_value(argv, "peer-trusted-ca-file", "ETCD_PEER_TRUSTED_CA_FILE"),
-                                        ETCD_PEER_CA_FILE);
+    copy_peer_ca(argv);
     /* The agent writes a hold, then looks for the stop socket. We do the reverse, so one of us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {

@@ -16,7 +16,7 @@
  * file either. But a change of its own files suggests one, which the kubelet may deliver a minute or two later. */
 enum { CHECK_EVERY_MS = 10 * 60 * 1000, CHECK_SOON_MS = 2000, STAT_EVERY_MS = 2000 };
 /* Before that, an etcd that does not respond is still starting. */
-enum { SILENT_AFTER_MS = 5000, ASK_MS = 1000 };
+enum { SILENT_AFTER_MS = 5000, ASK_MS = 750 };
 enum kind { KIND_SERVER = 0, KIND_PEER, KIND_AGENT, KINDS };
 
 struct memory {
@@ -29,8 +29,7 @@ struct memory {
     struct message warning;
 
     char peer_ca_path[PLAN_PATH_BYTES];
-    struct certificate_times tried_peer; /* the peer certificate for which `distrust` holds */
-    struct message distrust;             /* empty unless etcd distrusts its own peer certificate */
+    struct message distrust; /* empty unless etcd distrusts its own peer certificate */
 };
 
 static void describe_expiry(struct memory *memory, const struct settings *settings, enum kind kind)
@@ -76,43 +75,47 @@ static void judge_expiry(struct memory *memory, const struct iteration *iteratio
     usher_warn(iteration->usher, REASON_CERTIFICATE_ENDS, "CertificateEnds", &memory->warning);
 }
 
-/* Verifies the served peer certificate against the launcher's copy of the CAs that etcd loaded. */
-static void check_trust(struct memory *memory, const struct iteration *iteration)
+static void judge_trust(struct memory *memory, const struct usher *usher, bool is_untrusted)
 {
-    const struct usher *usher = iteration->usher;
-    const char *url = usher->settings->join.peer_urls.url[0];
-    const struct tls_files files = {plan_dir_path(usher->settings, ETCD_PEER_CA_FILE, memory->peer_ca_path), "", ""};
-    const struct certificate_times *served = &memory->chains[KIND_PEER];
-    bool was_distrusted = memory->distrust.text[0] != '\0';
-    struct port_answer answer = {0};
+    bool was_untrusted = memory->distrust.text[0] != '\0';
 
-    if (served->until_s == 0 || access(files.authority, R_OK) != 0 ||
-        (served->from_s == memory->tried_peer.from_s && served->until_s == memory->tried_peer.until_s &&
-         !was_distrusted))
-        return;
-    usher->world->network.identify_ports(usher->world->self, &url, 1, &files, deadline_in_ms(ASK_MS), &answer);
-    if (answer.result == PORT_UNKNOWN)
-        return;
-    memory->tried_peer = *served;
     message_clear(&memory->distrust);
-    if (answer.result != PORT_SERVER_UNTRUSTED)
+    if (!is_untrusted)
         return;
     message_set_reason(&memory->distrust, REASON_PEER_CERTIFICATE_UNTRUSTED);
-    message_seen(&memory->distrust, "%.250s: %s", url, answer.text);
-    if (!was_distrusted)
+    message_seen(&memory->distrust, "no CA that etcd loaded at startup has signed the certificate at %.250s",
+                 usher->settings->join.peer_urls.url[0]);
+    if (!was_untrusted)
         usher_warn(usher, REASON_PEER_CERTIFICATE_UNTRUSTED, "PeerCertificateUntrusted", &memory->distrust);
 }
 
+/* Without a response, what etcd last served is the best that is known. Returns true if there was a certificate. */
+static bool read_served(struct memory *memory, const struct usher *usher, enum kind kind, const char *url,
+                        const char *authority_or_null)
+{
+    struct certificate_times chain =
+        usher->world->network.read_certificate(usher->world->self, url, authority_or_null, deadline_in_ms(ASK_MS));
+
+    if (chain.until_s != 0 || !url_is_https(url))
+        memory->chains[kind] = chain;
+    return chain.until_s != 0;
+}
+
+/* The peer certificate is verified against the launcher's copy of the CAs that etcd loaded. */
 static void read_chains(struct memory *memory, const struct iteration *iteration)
 {
-    const struct settings *settings = iteration->usher->settings;
-    const struct world *world = iteration->usher->world;
-    const char *urls[] = {[KIND_SERVER] = settings->local_endpoint, [KIND_PEER] = settings->join.peer_urls.url[0]};
+    const struct usher *usher = iteration->usher;
+    const struct settings *settings = usher->settings;
+    const char *peer_ca = plan_dir_path(settings, ETCD_PEER_CA_FILE, memory->peer_ca_path);
+    bool has_peer_ca = access(peer_ca, R_OK) == 0;
 
     memory->chains[KIND_AGENT] = certificate_read_chain(settings->tls.cert, settings->tls.cacert);
-    if (iteration->own.port_accepts != TRI_NO) /* otherwise what etcd last served is the best that is known */
-        world->network.read_certificates(world->self, urls, settings->join.peer_urls.count > 0 ? 2 : 1,
-                                         deadline_in_ms(ASK_MS), memory->chains);
+    if (iteration->own.port_accepts == TRI_NO)
+        return;
+    (void)read_served(memory, usher, KIND_SERVER, settings->local_endpoint, NULL);
+    if (settings->join.peer_urls.count > 0 &&
+        read_served(memory, usher, KIND_PEER, settings->join.peer_urls.url[0], has_peer_ca ? peer_ca : NULL))
+        judge_trust(memory, usher, has_peer_ca && memory->chains[KIND_PEER].is_untrusted);
 }
 
 static void check_soon(struct memory *memory)
@@ -126,10 +129,8 @@ static void watch_changes(struct memory *memory, const struct iteration *iterati
     const struct tls_settings *tls = &iteration->usher->settings->tls;
     uint64_t stamp;
 
-    if (memory->etcd_was_down && iteration->own.port_accepts == TRI_YES) {
+    if (memory->etcd_was_down && iteration->own.port_accepts == TRI_YES)
         memory->check_at_ms = 0;
-        memory->tried_peer = (struct certificate_times){0};
-    }
     memory->etcd_was_down = iteration->own.port_accepts == TRI_NO;
     if (!iteration_is_due(iteration, &memory->stat_at_ms, STAT_EVERY_MS))
         return;
@@ -155,7 +156,6 @@ static void run_iteration(void *own, const struct iteration *iteration)
     watch_changes(memory, iteration);
     if (has_had_time_to_start(iteration) && iteration_now_ms(iteration) >= memory->check_at_ms) {
         read_chains(memory, iteration);
-        check_trust(memory, iteration);
         memory->interval_ms = memory->interval_ms == 0 || memory->interval_ms >= CHECK_EVERY_MS / 2
                                   ? CHECK_EVERY_MS
                                   : 2 * memory->interval_ms;

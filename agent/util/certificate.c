@@ -40,6 +40,14 @@ bool certificate_times_read(const X509 *certificate, struct certificate_times *o
     return is_read;
 }
 
+/* A wrong date, purpose or name is another fault, and OpenSSL and Go do not agree on all of those. */
+static bool lacks_trusted_issuer(int error)
+{
+    return error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT || error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+           error == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE || error == X509_V_ERR_CERT_SIGNATURE_FAILURE ||
+           error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT || error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN;
+}
+
 struct certificate_times certificate_chain_times(const X509_STORE_CTX *verified)
 {
     const STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(verified);
@@ -51,6 +59,7 @@ struct certificate_times certificate_chain_times(const X509_STORE_CTX *verified)
             first = times;
             first.is_of_issuer = i > 0;
         }
+    first.is_untrusted = lacks_trusted_issuer(X509_STORE_CTX_get_error(verified));
     return first;
 }
 

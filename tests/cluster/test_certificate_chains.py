@@ -1,5 +1,6 @@
 """The certificate chain that is in use: renewals in place, intermediates, unused CAs, and a new issuer."""
 import json
+import signal
 import subprocess
 import time
 
@@ -79,9 +80,15 @@ def test_a_new_issuer_is_reported_before_any_restart(bed):
     use_tls(bed, pod)
     pod.start_and_wait()
     wait_for_expiry_in(pod, 90)
-    mount(bed, [new], [Certificate(bed, "second", 91, new, pod)])
+    second = Certificate(bed, "second", 91, new, pod)
+    mount(bed, [new], [second])
     wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 1, pod.sidecar.tail)
     assert any("does not trust" in warning for warning in json.loads(pod.probe("/status")[1])["warnings"])
+    pod.etcd.signal(signal.SIGSTOP)  # a check without a response proves nothing
+    mount(bed, [new], [second])
+    time.sleep(8)
+    assert metric(pod, "peer_certificate_untrusted") == 1
+    pod.etcd.signal(signal.SIGCONT)
 
     mount(bed, [old, new], [first])  # the remedy: the old certificate, both CAs, a restart, and then the new issuer
     wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 0, pod.sidecar.tail)
@@ -91,3 +98,15 @@ def test_a_new_issuer_is_reported_before_any_restart(bed):
     mount(bed, [old, new], [Certificate(bed, "third", 100, new, pod)])
     wait_for_expiry_in(pod, 100)
     assert metric(pod, "peer_certificate_untrusted") == 0 and len(said(pod, "peer-certificate-untrusted")) == 1
+
+
+def test_the_peer_ca_counts_although_the_agent_does_not_use_it(bed):
+    [pod] = bed.set(1)
+    root = Certificate(bed, "root", 20)
+    mount(bed, [root], [Certificate(bed, "leaf", 90, root, pod)])
+    pod.peer, tls = f"https://{pod.ip}:2380", bed.folder / "tls"
+    pod.etcd_flags = [f"--peer-cert-file={tls}/tls.crt", f"--peer-key-file={tls}/tls.key",
+                      f"--peer-trusted-ca-file={tls}/ca.crt"]
+    pod.start_and_wait()
+    wait_for_expiry_in(pod, 20)
+    assert metric(pod, "peer_certificate_untrusted") == 0

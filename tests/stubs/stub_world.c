@@ -49,10 +49,7 @@ static bool check_trial(void *self, const char *url, struct deadline deadline, s
     return usher_error_set(err, "no response");
 }
 
-static void read_disk_counters(void *self, const char *address, struct deadline deadline, struct disk_counters *out)
-{
-    (void)self, (void)address, (void)deadline, (void)out;
-}
+static void read_disk_counters(void *self, const char *address, struct deadline deadline, struct disk_counters *out) {}
 
 static void read_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                        struct member_settings *out)
@@ -143,9 +140,10 @@ static bool knows_members(void *self, const char *peer_url, const struct member_
     return false;
 }
 
-static void read_certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                              struct certificate_times *out)
+static struct certificate_times read_certificate(void *self, const char *url, const char *authority_or_null,
+                                                 struct deadline deadline)
 {
+    return (struct certificate_times){0};
 }
 
 static void read_peer_connections(void *self, struct tcp_callers *out) {}
@@ -309,7 +307,7 @@ struct world stub_world(void *self)
                 .resolve_urls = resolve_urls,
                 .port_accepts = unknown_of_address,
                 .knows_members = knows_members,
-                .read_certificates = read_certificates,
+                .read_certificate = read_certificate,
                 .read_peer_connections = read_peer_connections,
                 .peer_port_is_dialed = unknown_of_address,
                 .identify_ports = identify_ports,

@@ -99,10 +99,10 @@ static void an_invalid_period_is_reported_with_dates(void **state)
 static void the_warning_starts_shortly_before_expiry(void **state)
 {
     (void)state;
-    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, 365 * DAY_S, false}), 351 * DAY_S);
-    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, 90 * DAY_S, false}), 81 * DAY_S);
-    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, DAY_S, false}), DAY_S - DAY_S / 10);
-    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){0, 0, false}), 0);
+    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){.until_s = 365 * DAY_S}), 351 * DAY_S);
+    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){.until_s = 90 * DAY_S}), 81 * DAY_S);
+    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){.until_s = DAY_S}), DAY_S - DAY_S / 10);
+    assert_int_equal(certificate_warn_from_s(&(struct certificate_times){.until_s = 0}), 0);
 }
 
 static void a_missing_or_invalid_file_is_unreadable(void **state)

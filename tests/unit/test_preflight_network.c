@@ -52,7 +52,7 @@ static void tls_only_on_members(void)
 static void certificate(void)
 {
     facts.certificates[CERTIFICATE_PEER] =
-        (struct certificate_facts){CERTIFICATE_READ, 90 * 86400, TRI_YES, TRI_YES, "", {0, 90 * 86400, false}};
+        (struct certificate_facts){CERTIFICATE_READ, 90 * 86400, TRI_YES, TRI_YES, "", {.until_s = 90 * 86400}};
 }
 static void with_certificate(void)
 {

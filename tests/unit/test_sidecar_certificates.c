@@ -18,15 +18,16 @@ static struct fake_world fake;
 static struct sidecar sidecar;
 static int64_t peer_left_s;
 
-static void certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                         struct certificate_times *out)
+static struct certificate_times certificate(void *self, const char *url, const char *authority_or_null,
+                                            struct deadline deadline)
 {
-    int64_t now_s = (int64_t)time(NULL);
+    int64_t now_s = (int64_t)time(NULL), left_s = strstr(url, "peers") != NULL ? peer_left_s : 265 * DAY_S;
 
-    (void)self, (void)urls, (void)deadline;
-    assert_int_equal(count, 2);
-    out[0] = (struct certificate_times){now_s - 100 * DAY_S, now_s + 265 * DAY_S, false};
-    out[1] = (struct certificate_times){now_s - 100 * DAY_S, now_s + peer_left_s, false};
+    (void)self, (void)deadline;
+    assert_null(authority_or_null); /* the launcher has left no copy */
+    return left_s == 0 ? (struct certificate_times){0}
+                       : (struct certificate_times){
+                             .from_s = now_s - 100 * DAY_S, .until_s = now_s + left_s, .is_untrusted = true};
 }
 
 static int set_up(void **state)
@@ -35,7 +36,7 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.world.network.read_certificates = certificates;
+    fake.world.network.read_certificate = certificate;
     fake.settings.join.peer_urls.count = 1;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380");
     fake_world_sidecar(&fake, &sidecar);
@@ -65,6 +66,9 @@ static void an_expiring_certificate_is_reported_once(void **state)
     assert_in_range(fake.events, 1, 2);
     assert_string_equal(fake.last_event, "CertificateEnds");
     assert_non_null(strstr(fake.last_event_text, "peer certificate (https://etcd-0.peers:2380) expires on 2"));
+    peer_left_s = 0; /* no response */
+    run_hours(1);
+    assert_non_null(strstr(sidecar.report.certificate_warning->text, "expires on"));
     peer_left_s = 365 * DAY_S; /* renewed */
     run_hours(20);
     assert_string_equal(sidecar.report.certificate_warning->text, "");

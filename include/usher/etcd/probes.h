@@ -12,8 +12,8 @@ void etcd_probe_ports(void *client, const char *const *urls, size_t count, const
 void etcd_read_flags(void *client, const char *const *addresses, size_t count, struct deadline deadline,
                      struct member_settings *out);
 
-void etcd_read_certificates(void *client, const char *const *urls, size_t count, struct deadline deadline,
-                            struct certificate_times *out);
+struct certificate_times etcd_read_certificate(void *client, const char *url, const char *authority_or_null,
+                                               struct deadline deadline);
 
 /* Parses the command line in a member's /debug/vars. Returns false, with *out untouched, if there is none. */
 bool etcd_read_command(const char *text, size_t bytes, struct member_settings *out);

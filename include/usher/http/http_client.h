@@ -53,6 +53,8 @@ struct http_request {
     /* For a write: reuse a connection that was active in the last two seconds, and still send at most once. If it dies
      * at that moment the outcome is unknown, whereas a new connection would have succeeded. */
     bool reuses_connection;
+    /* Makes a full TLS handshake, so that http_client_certificate_times() is of this request, or zeroed. */
+    bool needs_handshake;
     const struct http_grpc *grpc; /* borrowed; NULL = no gRPC fallback */
     bool is_grpc_first;           /* start with gRPC; the caller handles any fallback to JSON */
     size_t max_body_bytes;

@@ -22,9 +22,10 @@ struct network_api {
     enum tri (*port_accepts)(void *self, const char *address, struct deadline deadline);
     /* True if an etcd responds at this peer URL and knows one of these members. Has no side effects. */
     bool (*knows_members)(void *self, const char *peer_url, const struct member_list *list, struct deadline deadline);
-    /* Reads the validity period of the certificate chain that each URL serves, in parallel; zeroed = none. */
-    void (*read_certificates)(void *self, const char *const *urls, size_t count, struct deadline deadline,
-                              struct certificate_times *out);
+    /* Reads the certificate chain that the URL serves; zeroed = none, or no response. `authority_or_null` is a CA file
+     * that replaces the agent's TLS settings for this request, and must live as long as the world. */
+    struct certificate_times (*read_certificate)(void *self, const char *url, const char *authority_or_null,
+                                                 struct deadline deadline);
     /* Lists the connections to the local peer port, from this machine's TCP table. */
     void (*read_peer_connections)(void *self, struct tcp_callers *out);
     /* Checks whether a peer dials this local peer URL. Listens on its port until the first connection or the deadline,

@@ -8,6 +8,7 @@
 struct certificate_times {
     int64_t from_s, until_s;
     bool is_of_issuer; /* for a chain: a CA in it expires first, and these are its times */
+    bool is_untrusted; /* for a chain: it leads to none of the trusted CAs */
 };
 
 enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };
