@@ -295,7 +295,7 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     if (waits_for_cluster(reason) && (add_members_to_start(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
         return; /* if a permit would help, no member is left to start */
-    if (strcmp(reason_remedy(reason), "nothing") != 0)
+    if (reason_has_remedy(reason))
         bounded_text_add_c(text,
                            facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));
 }

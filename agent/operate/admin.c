@@ -240,7 +240,7 @@ static void print_done(const struct admin_command *admin, const char *prefix, en
 
     message_set(&message, "%s%s%s", has_simulated ? "expected result: " : "", prefix != NULL ? prefix : "",
                 reason_sentence(reason));
-    if (strcmp(reason_remedy(reason), "nothing") != 0)
+    if (reason_has_remedy(reason))
         message_next(&message, "%s", reason_remedy(reason));
     admin_print(admin, "%s", message.text);
 }

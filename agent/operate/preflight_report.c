@@ -88,7 +88,7 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
                                   finding->name);
         add_line(out, "      ", finding->is_ignored ? "IGNORED by --ignore-checks: this check failed" : "");
         add_line(out, "      ", bounded_text_c(&texts.seen));
-        if (strcmp(bounded_text_c(&texts.todo), "Nothing") != 0 && strcmp(bounded_text_c(&texts.todo), "nothing") != 0)
+        if (finding->fix != preflight_no_fix)
             add_line(out, "      ", bounded_text_c(&texts.todo));
         add_line(out, "        ", bounded_text_c(&texts.line));
         (void)bounded_text_add_c(out, "\n");

@@ -355,7 +355,6 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
                           "--reset-root-password");
     else if (reason == REASON_CLUSTERS_DISAGREE)
         message_next(out, "remove that address from --endpoints (chart: join.endpoints) on all members first");
-    else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&
-             strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
+    else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) && reason_needs_action(reason))
         message_next(out, "%s", reason_remedy(reason));
 }

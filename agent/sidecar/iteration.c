@@ -50,7 +50,7 @@ bool iteration_is_listed(const struct iteration *iteration)
 void describe_reason(struct message *message, enum reason reason)
 {
     message_set(message, "%s", reason_sentence(reason));
-    if (strcmp(reason_remedy(reason), "nothing") != 0)
+    if (reason_has_remedy(reason))
         message_next(message, "%s", reason_remedy(reason));
 }
 

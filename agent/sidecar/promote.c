@@ -77,7 +77,7 @@ static bool needs_peer_metrics(const struct memory *memory, const struct iterati
 static void report_stall(struct memory *memory, const struct iteration *iteration)
 {
     const struct promote_decision *last = &memory->last;
-    const char *remedy = reason_remedy(last->reason);
+    enum reason cause = last->reason;
     char hex[ID_TEXT_BYTES], denied[DENIED_BYTES];
     struct message message;
 
@@ -99,10 +99,10 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
                  reason_sentence(last->reason));
     if (denied[0] != '\0') {
         message_seen(&message, "; %s is unreachable from %s", memory->reached.url, denied);
-        remedy = reason_remedy(REASON_LEARNER_UNREACHED);
+        cause = REASON_LEARNER_UNREACHED;
     }
     message_next(&message, "%s",
-                 strcmp(remedy, "nothing") != 0 ? remedy : "check the etcd logs of this pod and of the leader");
+                 reason_has_remedy(cause) ? reason_remedy(cause) : "check the etcd logs of this pod and of the leader");
     usher_warn(iteration->usher, last->reason, "LearnerStalled", &message);
 }
 

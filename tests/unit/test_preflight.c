@@ -138,7 +138,7 @@ static void findings_are_reported_as_text_and_json(void **state)
 {
     static const struct finding findings[] = {
         {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1, false},
-        {SEVERITY_NOTE, "second", "good to know", "seen", "Nothing", 0, false},
+        {SEVERITY_NOTE, "second", "good to know", "seen", preflight_no_fix, 0, false},
     };
     static const char expected[] =
         "stop  it would fail (first)\n"

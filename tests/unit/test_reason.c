@@ -77,7 +77,7 @@ static void every_declared_reason_is_listed_with_its_name(void **state)
         enum reason reason;
         const char *name;
     } declared[] = {
-#define X(number, symbol, name, row, sentence, remedy) {REASON_##symbol, name},
+#define X(number, symbol, name, ...) {REASON_##symbol, name},
         USHER_REASONS(X)
 #undef X
     };
@@ -92,6 +92,20 @@ static void every_declared_reason_is_listed_with_its_name(void **state)
     assert_string_equal(reason_name(REASON_UNKNOWN), "unknown");
 }
 
+/* Other agents and the plugin see only the text, in /status, so it must agree with the property. */
+static void a_remedy_that_needs_no_action_is_marked(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++) {
+        enum reason reason = reason_at(i);
+        const char *remedy = reason_remedy(reason);
+        if (reason_has_remedy(reason) == (strcmp(remedy, "nothing") == 0) ||
+            reason_needs_action(reason) == (strncmp(remedy, "nothing", strlen("nothing")) == 0))
+            fail_msg("%s: NO_REMEDY or NO_ACTION does not match \"%s\"", reason_name(reason), remedy);
+    }
+    assert_false(reason_has_remedy(REASON_UNKNOWN) || reason_needs_action(REASON_UNKNOWN));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -100,6 +114,7 @@ int main(void)
         cmocka_unit_test(restore_can_append_the_members_to_gone),
         cmocka_unit_test(authentication_is_enabled_by_the_agent),
         cmocka_unit_test(every_declared_reason_is_listed_with_its_name),
+        cmocka_unit_test(a_remedy_that_needs_no_action_is_marked),
     };
     return cmocka_run_group_tests_name("reason", tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static bool use_reason(struct finding *finding, enum reason reason)
 {
     finding->name = reason_name(reason);
     finding->sentence = reason_sentence(reason);
-    finding->fix = reason_remedy(reason);
+    finding->fix = reason_has_remedy(reason) ? reason_remedy(reason) : preflight_no_fix;
     return reason != REASON_UNKNOWN;
 }
 
@@ -47,7 +47,7 @@ static bool init_would_not_join(const struct preflight_facts *facts, struct find
     const struct join_decision *decision = &facts->decision;
     bool is_ours = facts->join->wal.state != WAL_NONE || reason_row(decision->reason)[0] != 'J';
 
-    if (strncmp(reason_remedy(decision->reason), "nothing", strlen("nothing")) == 0)
+    if (!reason_needs_action(decision->reason))
         finding->severity = SEVERITY_NOTE;
     return (decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT ||
             decision->action == JOIN_HOLD_REMOVED) &&
@@ -378,6 +378,6 @@ static const struct preflight_row rows[] = {
     {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), "two members will have the same name", "{members}",
      "In commands, identify them by member ID or host"},
     {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), "this pod is already a member", "{ours}",
-     "Nothing"},
+     preflight_no_fix},
 };
 const struct preflight_table preflight_cluster_rows = {sizeof rows / sizeof rows[0], rows};

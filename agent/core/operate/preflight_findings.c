@@ -5,6 +5,8 @@
 
 #include "preflight_rows.h"
 
+const char preflight_no_fix[] = "Nothing";
+
 /* Alternative fixes outside Kubernetes, where kubectl and chart values do not apply. */
 static const struct {
     const char *name, *fix; /* `name` is that of the row */
@@ -89,8 +91,8 @@ static const struct {
     {SEVERITY_STOP, "silent", REACH_TIMEOUT, PORT_UNKNOWN, "cannot connect: the address does not respond",
      "Allow connections from here to that address and port (check firewalls and routes), or start that host"},
     {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_PREFLIGHT, "reachable: `etcd-usher preflight` responds at that URL",
-     "Nothing"},
-    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_ETCD, "reachable: etcd responds at that URL", "Nothing"},
+     preflight_no_fix},
+    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_ETCD, "reachable: etcd responds at that URL", preflight_no_fix},
     {SEVERITY_WARN, "something-answers", REACH_ACCEPTS, PORT_UNKNOWN,
      "an unidentified server responds: it may be a TLS port, a load balancer or a mesh proxy",
      "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight "

@@ -284,7 +284,7 @@ static const struct preflight_row rows[] = {
      "To shorten it, set these flags on all members:\n{better-timing}"},
     {SEVERITY_NOTE, "timing-fits", WHEN(.holds = timing_fits),
      "the heartbeat interval and election timeout suit the round-trip time",
-     "{round-trips}; the election timeout is {timing}", "Nothing"},
+     "{round-trips}; the election timeout is {timing}", preflight_no_fix},
     {SEVERITY_NOTE, "not-measured", WHEN(.any_member = is_not_measured),
      "not checked: the round-trip time and clock offset of some members", "{members}",
      "Allow connections from here to their client URLs: {client-urls}"},

@@ -36,6 +36,9 @@ struct finding {
     bool is_ignored; /* it would be SEVERITY_STOP, but the user named it in --ignore-checks */
 };
 
+/* The `fix` of a finding that needs none. Compare it by address. */
+extern const char preflight_no_fix[];
+
 /* Facts about a member in addition to the view, by index in the view's list. */
 struct preflight_member {
     enum port_result peer; /* what responds at its peer URLs, from here */

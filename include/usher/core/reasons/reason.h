@@ -5,6 +5,13 @@
  * docs/reasons.md is generated from it. */
 #pragma once
 
+#include <stdbool.h>
+
+/* The remedy column of a reason that needs no action. Each also sets the row's `remedy_kind` (reason.c), so that no
+ * code depends on the wording. NO_ACTION takes a text that says what happens next, or what to do if it does not. */
+#define NO_REMEDY "nothing", .remedy_kind = REMEDY_NONE
+#define NO_ACTION(text) text, .remedy_kind = REMEDY_INFORMATION
+
 /* With OrderedReady, the controller does not replace an unready pod, even after its template is corrected. */
 #define ROLL_OUT_WAITS                                                                                                 \
     ". If you have already corrected the StatefulSet, delete the pod: a rollout does not replace an unready pod"
@@ -69,11 +76,11 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_SCHEDULE(X)                                                                                          \
     USHER_REASONS_IMPORT(X)                                                                                            \
     X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                     \
-      "the outcome of a membership change is unknown: reading the member list again", "nothing")
+      "the outcome of a membership change is unknown: reading the member list again", NO_REMEDY)
 
 enum reason {
     REASON_UNKNOWN = 0,
-#define X(number, symbol, name, row, sentence, remedy) REASON_##symbol = (number),
+#define X(number, symbol, ...) REASON_##symbol = (number),
     USHER_REASONS(X)
 #undef X
 };
@@ -81,7 +88,9 @@ enum reason {
 const char *reason_name(enum reason reason); /* "unknown" for a number that is not in the table; never NULL, static */
 const char *reason_row(enum reason reason);  /* its row or section in docs/design.md */
 const char *reason_sentence(enum reason reason);
-const char *reason_remedy(enum reason reason); /* "nothing" if no action is needed */
+const char *reason_remedy(enum reason reason); /* for display only: to branch on it, use the next two functions */
+bool reason_has_remedy(enum reason reason);    /* false for NO_REMEDY: there is no next step worth printing */
+bool reason_needs_action(enum reason reason);  /* false for NO_REMEDY and NO_ACTION */
 
 /* Returns the reason in row `index` of the table, or REASON_UNKNOWN past its end. */
 enum reason reason_at(unsigned index);

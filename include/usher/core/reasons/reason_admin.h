@@ -9,8 +9,8 @@
       "wait and try again. If this persists, add the leader's client URL to --endpoints")                              \
     X(902, ORDER_NO_SUCH_MEMBER, "order-no-such-member", "Orders", "the cluster has no such member",                   \
       "use a name or ID from `etcdctl member list`")                                                                   \
-    X(910, HANDOVER_DONE, "handover-done", "Orders", "the leadership transfer is complete", "nothing")                 \
-    X(911, HANDOVER_MOVE, "handover-move", "Orders", "transferring the leadership", "nothing")                         \
+    X(910, HANDOVER_DONE, "handover-done", "Orders", "the leadership transfer is complete", NO_REMEDY)                 \
+    X(911, HANDOVER_MOVE, "handover-move", "Orders", "transferring the leadership", NO_REMEDY)                         \
     X(912, HANDOVER_LEARNER, "handover-learner", "Orders", "cannot transfer the leadership to a learner",              \
       "wait until it is promoted, or name a voter")                                                                    \
     X(913, HANDOVER_NOT_FIT, "handover-not-fit", "Orders",                                                             \

@@ -6,7 +6,7 @@
       "no member responds, and this pod is not allowed to bootstrap a cluster",                                        \
       "start the existing members, or correct --endpoints. Only if no cluster has ever existed, choose the bootstrap " \
       "member with --bootstrap")                                                                                       \
-    X(202, BOOTSTRAP, "found", "J16", "no cluster exists yet: this member bootstraps it", "nothing")                   \
+    X(202, BOOTSTRAP, "found", "J16", "no cluster exists yet: this member bootstraps it", NO_REMEDY)                   \
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                          \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                    \
       "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file "             \
@@ -36,7 +36,7 @@
       "start that member first. If it does not exist, put an existing machine first in --endpoints, or set "           \
       "--bootstrap=once:NAME to the exact --name of one")                                                              \
     X(211, FORGET, "forget", "J16",                                                                                    \
-      "clearing the set record, as approved (forget=); this pod then joins or creates a cluster", "nothing")           \
+      "clearing the set record, as approved (forget=); this pod then joins or creates a cluster", NO_REMEDY)           \
     X(212, OTHER_CLUSTER_RECORDED, "other-cluster-recorded", "J16",                                                    \
       "the set record names a different cluster than the one that this member belongs to",                             \
       "two clusters may exist. Delete nothing until you have compared their data and chosen the one to keep (split "   \
@@ -72,9 +72,9 @@
       "this member would bootstrap a second cluster if it lost its data while the others are down",                    \
       "now that the cluster exists, set --bootstrap=never (USHER_BOOTSTRAP) on this member")                           \
     X(223, BOOTSTRAP_FROM_SNAPSHOT, "found-from-snapshot", "J16",                                                      \
-      "no cluster exists yet: this member bootstraps it from a snapshot", "nothing")                                   \
+      "no cluster exists yet: this member bootstraps it from a snapshot", NO_REMEDY)                                   \
     X(224, SNAPSHOT_COMES, "snapshot-comes", "J16", "fetching the snapshot to bootstrap the cluster from",             \
-      "nothing: it is restored when the transfer completes")                                                           \
+      NO_ACTION("nothing: it is restored when the transfer completes"))                                                \
     X(225, NO_SNAPSHOT, "no-snapshot", "J16",                                                                          \
       "cannot get a usable snapshot from --restore-from, so the cluster is not bootstrapped",                          \
       "correct the reported error or --restore-from; the agent retries automatically. Remove --restore-from only if "  \
@@ -83,11 +83,12 @@
       "the snapshot to restore was written by a newer etcd version than this pod runs",                                \
       "run the etcd version that wrote the snapshot, or set --restore-from to a snapshot from this pod's version")     \
     X(227, RESTORE_BEGINS, "restore-begins", "B1",                                                                     \
-      "starting the restore: clearing the old cluster ID from the set record", "nothing")                              \
+      "starting the restore: clearing the old cluster ID from the set record", NO_REMEDY)                              \
     X(228, RESTORE_AWAITED, "restore-awaited", "B1",                                                                   \
       "a restore is in progress: waiting for another member to bootstrap the new cluster",                             \
-      "nothing: this member then archives its old data and joins. If this takes long, check the log of the pod that "  \
-      "bootstraps the cluster")                                                                                        \
+      NO_ACTION("nothing: this member then archives its old data and joins. If this takes long, check the log of the " \
+                "pod that "                                                                                            \
+                "bootstraps the cluster"))                                                                             \
     X(229, RESTORE_HELD_UP, "restore-held-up", "B1",                                                                   \
       "cannot start the restore: members of the old cluster may still be running",                                     \
       "stop all members: check that the StatefulSet's retention policy whenScaled is Retain, scale it to 0, and "      \
@@ -96,7 +97,7 @@
     X(230, RESTORE_UNSAID, "restore-unsaid", "B1", "a restore was requested, but no snapshot is configured",           \
       "set --restore-from to the snapshot to restore")                                                                 \
     X(231, ARCHIVE_REPLACED, "archive-replaced", "B1",                                                                 \
-      "a restore has replaced this member's cluster: stopping etcd and archiving its data", "nothing")                 \
+      "a restore has replaced this member's cluster: stopping etcd and archiving its data", NO_REMEDY)                 \
     X(232, BOOTSTRAPPERS_DISAGREE, "founders-disagree", "J16",                                                         \
       "not bootstrapping: another machine is also configured to bootstrap a cluster",                                  \
       "give all machines the same --endpoints, in the same order and including their own URLs: the first one "         \
@@ -107,4 +108,4 @@
       "let that pod start, so that its agent can report what the volume contains. If it cannot start until this pod "  \
       "is ready, set podManagementPolicy to Parallel (docs/kubernetes.md)")                                            \
     X(214, BOOTSTRAP_PLANNED, "founding-planned", "J16",                                                               \
-      "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", "nothing")
+      "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", NO_REMEDY)

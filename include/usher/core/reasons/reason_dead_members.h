@@ -3,19 +3,19 @@
 
 #define USHER_REASONS_DEAD_MEMBERS(X)                                                                                  \
     X(500, GHOST_WAIT, "ghost-wait", "Dead members",                                                                   \
-      "an unreachable member was scaled down, and will be removed some time after its pod is gone", "nothing")         \
+      "an unreachable member was scaled down, and will be removed some time after its pod is gone", NO_REMEDY)         \
     X(501, GHOST_QUORUM, "ghost-quorum", "Quorum rule",                                                                \
       "cannot remove a dead, scaled-down member yet: too few healthy voters would remain",                             \
       "start the other voters that are down")                                                                          \
     X(502, GHOST_REMOVE, "ghost-remove", "Dead members",                                                               \
-      "removing a dead member that was scaled down and whose pod no longer exists", "nothing")                         \
+      "removing a dead member that was scaled down and whose pod no longer exists", NO_REMEDY)                         \
     X(503, JANITOR_WAIT, "janitor-wait", "Dead members",                                                               \
       "a member is unreachable, and will be removed if it stays so for --janitor-after",                               \
       "to keep that member, start it again")                                                                           \
     X(504, JANITOR_QUORUM, "janitor-quorum", "Quorum rule",                                                            \
       "cannot remove a dead member yet: too few healthy voters would remain", "start the other voters that are down")  \
     X(505, JANITOR_REMOVE, "janitor-remove", "Dead members",                                                           \
-      "removing a member that has been unreachable for longer than --janitor-after", "nothing")                        \
+      "removing a member that has been unreachable for longer than --janitor-after", NO_REMEDY)                        \
     X(506, SEATS_MISSING, "seats-missing", "Dead members",                                                             \
       "no quorum: the StatefulSet was scaled down, but the removed pods are still voters",                             \
       "scale the StatefulSet up until those pods exist. When the quorum is back, scale it down again: the members "    \

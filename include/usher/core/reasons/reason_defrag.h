@@ -3,7 +3,7 @@
 
 #define USHER_REASONS_DEFRAG(X)                                                                                        \
     X(930, SHRINK_DONE, "shrink-done", "Orders",                                                                       \
-      "defragmentation is complete: the database files are no larger than they have to be", "nothing")                 \
+      "defragmentation is complete: the database files are no larger than they have to be", NO_REMEDY)                 \
     X(931, SHRINK_DONE_ALARM, "shrink-done-alarm", "Orders",                                                           \
       "the database files are small now, but a NOSPACE alarm still blocks writes", "run `etcdctl alarm disarm`")       \
     X(932, SHRINK_CORRUPT, "shrink-corrupt", "Orders",                                                                 \
@@ -11,20 +11,20 @@
       "run `etcd-usher verify`, replace the member that differs, then run `etcdctl alarm disarm` "                     \
       "(docs/disaster-recovery.md)")                                                                                   \
     X(933, SHRINK_COMPACT, "shrink-compact", "Orders",                                                                 \
-      "compacting the key history, except for the revisions that --keep retains", "nothing")                           \
+      "compacting the key history, except for the revisions that --keep retains", NO_REMEDY)                           \
     X(934, SHRINK_HISTORY_STAYS, "shrink-history-stays", "Orders",                                                     \
-      "skipping compaction; --keep=10000 would discard all but the last 10000 revisions", "nothing")                   \
+      "skipping compaction; --keep=10000 would discard all but the last 10000 revisions", NO_REMEDY)                   \
     X(935, SHRINK_HISTORY_SHORT, "shrink-history-short", "Orders",                                                     \
-      "skipping compaction: the history has no more revisions than --keep retains", "nothing")                         \
+      "skipping compaction: the history has no more revisions than --keep retains", NO_REMEDY)                         \
     X(936, SHRINK_NEXT, "shrink-next", "Orders",                                                                       \
-      "defragmenting; this member serves no requests until it finishes, but the others do", "nothing")                 \
+      "defragmenting; this member serves no requests until it finishes, but the others do", NO_REMEDY)                 \
     X(937, SHRINK_ALONE, "shrink-alone", "Orders",                                                                     \
-      "defragmenting the only voter: ALL client requests block until it finishes", "nothing")                          \
+      "defragmenting the only voter: ALL client requests block until it finishes", NO_REMEDY)                          \
     X(938, SHRINK_LEADER_LAST, "shrink-leader-last", "Orders",                                                         \
-      "transferring the leadership before defragmenting the leader", "nothing")                                        \
+      "transferring the leadership before defragmenting the leader", NO_REMEDY)                                        \
     X(939, SHRINK_LEAN, "shrink-lean", "Orders",                                                                       \
       "skipping defragmentation: this member's database has little free space to reclaim",                             \
-      "nothing. To defragment it anyway, run `etcdctl defrag`")                                                        \
+      NO_ACTION("nothing. To defragment it anyway, run `etcdctl defrag`"))                                             \
     X(940, SHRINK_LEARNER, "shrink-learner", "Orders", "skipping defragmentation: etcd does not defragment a learner", \
       "run the command again after it is promoted")                                                                    \
     X(941, SHRINK_NOT_FIT, "shrink-not-fit", "Orders",                                                                 \
@@ -37,9 +37,9 @@
       "check that member's etcd log and free space (it needs space for a second copy of the data in use), then run "   \
       "the command again")                                                                                             \
     X(944, SHRINK_AFTER_ALL, "shrink-after-all", "Orders",                                                             \
-      "this member responds again, and its defragmentation has succeeded", "nothing")                                  \
+      "this member responds again, and its defragmentation has succeeded", NO_REMEDY)                                  \
     X(945, SHRINK_RECOUNT, "shrink-recount", "Orders", "refreshing etcd's count of the database space in use",         \
-      "nothing")                                                                                                       \
+      NO_REMEDY)                                                                                                       \
     X(946, SHRINK_LOCK, "shrink-lock", "Room",                                                                         \
       "acquiring the maintenance lock, so that only one member is defragmented at a time",                             \
       "wait until the other `etcd-usher defrag` or `replace` has finished")                                            \

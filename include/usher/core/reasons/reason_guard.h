@@ -4,9 +4,9 @@
 
 #define USHER_REASONS_GUARD(X)                                                                                         \
     X(100, FACTS_INCOMPLETE, "facts-incomplete", "-", "the agent has not collected enough information to decide yet",  \
-      "nothing: the agent checks again. If this persists, its log names the check that fails")                         \
+      NO_ACTION("nothing: the agent checks again. If this persists, its log names the check that fails"))              \
     X(101, ETCD_LIVES, "etcd-lives", "G1",                                                                             \
-      "etcd is running on this data directory, so the agent leaves the data alone", "nothing")                         \
+      "etcd is running on this data directory, so the agent leaves the data alone", NO_REMEDY)                         \
     X(102, ETCD_LIVES_UNPLANNED, "etcd-lives-unplanned", "G1",                                                         \
       "an etcd that the agent did not start is using this data directory or client port",                              \
       "stop the etcd that is still running on this volume. If another member listens at --local-endpoint, set that "   \
@@ -62,47 +62,48 @@
       "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the "      \
       "permit forget=CLUSTER_ID (a one-time approval); the migrated cluster is not affected")                          \
     X(114, REMOVED_BEFORE, "removed-before", "G2",                                                                     \
-      "this member was removed before this pod found it in the member list: rejoining", "nothing")                     \
+      "this member was removed before this pod found it in the member list: rejoining", NO_REMEDY)                     \
     X(115, RECORD_UNREAD, "record-unread", "D4",                                                                       \
       "cannot read the set record: retrying for up to 10 s before joining with an empty volume",                       \
-      "nothing: the agent reads its state ConfigMap or file to learn whether the cluster was migrated away. After 10 " \
-      "s the pod joins without that check")                                                                            \
+      NO_ACTION("nothing: the agent reads its state ConfigMap or file to learn whether the cluster was migrated "      \
+                "away. After 10 "                                                                                      \
+                "s the pod joins without that check"))                                                                 \
     X(117, OLDER_THAN_RECORD, "older-than-record", "J1",                                                               \
       "this volume is an outdated copy: it predates members that the set record lists",                                \
       "start those members first. Only if their volumes are permanently lost, grant the permit start=ID to run this "  \
       "copy as a single-member cluster: all newer writes are then lost (a permit is a one-time approval: "             \
       "docs/troubleshooting.md)")                                                                                      \
     X(118, OLDER_THAN_CLUSTER, "older-than-cluster", "J3",                                                             \
-      "this volume is an outdated single-member copy: removing its member to rejoin as a new one", "nothing")          \
+      "this volume is an outdated single-member copy: removing its member to rejoin as a new one", NO_REMEDY)          \
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4",                                                                 \
       "the running members have older data than this volume, which is left unchanged",                                 \
       "if they were rolled back on purpose, grant the permit archive=ID to archive this data and rejoin (a one-time "  \
       "approval: docs/troubleshooting.md). Otherwise stop them, and start the members whose volumes are up to date")   \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                         \
-      "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", "nothing")         \
+      "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", NO_REMEDY)         \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2",                                                                   \
       "this member was removed, and cannot rejoin because no quorum is reachable",                                     \
       "start the other members; this pod then rejoins as a new member")                                                \
     X(122, START_LISTED, "start-listed", "J3",                                                                         \
-      "this member is in the member list: starting etcd on its existing data", "nothing")                              \
+      "this member is in the member list: starting etcd on its existing data", NO_REMEDY)                              \
     X(123, COPY_LIVES, "copy-lives", "J3",                                                                             \
       "another etcd is running with this member's ID: one of the two volumes is a copy",                               \
       "if this volume is the original, stop the other etcd. Otherwise give this pod an empty volume")                  \
     X(124, COPY_CONNECTED_WAIT, "copy-connected-wait", "J3",                                                           \
       "a voter reports this member as connected although the local etcd is down",                                      \
-      "nothing: the agent keeps checking for 10 s")                                                                    \
+      NO_ACTION("nothing: the agent keeps checking for 10 s"))                                                         \
     X(125, COPY_CONNECTED, "copy-connected", "J3",                                                                     \
       "the local etcd is down, but the leader gets traffic from its ID: a copy of it is running",                      \
       "find and stop the etcd that runs on a copy of this volume; the local etcd then starts automatically")           \
     X(127, LEARNER_URLS_CHANGED, "learner-urls-changed", "J3",                                                         \
-      "this learner's peer URL has changed: removing it to rejoin with the new URL", "nothing")                        \
+      "this learner's peer URL has changed: removing it to rejoin with the new URL", NO_REMEDY)                        \
     X(128, URL_HELD_BY_OTHER, "url-held-by-other", "J3",                                                               \
       "this member's peer URL is registered to a different member ID than the one in its WAL",                         \
       "compare --peer-url with `etcdctl member list`, then correct the flag or remove the wrong member by its ID")     \
     X(129, MARK_LEFT, "mark-left", "J4", "this member was removed from the cluster: marking its data as stale",        \
-      "nothing")                                                                                                       \
+      NO_REMEDY)                                                                                                       \
     X(130, ARCHIVE_STALE, "archive-stale", "J4",                                                                       \
-      "this member was removed from the cluster: archiving its data and rejoining as a new member", "nothing")         \
+      "this member was removed from the cluster: archiving its data and rejoining as a new member", NO_REMEDY)         \
     X(131, STALE_REFUSED, "stale-refused", "J4",                                                                       \
       "this member was removed from the cluster, and --stale-data=refuse keeps it from rejoining",                     \
       "set --stale-data=archive, or grant the permit archive=ID (a one-time approval): the old data is then moved "    \
@@ -112,7 +113,7 @@
       "expand the volume, or free space on it: `etcd-usher archives` lists the archives (old data directories), and "  \
       "`etcd-usher archives --delete=NAME` deletes an archive")                                                        \
     X(133, DROP_BY_PERMIT, "drop-by-permit", "J4",                                                                     \
-      "deleting the old data, as approved by a permit: there is no space to archive it", "nothing")                    \
+      "deleting the old data, as approved by a permit: there is no space to archive it", NO_REMEDY)                    \
     X(134, DATA_UNREADABLE, "data-unreadable", "J5",                                                                   \
       "cannot read the data directory: etcd is not started, and the data is left unchanged",                           \
       "run etcd-usher as the user that owns the data, or check the disk. During an outage, keep this data and start "  \
@@ -121,13 +122,13 @@
       "check the disk. During an outage, keep this data and start the other members first: the quorum may depend on "  \
       "it")                                                                                                            \
     X(136, ARCHIVE_UNREADABLE, "archive-unreadable", "J5",                                                             \
-      "archiving the unreadable data, as allowed by --unreadable-data or a permit", "nothing")                         \
+      "archiving the unreadable data, as allowed by --unreadable-data or a permit", NO_REMEDY)                         \
     X(137, DELETE_OWN_REMAINS, "delete-own-remains", "J6",                                                             \
-      "deleting the files left by this member's interrupted first start", "nothing")                                   \
+      "deleting the files left by this member's interrupted first start", NO_REMEDY)                                   \
     X(138, REMAINS_WAIT, "remains-wait", "J7",                                                                         \
       "the data directory has etcd files but no WAL, and no quorum is reachable",                                      \
       "start the other members. If the cluster is permanently lost, it may be possible to restore the file "           \
       "member/snap/db (docs/backup-restore.md)")                                                                       \
     X(139, ARCHIVE_REMAINS, "archive-remains", "J8", "the data directory has etcd files but no WAL: archiving them",   \
-      "nothing")                                                                                                       \
-    X(153, ARCHIVE_BY_PERMIT, "archive-by-permit", "G4", "archiving this data, as approved by a permit", "nothing")
+      NO_REMEDY)                                                                                                       \
+    X(153, ARCHIVE_BY_PERMIT, "archive-by-permit", "G4", "archiving this data, as approved by a permit", NO_REMEDY)

@@ -4,23 +4,23 @@
 
 #define USHER_REASONS_JOIN(X)                                                                                          \
     X(140, START_JOINING, "start-joining", "J9",                                                                       \
-      "this member was added to the cluster: starting etcd for the first time", "nothing")                             \
-    X(141, ADD_LEARNER, "add-learner", "J10", "this pod is not in the member list: adding it as a learner", "nothing") \
+      "this member was added to the cluster: starting etcd for the first time", NO_REMEDY)                             \
+    X(141, ADD_LEARNER, "add-learner", "J10", "this pod is not in the member list: adding it as a learner", NO_REMEDY) \
     X(169, ADD_VOTER, "add-voter", "J10",                                                                              \
-      "this pod is not in the member list: adding it as a voter, because etcd 3.3 has no learners", "nothing")         \
+      "this pod is not in the member list: adding it as a voter, because etcd 3.3 has no learners", NO_REMEDY)         \
     X(172, SINGLE_MEMBER_TOO_OLD, "single-member-too-old", "J10",                                                      \
       "the only member runs etcd 3.3 or older: a failed join would cost the quorum permanently",                       \
       "take a snapshot of that member and upgrade it in place to 3.4, one minor version at a time. This pod then "     \
       "joins as a learner")                                                                                            \
     X(142, REPLACE_UNSTARTED, "replace-unstarted", "J11",                                                              \
-      "this pod has an outdated member that never started: removing it and joining again", "nothing")                  \
+      "this pod has an outdated member that never started: removing it and joining again", NO_REMEDY)                  \
     X(143, LIVE_TWIN, "live-twin", "J12", "this volume is empty, but another etcd is running as this pod's member",    \
       "give this pod or machine a unique name and peer URL, or stop the other etcd that uses them")                    \
     X(144, REPLACE_LOST, "replace-lost", "J13",                                                                        \
-      "this pod's member lost its data and is down: removing it and rejoining as a new member", "nothing")             \
+      "this pod's member lost its data and is down: removing it and rejoining as a new member", NO_REMEDY)             \
     X(145, LOST_UNPROVEN_WAIT, "lost-unproven-wait", "J14",                                                            \
       "this volume is empty: checking that this pod's previous member is really down",                                 \
-      "nothing: the agent keeps checking for 10 s")                                                                    \
+      NO_ACTION("nothing: the agent keeps checking for 10 s"))                                                         \
     X(146, LOST_UNPROVEN, "lost-unproven", "J14",                                                                      \
       "this volume is empty, and the agent cannot confirm that this pod's previous member is down",                    \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
@@ -35,15 +35,16 @@
     X(149, NO_QUORUM_WAIT, "no-quorum-wait", "J15", "cannot join: the cluster responds, but has no quorum",            \
       "start the members that are down")                                                                               \
     X(150, REMOVAL_SPACING, "removal-spacing", "J11",                                                                  \
-      "waiting before rejoining: etcd rejects a member ID that was removed in the same second", "nothing")             \
+      "waiting before rejoining: etcd rejects a member ID that was removed in the same second", NO_REMEDY)             \
     X(152, NOTES_UNREADABLE, "notes-unreadable", "-",                                                                  \
       "the state file usher.json in the data directory is unreadable or from a newer release",                         \
       "correct its permissions or contents. If a newer etcd-usher ran here before, run that release again. Remove "    \
       "the file only if this volume is new")                                                                           \
     X(154, LEARNER_BEFORE_US, "learner-before-us", "J10",                                                              \
       "waiting to join: another member is a learner, and etcd's learner limit is reached",                             \
-      "nothing while that learner is catching up. If it never starts, it blocks all joins: start its pod, or remove "  \
-      "it by its ID")                                                                                                  \
+      NO_ACTION("nothing while that learner is catching up. If it never starts, it blocks all joins: start its pod, "  \
+                "or remove "                                                                                           \
+                "it by its ID"))                                                                                       \
     X(155, VOLUME_TOO_SMALL, "volume-too-small", "J10",                                                                \
       "cannot join: this volume has too little free space for the cluster's database",                                 \
       "expand the volume, or free space on it (`etcd-usher archives` lists old data directories). Other pods can "     \
@@ -56,19 +57,21 @@
       "check that member's pod, its Service and DNS. If the member is permanently gone, remove it by its ID")          \
     X(158, MEMBER_ELSEWHERE, "member-elsewhere", "J10",                                                                \
       "cannot join: a running member is unreachable at its registered peer URL",                                       \
-      "nothing if its address has just changed: its agent updates the member list. Otherwise make that URL reachable " \
-      "from here")                                                                                                     \
+      NO_ACTION("nothing if its address has just changed: its agent updates the member list. Otherwise make that URL " \
+                "reachable "                                                                                           \
+                "from here"))                                                                                          \
     X(159, NAMES_UNCLEAR, "names-unclear", "J10", "waiting to join: DNS lookups for the peer URLs get no response",    \
-      "nothing: after 10 s the agent continues without this check")                                                    \
+      NO_ACTION("nothing: after 10 s the agent continues without this check"))                                         \
     X(160, VOTER_AWAY, "voter-away", "J10",                                                                            \
       "cannot join while a voter is unavailable (etcdserver: unhealthy cluster)",                                      \
       "start that voter. If it is permanently gone, remove it by its ID")                                              \
     X(161, START_AWAITED, "start-awaited", "J9",                                                                       \
-      "starting etcd as the unstarted voter registered at this peer URL: the quorum needs it", "nothing")              \
+      "starting etcd as the unstarted voter registered at this peer URL: the quorum needs it", NO_REMEDY)              \
     X(170, NOBODY_CALLS, "nobody-calls", "J9",                                                                         \
       "the cluster lists an unstarted voter at this peer URL, but no peer has connected here",                         \
-      "nothing: after a minute etcd starts as that member. If another machine has the same --peer-url, correct that "  \
-      "now")                                                                                                           \
+      NO_ACTION("nothing: after a minute etcd starts as that member. If another machine has the same --peer-url, "     \
+                "correct that "                                                                                        \
+                "now"))                                                                                                \
     X(162, OWN_URL_HELD, "own-url-held", "J10", "cannot join: this member's peer URL resolves to another member",      \
       "correct --peer-url, or its host name in DNS or /etc/hosts. If a pod's IP address has just changed, wait for "   \
       "DNS to update")                                                                                                 \
@@ -76,11 +79,12 @@
       "cannot join: the database exceeds this etcd's quota, which would raise a NOSPACE alarm",                        \
       "give this etcd the same --quota-backend-bytes as the other members (docs/maintenance.md)" ROLL_OUT_WAITS)       \
     X(164, LEARNER_LEFT_BEHIND, "learner-left-behind", "J10",                                                          \
-      "removing another pod's learner, which is down and blocks joins; that pod will join again", "nothing")           \
+      "removing another pod's learner, which is down and blocks joins; that pod will join again", NO_REMEDY)           \
     X(166, LOST_ELSEWHERE_WAIT, "lost-elsewhere-wait", "J13",                                                          \
       "a member with this name is down at a different address, and may only be restarting",                            \
-      "nothing: after 5 minutes this machine replaces it. If that member is still in use, give this machine a "        \
-      "different --name now")                                                                                          \
+      NO_ACTION(                                                                                                       \
+          "nothing: after 5 minutes this machine replaces it. If that member is still in use, give this machine a "    \
+          "different --name now"))                                                                                     \
     X(165, RECORD_OF_ANOTHER, "record-of-another-set", "J10",                                                          \
       "cannot join: the set record and --endpoints refer to different clusters or StatefulSets",                       \
       "give each StatefulSet or group of machines its own state (--set-record). After a manual restore, the set "      \
@@ -88,7 +92,7 @@
       "members in --endpoints")                                                                                        \
     X(167, ETCD_IS_TRIED, "etcd-is-tried", "J10",                                                                      \
       "waiting for a trial start of etcd before adding this pod to the cluster",                                       \
-      "nothing. If this persists, etcd's container is not starting: check `kubectl describe pod`")                     \
+      NO_ACTION("nothing. If this persists, etcd's container is not starting: check `kubectl describe pod`"))          \
     X(168, ETCD_CANNOT_START, "etcd-cannot-start", "J10",                                                              \
       "etcd failed its trial start, so this pod was not added to the cluster",                                         \
       "correct the flag, variable, file or address that etcd's error names; the agent retries automatically")

@@ -2,23 +2,23 @@
 #pragma once
 
 #define USHER_REASONS_MIGRATE(X)                                                                                       \
-    X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", "nothing")    \
+    X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", NO_REMEDY)    \
     X(981, MOVE_PREPARE, "move-prepare", "Move",                                                                       \
-      "preparing the migration: run the checks, take a snapshot, and defragment", "nothing")                           \
-    X(982, MOVE_GROW, "move-grow", "Move", "scaling up the new side", "nothing")                                       \
-    X(983, MOVE_JOINING, "move-joining", "Move", "the members of the new side are joining, one at a time", "nothing")  \
+      "preparing the migration: run the checks, take a snapshot, and defragment", NO_REMEDY)                           \
+    X(982, MOVE_GROW, "move-grow", "Move", "scaling up the new side", NO_REMEDY)                                       \
+    X(983, MOVE_JOINING, "move-joining", "Move", "the members of the new side are joining, one at a time", NO_REMEDY)  \
     X(984, MOVE_NOT_HEALTHY, "move-not-healthy", "Move",                                                               \
       "the migration is waiting for an unreachable member; the old side is left unchanged",                            \
       "check that pod's log. If its address has changed, `kubectl usher hosts` lists the DNS names that the other "    \
       "site needs. If it is permanently gone, remove it with `etcd-usher remove-member ID`")                           \
-    X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", "nothing")               \
+    X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", NO_REMEDY)               \
     X(986, MOVE_CLIENTS, "move-clients", "Move",                                                                       \
       "source and target serve the same data: switch the clients to the new side now",                                 \
       "point all clients at the endpoints of the new side")                                                            \
-    X(987, MOVE_LEAVE, "move-leave", "Move", "removing the members of the old side, one at a time", "nothing")         \
+    X(987, MOVE_LEAVE, "move-leave", "Move", "removing the members of the old side, one at a time", NO_REMEDY)         \
     X(988, MOVE_LEAVING, "move-leaving", "Move", "waiting for a member of the old side to leave the cluster",          \
-      "nothing")                                                                                                       \
-    X(989, MOVE_OFF, "move-off", "Move", "the old side has no members left: scaling it to 0", "nothing")               \
+      NO_REMEDY)                                                                                                       \
+    X(989, MOVE_OFF, "move-off", "Move", "the old side has no members left: scaling it to 0", NO_REMEDY)               \
     X(990, MOVE_NO_NUMBER, "move-no-number", "Move",                                                                   \
       "cannot determine how many members source and target should have",                                               \
       "set --members N, and check that both StatefulSets can be read")                                                 \

@@ -2,10 +2,11 @@
 #pragma once
 
 #define USHER_REASONS_PROMOTE(X)                                                                                       \
-    X(300, IS_VOTER, "is-voter", "Promote", "this member is a voter", "nothing")                                       \
+    X(300, IS_VOTER, "is-voter", "Promote", "this member is a voter", NO_REMEDY)                                       \
     X(301, VOTER_UNCONFIRMED, "voter-unconfirmed", "Promote",                                                          \
       "the member list shows this member as a voter, but its own etcd still reports a learner",                        \
-      "nothing. If this persists, check etcd's log (versions before 3.5.20 and 3.6.4 can lose a promotion)")           \
+      NO_ACTION(                                                                                                       \
+          "nothing. If this persists, check etcd's log (versions before 3.5.20 and 3.6.4 can lose a promotion)"))      \
     X(302, LIST_UNREAD, "list-unread", "Promote", "cannot read the member list: no quorum is reachable",               \
       "start the other voters. If they are running, add client URLs that reach them to --endpoints")                   \
     X(303, LEARNER_NOT_STARTED, "learner-not-started", "Promote", "this learner's etcd does not respond yet",          \
@@ -13,10 +14,10 @@
     X(304, LEADER_UNSEEN, "leader-unseen", "Promote",                                                                  \
       "this learner has no leader, or the leader's commit index cannot be read",                                       \
       "check the network between the members' peer ports")                                                             \
-    X(305, CATCHING_UP, "catching-up", "Promote", "this learner is catching up with the leader", "nothing")            \
-    X(307, PROMOTE, "promote", "Promote", "this learner has caught up: promoting it to a voter", "nothing")            \
+    X(305, CATCHING_UP, "catching-up", "Promote", "this learner is catching up with the leader", NO_REMEDY)            \
+    X(307, PROMOTE, "promote", "Promote", "this learner has caught up: promoting it to a voter", NO_REMEDY)            \
     X(308, PROMOTE_ORPHAN, "promote-orphan", "Promote",                                                                \
-      "promoting another pod's learner, which has caught up but was not promoted by its agent", "nothing")             \
+      "promoting another pod's learner, which has caught up but was not promoted by its agent", NO_REMEDY)             \
     X(309, LEARNER_UNHEARD, "learner-unheard", "Promote",                                                              \
       "this learner has caught up, but the leader has received no recent traffic from it",                             \
       "if this persists, check the network between the members' peer ports")                                           \

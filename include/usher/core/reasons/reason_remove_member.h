@@ -5,7 +5,7 @@
     X(920, RETIRE_DONE, "retire-done", "Orders", "the selected members have been removed from the cluster",            \
       "disable whatever restarts their etcd (a systemd unit, StatefulSet or static pod): a removed member exits on "   \
       "every start")                                                                                                   \
-    X(921, RETIRE_REMOVE, "retire-remove", "Quorum rule", "removing a member from the cluster", "nothing")             \
+    X(921, RETIRE_REMOVE, "retire-remove", "Quorum rule", "removing a member from the cluster", NO_REMEDY)             \
     X(922, RETIRE_HAS_AGENT, "retire-has-agent", "Orders",                                                             \
       "this member is managed by an agent and not known to be dead, so it would join again",                           \
       "scale its StatefulSet down instead (`kubectl scale statefulset NAME --replicas=N`). Without Kubernetes, run "   \

@@ -3,9 +3,9 @@
 
 #define USHER_REASONS_REPLACE(X)                                                                                       \
     X(1500, REPLACEMENT_REMOVE, "replacement-remove", "Replacing a member",                                            \
-      "removing the pod's member from the cluster", "nothing")                                                         \
+      "removing the pod's member from the cluster", NO_REMEDY)                                                         \
     X(1501, REPLACEMENT_REMOVED, "replacement-removed", "Replacing a member",                                          \
-      "the pod has no member, and joins as a new one when it is recreated", "nothing")                                 \
+      "the pod has no member, and joins as a new one when it is recreated", NO_REMEDY)                                 \
     X(1502, REPLACEMENT_UNIDENTIFIED, "replacement-unidentified", "Replacing a member",                                \
       "the set record does not identify this pod's member",                                                            \
       "if a pod is joining, try again when it is ready: the agent then lists its member in the state ConfigMap. If "   \

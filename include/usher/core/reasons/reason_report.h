@@ -4,8 +4,8 @@
 #include "usher/core/reasons/reason_quota.h"
 
 #define USHER_REASONS_REPORT(X)                                                                                        \
-    X(650, ARCHIVES_LISTED, "archives-listed", "I5", "the archives were listed, and none was deleted", "nothing")      \
-    X(651, ARCHIVES_DELETED, "archives-deleted", "I5", "the selected archives were deleted", "nothing")                \
+    X(650, ARCHIVES_LISTED, "archives-listed", "I5", "the archives were listed, and none was deleted", NO_REMEDY)      \
+    X(651, ARCHIVES_DELETED, "archives-deleted", "I5", "the selected archives were deleted", NO_REMEDY)                \
     X(652, ARCHIVES_STILL_NEEDED, "archives-still-needed", "I5",                                                       \
       "nothing was deleted: this member is not a ready voter of a cluster with a quorum",                              \
       "wait until the member is ready: the archives (old data directories) may hold the only copy of the data. If a "  \
@@ -18,7 +18,7 @@
     X(655, ALARMS_INHERITED, "alarms-inherited", "HTTP", "alarms restored from the snapshot may still be active",      \
       "the agent clears them automatically. If this persists, check that --user has the root role in the restored "    \
       "data, or run `etcdctl alarm disarm`")                                                                           \
-    X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that was restored from the snapshot", "nothing")  \
+    X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that was restored from the snapshot", NO_REMEDY)  \
     X(657, ALARM_NO_SPACE, "alarm-active", "Room",                                                                     \
       "a NOSPACE alarm is active (database space exceeded): etcd rejects writes",                                      \
       MANUAL_DEFRAG ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                         \

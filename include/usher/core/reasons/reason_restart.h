@@ -6,12 +6,12 @@
       "delaying this restart: stopping this member now would cost the quorum",                                         \
       "start the missing members. etcd keeps running until they are back or the grace period ends")                    \
     X(451, RESTART_TURN, "restart-turn", "Restart",                                                                    \
-      "delaying this restart: another pod is terminating, and stopping both would cost the quorum", "nothing")         \
+      "delaying this restart: another pod is terminating, and stopping both would cost the quorum", NO_REMEDY)         \
     X(452, RESTART_ELECTION, "restart-election", "Restart",                                                            \
-      "delaying this restart: the quorum was just lost, possibly to an election", "nothing")                           \
+      "delaying this restart: the quorum was just lost, possibly to an election", NO_REMEDY)                           \
     X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart",                                                      \
-      "this member is the leader: transferring the leadership before it restarts", "nothing")                          \
-    X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", "nothing")       \
+      "this member is the leader: transferring the leadership before it restarts", NO_REMEDY)                          \
+    X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", NO_REMEDY)       \
     X(455, URL_UNREACHABLE, "url-unreachable", "J3",                                                                   \
       "this member's new peer URLs are unreachable, so the member list keeps the previous ones",                       \
       "set --peer-url to an address at which the other members can reach this one")                                    \
@@ -25,4 +25,4 @@
       "no quorum: this member's peer URL has changed, and the others still use the previous one",                      \
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")   \
     X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
-      "the leader is at another site: transferring the leadership here (--leader-side=ours)", "nothing")
+      "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)

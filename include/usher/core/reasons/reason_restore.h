@@ -35,7 +35,7 @@
       "the new cluster exists: waiting for all members to join and accept a write",                                    \
       "if this takes long, read the log of the member that is named. If its node is lost, run the same command with "  \
       "--gone=POD to stop waiting for it")                                                                             \
-    X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", "nothing")                      \
+    X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", NO_REMEDY)                      \
     X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that source",      \
       "`kubectl usher restore --wait` verifies that restore. To restore once more, from what the source holds now, "   \
       "run the same command with --again")                                                                             \

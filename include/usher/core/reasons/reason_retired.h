@@ -4,11 +4,11 @@
 
 #define USHER_REASONS_RETIRED(X)                                                                                       \
     X(126, UPDATE_URLS, "update-urls", "J3",                                                                           \
-      "no longer used: the agent updates a voter's peer URLs after etcd has started", "nothing")                       \
+      "no longer used: the agent updates a voter's peer URLs after etcd has started", NO_REMEDY)                       \
     X(151, QUORUM_FORBIDS, "quorum-forbids", "Quorum rule",                                                            \
-      "no longer used: removing a member that is already down cannot cost the quorum", "nothing")                      \
-    X(201, CLAIM, "claim", "-", "no longer used: replaced by `found`", "nothing")                                      \
+      "no longer used: removing a member that is already down cannot cost the quorum", NO_REMEDY)                      \
+    X(201, CLAIM, "claim", "-", "no longer used: replaced by `found`", NO_REMEDY)                                      \
     X(206, CLAIM_WITHOUT_NONCE, "claim-without-nonce", "-", "no longer used: replaced by `claimed-by-other`",          \
-      "nothing")                                                                                                       \
+      NO_REMEDY)                                                                                                       \
     X(306, PROMOTE_QUORUM, "promote-quorum", "Promote",                                                                \
-      "no longer used: promoting a learner that has caught up cannot cost the quorum", "nothing")
+      "no longer used: promoting a learner that has caught up cannot cost the quorum", NO_REMEDY)

@@ -2,7 +2,7 @@
 #pragma once
 
 #define USHER_REASONS_SNAPSHOT(X)                                                                                      \
-    X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "reading a snapshot from a member", "nothing")                    \
+    X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "reading a snapshot from a member", NO_REMEDY)                    \
     X(951, SNAPSHOT_NO_QUORUM, "snapshot-no-quorum", "Orders",                                                         \
       "no quorum is reachable, so it is unknown which member has the newest data",                                     \
       "start the voters that are down. Or name a member by its ID or URL (`etcd-usher snapshot FILE MEMBER`); its "    \
@@ -19,7 +19,7 @@
       "refusing to take a backup while a CORRUPT alarm is active",                                                     \
       "run `etcd-usher verify`, replace the member that differs, then `etcdctl alarm disarm`. For an emergency copy, " \
       "name a file and a member: `etcd-usher snapshot FILE MEMBER`")                                                   \
-    X(956, SNAPSHOT_SAVED, "snapshot-saved", "Snapshots", "the snapshot was verified and saved", "nothing")            \
+    X(956, SNAPSHOT_SAVED, "snapshot-saved", "Snapshots", "the snapshot was verified and saved", NO_REMEDY)            \
     X(957, SNAPSHOT_UNVERIFIED, "snapshot-saved-unverified", "Snapshots",                                              \
       "the snapshot was saved, but could not be verified",                                                             \
       "read the warning in the command's output or the agent's log, and keep the older snapshots")                     \
@@ -29,7 +29,7 @@
       "empty volume")                                                                                                  \
     X(959, COMMAND_FAILED, "command-failed", "Orders", "the command failed",                                           \
       "correct the error that the message reports, and run the command again")                                         \
-    X(960, VERIFY_SAME, "verify-same", "Orders", "all voters hold the same keys and the same member list", "nothing")  \
+    X(960, VERIFY_SAME, "verify-same", "Orders", "all voters hold the same keys and the same member list", NO_REMEDY)  \
     X(961, VERIFY_ONE_DIFFERS, "verify-one-differs", "Orders",                                                         \
       "a member's data is corrupt: its keys differ from those of the majority",                                        \
       "take a snapshot from another member, then replace the corrupt member with `kubectl usher replace POD` "         \

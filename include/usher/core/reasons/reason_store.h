@@ -3,7 +3,7 @@
 
 #define USHER_REASONS_STORE(X)                                                                                         \
     X(1200, STORE_VERIFIED, "snapshot-verified", "Snapshots",                                                          \
-      "the snapshot is complete and its database is structurally sound", "nothing")                                    \
+      "the snapshot is complete and its database is structurally sound", NO_REMEDY)                                    \
     X(1201, STORE_UNREADABLE, "snapshot-unreadable", "Snapshots",                                                      \
       "the snapshot or its location could not be read or copied",                                                      \
       "correct the error that the message reports, such as the location, the credentials or the network")              \
@@ -24,7 +24,7 @@
       "free some space on the volume, or expand it")                                                                   \
     X(1208, STORE_UNVERIFIED, "snapshot-structure-unverified", "Snapshots",                                            \
       "the snapshot is complete, but its database is too large to verify",                                             \
-      "nothing: it can be restored, but corruption in it would only be noticed by etcd")                               \
+      NO_ACTION("nothing: it can be restored, but corruption in it would only be noticed by etcd"))                    \
     X(1220, STORE_FOREIGN, "snapshot-foreign-location", "Snapshots",                                                   \
       "no backup: this cluster is empty, and the location holds another cluster's backups",                            \
       "restore the snapshot that the message names, or give this cluster a backup location of its own")                \

@@ -28,7 +28,7 @@
       "run this pod with the same etcd version as the other members; its current version would exit with "             \
       "\"incompatible with current running cluster\"" ROLL_OUT_WAITS)                                                  \
     X(193, VERSION_TAKEN_BACK, "version-taken-back", "J11",                                                            \
-      "this pod's etcd version is incompatible with the cluster: removing its unstarted member", "nothing")            \
+      "this pod's etcd version is incompatible with the cluster: removing its unstarted member", NO_REMEDY)            \
     X(194, DOWNGRADE_IS_ON, "downgrade-is-on", "J10", "cannot join while an etcd downgrade is in progress",            \
       "restart every member with the older version, which completes the downgrade. If a member is lost, it cannot "    \
       "complete: run `etcdctl downgrade cancel`, let this pod join, and enable the downgrade again")                   \
@@ -40,7 +40,7 @@
       "start the other members; the data is left unchanged until then. If none is left, restore a snapshot "           \
       "(docs/backup-restore.md)")                                                                                      \
     X(197, ARCHIVE_DAMAGED, "archive-damaged", "H1",                                                                   \
-      "archiving this member's corrupt data and rejoining: the other members have a full copy", "nothing")             \
+      "archiving this member's corrupt data and rejoining: the other members have a full copy", NO_REMEDY)             \
     X(198, ETCD_NOT_UP, "etcd-not-up", "H1",                                                                           \
       "etcd fails to start, although the agent found no corruption in its data",                                       \
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \
