@@ -358,6 +358,23 @@ static void a_missing_agent_is_not_noted_for_a_bitnami_or_unresponsive_member(vo
     assert_null(reported("other-changers"));
 }
 
+static void every_guard_of_the_join_is_reported_for_an_empty_volume(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++) {
+        enum reason reason = reason_at(i);
+        struct finding all[FINDINGS_MAX];
+        bool is_reported = false;
+        if (reason_row(reason)[0] != 'G' || reason_row(reason)[1] > '9' || !reason_needs_action(reason))
+            continue;
+        facts.decision = (struct join_decision){.action = JOIN_REFUSE, .reason = reason};
+        for (size_t k = preflight_judge(&facts, all); k > 0; k--)
+            is_reported |= strcmp(all[k - 1].name, reason_name(reason)) == 0;
+        if (!is_reported)
+            fail_msg("%s", reason_name(reason));
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -374,6 +391,7 @@ int main(void)
         TEST(a_finished_downgrade_is_not_reported),
         TEST(an_add_during_an_outage_needs_a_quorum_and_a_recent_responding_voter),
         TEST(a_missing_agent_is_not_noted_for_a_bitnami_or_unresponsive_member),
+        TEST(every_guard_of_the_join_is_reported_for_an_empty_volume),
     };
     struct CMUnitTest case_tests[CASES];
 

@@ -40,12 +40,32 @@ static bool access_is_denied(const struct preflight_facts *facts, struct finding
     return use_reason(finding, facts->join->view->access);
 }
 
+/* The objections to an empty volume that concern this pod's paths, state file and set record, or a restore. */
+static const enum reason local_objections[] = {
+    REASON_FACTS_INCOMPLETE,  REASON_ETCD_LIVES_UNPLANNED, REASON_POD_WAS_REMOVED,  REASON_REJOIN_NEVER,
+    REASON_DATA_DIR_MISSING,  REASON_DATA_DIR_NOT_MOUNTED, REASON_WAL_ELSEWHERE,    REASON_WAL_IS_MOUNT,
+    REASON_FOREIGN_CLUSTER,   REASON_FOREIGN_SLOT,         REASON_FOREIGN_RECORD,   REASON_OWNER_UNPROVEN,
+    REASON_FORGOTTEN_CLUSTER, REASON_FORGOTTEN_ANSWERS,    REASON_MOVED_AWAY,       REASON_RECORD_UNREAD,
+    REASON_NOTES_UNREADABLE,  REASON_TWO_ENTRIES,          REASON_RESTORE_AWAITED,  REASON_RESTORE_AWAITS_SITE,
+    REASON_RESTORE_BEGINS,    REASON_RESTORE_CHANGED,      REASON_RESTORE_HELD_UP,  REASON_RESTORE_NOTHING_TO_JOIN,
+    REASON_RESTORE_OLDER,     REASON_RESTORE_SITE_RUNS,    REASON_RESTORE_STOPPING, REASON_RESTORE_TRYING,
+    REASON_RESTORE_UNSAID,    REASON_RESTORE_UNUSABLE,
+};
+
+static bool is_local_objection(enum reason reason)
+{
+    for (size_t i = 0; i < sizeof local_objections / sizeof local_objections[0]; i++)
+        if (local_objections[i] == reason)
+            return true;
+    return false;
+}
+
 /* Reports what `init` would say about this pod's data, volume and record. It is only a note if the wait ends by itself.
  * Objections about the cluster have their own rows here, which cover all members. */
 static bool init_would_not_join(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct join_decision *decision = &facts->decision;
-    bool is_ours = facts->join->wal.state != WAL_NONE || reason_row(decision->reason)[0] != 'J';
+    bool is_ours = facts->join->wal.state != WAL_NONE || is_local_objection(decision->reason);
 
     if (!reason_needs_action(decision->reason))
         finding->severity = SEVERITY_NOTE;
