@@ -155,20 +155,21 @@ void data_dir_free_entries(struct dirent **entries, int count)
     free(entries);
 }
 
-/* Returns false if there is no archive, or the directory cannot be listed. */
-static bool find_newest_archive(const char *data_dir, char out_name[NAME_MAX + 1])
+/* Returns TRI_UNKNOWN, with errno set, if the directory cannot be listed. `out_name` is written only for TRI_YES. */
+static enum tri find_newest_archive(const char *data_dir, char out_name[NAME_MAX + 1])
 {
     struct dirent **entries = NULL;
     int count = data_dir_scan_archives(data_dir, &entries);
 
+    if (count < 0)
+        return TRI_UNKNOWN;
     if (count > 0)
         snprintf(out_name, NAME_MAX + 1, "%s", entries[0]->d_name);
-    if (count >= 0)
-        data_dir_free_entries(entries, count);
-    return count > 0;
+    data_dir_free_entries(entries, count);
+    return count > 0 ? TRI_YES : TRI_NO;
 }
 
-bool data_dir_has_archive(const char *data_dir)
+enum tri data_dir_has_archive(const char *data_dir)
 {
     char name[NAME_MAX + 1];
 
@@ -209,14 +210,12 @@ static int lock_database(const char *data_dir, struct usher_error *err)
 }
 
 /* Archives are pruned by the time in their names, so a new one must sort last even if the clock was set back. */
-static time_t time_of_archive(const char *data_dir)
+static time_t time_of_archive(const char *newest)
 {
-    char newest[NAME_MAX + 1];
     time_t now = time(NULL);
     struct tm parts = {0};
 
-    if (!find_newest_archive(data_dir, newest) ||
-        strptime(newest + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) == NULL)
+    if (newest[0] == '\0' || strptime(newest + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) == NULL)
         return now;
     return timegm(&parts) >= now ? timegm(&parts) + 1 : now;
 }
@@ -233,12 +232,12 @@ void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, ch
 
 /* Finds an interrupted archive: the newest one, if it lacks member/ and does not already hold a WAL that the current
  * one would overwrite. `wal_dir` is empty if the WAL is inside member/. */
-static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
+static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, const char *newest,
+                                     char out[PATH_TEXT_BYTES])
 {
     char member[PATH_TEXT_BYTES + 16], wal_parent[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
-    char newest[NAME_MAX + 1];
 
-    if (!find_newest_archive(data_dir, newest))
+    if (newest[0] == '\0')
         return false;
     snprintf(out, PATH_TEXT_BYTES, "%s/%s", data_dir, newest);
     snprintf(member, sizeof member, "%s/member", out);
@@ -248,15 +247,16 @@ static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, 
     return is_absent(member) && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
 }
 
-static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
-                         char out[PATH_TEXT_BYTES])
+/* `newest` is the name of the newest archive; "" = there is none. */
+static void name_archive(const char *data_dir, const char *wal_dir, const char *newest, const char *why,
+                         struct member_id id, char out[PATH_TEXT_BYTES])
 {
     char hex[ID_TEXT_BYTES] = "unknown", stamp[32] = "";
-    time_t now = time_of_archive(data_dir);
+    time_t now = time_of_archive(newest);
     struct tm parts;
 
     /* Data that a restore replaced must not end up under a name that --keep-archives deletes. */
-    if (find_interrupted_archive(data_dir, wal_dir, out) &&
+    if (find_interrupted_archive(data_dir, wal_dir, newest, out) &&
         (strcmp(why, ARCHIVE_WHY_REPLACED) != 0 || archive_is_replaced(strrchr(out, '/') + 1)))
         return;
     if (member_id_is_known(id))
@@ -313,13 +313,16 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
                       char *out_archive_path, size_t path_bytes, struct usher_error *err)
 {
     const char *separate_wal = data_dir_has_separate_wal(data_dir, wal_dir) ? wal_dir : "";
-    char archive[PATH_TEXT_BYTES];
-    int lock = lock_database(data_dir, err);
+    char archive[PATH_TEXT_BYTES], newest[NAME_MAX + 1] = "";
+    int lock;
     bool is_done;
 
+    if (find_newest_archive(data_dir, newest) == TRI_UNKNOWN)
+        return usher_error_errno(err, errno, "the data was left unchanged: cannot list %s", data_dir);
+    lock = lock_database(data_dir, err);
     if (lock == -1)
         return false;
-    name_archive(data_dir, separate_wal, why, id, archive);
+    name_archive(data_dir, separate_wal, newest, why, id, archive);
     is_done = move_into_archive(data_dir, separate_wal, archive, err);
     /* An empty archive would count as evidence of an earlier cluster. If the WAL was moved, it stays for the retry. */
     if (is_done)

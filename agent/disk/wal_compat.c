@@ -3,6 +3,7 @@
  * fields of a wrapper message. */
 #include "usher/disk/data_health.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -104,26 +105,32 @@ static enum wal_compat read_segment(int fd, uint64_t after_index, struct deadlin
     return count < 0 ? incomplete(compat) : compat;
 }
 
-/* Returns the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. */
-static uint64_t newest_snapshot(const char *data_dir)
+/* Finds the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. Returns
+ * false if they cannot be listed. */
+static bool find_newest_snapshot(const char *data_dir, uint64_t *out_index)
 {
     char path[PATH_TEXT_BYTES];
     const struct dirent *entry;
     uint64_t newest = 0;
     DIR *directory;
+    bool is_complete;
 
     snprintf(path, sizeof path, "%s/member/snap", data_dir);
     directory = opendir(path);
-    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+    if (directory == NULL)
+        return false;
+    while ((errno = 0, entry = readdir(directory)) != NULL) {
         const char *dash = strchr(entry->d_name, '-');
         char *end = NULL;
         uint64_t index = dash != NULL ? strtoull(dash + 1, &end, 16) : 0;
         if (end != NULL && strcmp(end, ".snap") == 0 && index > newest)
             newest = index;
     }
-    if (directory != NULL)
-        closedir(directory);
-    return newest;
+    is_complete = errno == 0;
+    closedir(directory);
+    if (is_complete)
+        *out_index = newest;
+    return is_complete;
 }
 
 /* Returns the last segment that starts no later than the first entry needed. */
@@ -141,13 +148,13 @@ static size_t first_segment(const struct wal_segments *segments, uint64_t after_
 
 enum wal_compat wal_compat_read(const char *data_dir, const char *wal_dir, struct deadline deadline)
 {
-    uint64_t after_index = newest_snapshot(data_dir);
+    uint64_t after_index = 0;
     enum wal_compat compat = WAL_COMPAT_ALL;
     struct wal_segments segments;
     char path[PATH_TEXT_BYTES];
 
     data_path_of_wal(data_dir, wal_dir, path);
-    if (!wal_segments_list(path, &segments, NULL))
+    if (!find_newest_snapshot(data_dir, &after_index) || !wal_segments_list(path, &segments, NULL))
         return WAL_COMPAT_UNKNOWN;
     for (size_t i = first_segment(&segments, after_index); i < segments.count && compat != WAL_COMPAT_UNKNOWN; i++) {
         int fd = wal_segments_open(&segments, i);

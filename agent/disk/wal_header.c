@@ -231,48 +231,83 @@ void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts
     }
 }
 
-static bool find_wal_in(const char *base, const char *configured_wal, char *out_path, size_t path_bytes)
+struct wal_search {
+    char configured_wal[PATH_TEXT_BYTES];
+    enum tri is_found; /* a WAL outranks a failed listing */
+    char *detail;
+    size_t detail_bytes;
+};
+
+static void note_failed_listing(struct wal_search *search, const char *path)
+{
+    if (search->is_found != TRI_NO)
+        return;
+    search->is_found = TRI_UNKNOWN;
+    snprintf(search->detail, search->detail_bytes, "cannot list %s: %s", path, strerror(errno));
+}
+
+static void search_in(struct wal_search *search, const char *base)
 {
     static const char *const subdirectories[] = {"wal", "member/wal"};
 
-    for (size_t i = 0; i < sizeof subdirectories / sizeof subdirectories[0]; i++) {
+    for (size_t i = 0; i < sizeof subdirectories / sizeof subdirectories[0] && search->is_found != TRI_YES; i++) {
         char path[PATH_TEXT_BYTES], first[NAME_MAX + 1];
+        enum directory_state state;
         snprintf(path, sizeof path, "%s/%s", base, subdirectories[i]);
-        if (strcmp(path, configured_wal) == 0 || scan_directory(path, first) != DIRECTORY_FILLED)
+        if (strcmp(path, search->configured_wal) == 0)
             continue;
-        snprintf(out_path, path_bytes, "%s/%s", path, first);
-        return true;
+        state = scan_directory(path, first);
+        if (state == DIRECTORY_FILLED) {
+            search->is_found = TRI_YES;
+            snprintf(search->detail, search->detail_bytes, "%s/%s", path, first);
+        } else if (state == DIRECTORY_UNREADABLE && errno != ENOTDIR && errno != ELOOP) { /* these hold no WAL */
+            note_failed_listing(search, path);
+        }
     }
-    return false;
 }
 
-bool wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes)
+/* Only root can read lost+found, and most new volumes have it. */
+static bool may_be_data_dir(const char *name)
 {
-    char base[PATH_TEXT_BYTES], configured_wal[PATH_TEXT_BYTES];
-    const char *slash = strrchr(data_dir, '/');
-    const struct dirent *entry;
-    DIR *directory;
-    bool is_found = false;
+    return name[0] != '.' && strcmp(name, "member") != 0 && strcmp(name, "lost+found") != 0 &&
+           strncmp(name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) != 0;
+}
 
-    data_path_of_wal(data_dir, wal_dir, configured_wal);
-    if (find_wal_in(data_dir, configured_wal, out_path, path_bytes))
-        return true;
+static void search_below(struct wal_search *search, const char *data_dir)
+{
+    DIR *directory = opendir(data_dir);
+    const struct dirent *entry;
+
+    if (directory == NULL) {
+        note_failed_listing(search, data_dir);
+        return;
+    }
+    while ((errno = 0, entry = readdir(directory)) != NULL)
+        if (may_be_data_dir(entry->d_name)) {
+            char base[PATH_TEXT_BYTES];
+            snprintf(base, sizeof base, "%s/%s", data_dir, entry->d_name);
+            search_in(search, base);
+        }
+    if (errno != 0)
+        note_failed_listing(search, data_dir);
+    closedir(directory);
+}
+
+enum tri wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes)
+{
+    struct wal_search search = {.is_found = TRI_NO, .detail_bytes = detail_bytes};
+    const char *slash = strrchr(data_dir, '/');
+
+    search.detail = out_detail;
+    data_path_of_wal(data_dir, wal_dir, search.configured_wal);
+    search_in(&search, data_dir);
     if (slash != NULL && slash != data_dir) {
-        snprintf(base, sizeof base, "%.*s", (int)(slash - data_dir), data_dir);
-        if (find_wal_in(base, configured_wal, out_path, path_bytes))
-            return true;
+        char parent[PATH_TEXT_BYTES];
+        snprintf(parent, sizeof parent, "%.*s", (int)(slash - data_dir), data_dir);
+        search_in(&search, parent);
     }
-    directory = opendir(data_dir);
-    while (directory != NULL && !is_found && (entry = readdir(directory)) != NULL) {
-        if (entry->d_name[0] == '.' || strcmp(entry->d_name, "member") == 0 ||
-            strncmp(entry->d_name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) == 0)
-            continue;
-        snprintf(base, sizeof base, "%s/%s", data_dir, entry->d_name);
-        is_found = find_wal_in(base, configured_wal, out_path, path_bytes);
-    }
-    if (directory != NULL)
-        closedir(directory);
-    return is_found;
+    search_below(&search, data_dir);
+    return search.is_found;
 }
 
 static enum tri is_locked(const char *data_dir, const char *name)

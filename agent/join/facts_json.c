@@ -8,8 +8,8 @@
 #include "usher/util/json_fields.h"
 
 static const char *const tri_names[] = {"unknown", "no", "yes", NULL};
-static const char *const data_dir_names[] = {"unknown",       "good",         "missing", "not-mounted",
-                                             "wal-elsewhere", "wal-is-mount", NULL};
+static const char *const data_dir_names[] = {"unknown",       "good",         "missing",  "not-mounted",
+                                             "wal-elsewhere", "wal-is-mount", "unlisted", NULL};
 static const char *const wal_names[] = {"unknown", "none", "ids", "remains", "torn", "unreadable", NULL};
 static const char *const log_names[] = {"unknown", "for-all", "up-to-3.6", "up-to-3.5", NULL};
 static const char *const live_names[] = {"unknown", "unreachable", "no-quorum", "reachable", NULL};

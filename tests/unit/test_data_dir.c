@@ -35,9 +35,9 @@ static void an_archive_is_one_rename(void **state)
 
     create_member(data_dir);
     assert_int_equal(stat(scratch_path("%s/member", data_dir), &before), 0);
-    assert_false(data_dir_has_archive(data_dir));
+    assert_int_equal(data_dir_has_archive(data_dir), TRI_NO);
     assert_true(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
-    assert_true(data_dir_has_archive(data_dir));
+    assert_int_equal(data_dir_has_archive(data_dir), TRI_YES);
     assert_false(scratch_exists(scratch_path("%s/member", data_dir)));
     assert_string_equal(path, scratch_only(data_dir, USHER_ARCHIVE_PREFIX));
     assert_string_equal(path + strlen(path) - 9, "-left-abc");
@@ -111,7 +111,7 @@ static void a_running_etcd_is_left_alone(void **state)
     assert_false(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
     assert_non_null(strstr(err.text, "member/snap/db, which etcd may be using"));
     assert_string_equal(path, "untouched");
-    assert_false(data_dir_has_archive(data_dir));
+    assert_int_equal(data_dir_has_archive(data_dir), TRI_NO);
     assert_false(data_dir_delete_member(data_dir, "", true, &err));
     assert_true(scratch_exists(scratch_path("%s/member/wal/0.wal", data_dir)));
     close(fd);
@@ -145,7 +145,7 @@ static void an_archive_that_fails_leaves_nothing(void **state)
     assert_int_equal(mount(member, member, "none", MS_BIND, NULL), 0); /* a mount point cannot be renamed */
     assert_false(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
     assert_non_null(strstr(err.text, "cannot move"));
-    assert_false(data_dir_has_archive(data_dir));
+    assert_int_equal(data_dir_has_archive(data_dir), TRI_NO);
     assert_int_equal(umount(member), 0);
 }
 
@@ -326,6 +326,29 @@ static void a_bad_location_is_reported(void **state)
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
+/* Without the listing, an interrupted archive would be split, and the new one might be pruned as the oldest. */
+static void nothing_is_archived_without_a_listing(void **state)
+{
+    const char *data_dir = *state;
+    struct usher_error err = {0};
+    char path[512] = "";
+    bool is_done;
+
+    if (geteuid() != 0)
+        skip();
+    create_member(data_dir);
+    assert_int_equal(chown(scratch_path("%s/member", data_dir), 65534, 0), 0);
+    assert_int_equal(chown(scratch_path("%s/member/snap", data_dir), 65534, 0), 0);
+    assert_int_equal(chown(scratch_path("%s/member/snap/db", data_dir), 65534, 0), 0);
+    assert_int_equal(chmod(data_dir, 0333), 0);
+    assert_int_equal(seteuid(65534), 0);
+    is_done = data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err);
+    assert_int_equal(seteuid(0), 0);
+    assert_false(is_done);
+    assert_true(scratch_exists(scratch_path("%s/member/wal/0.wal", data_dir)));
+    assert_non_null(strstr(err.text, "cannot list"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +366,7 @@ int main(void)
         ROW(both_halves_of_an_archive_are_measured_and_deleted),
         ROW(pruning_keeps_the_halves_together),
         ROW(a_bad_location_is_reported),
+        ROW(nothing_is_archived_without_a_listing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@ static void pod_removed_always(struct bench *b) { pod_removed(b), b->facts.setti
 static void data_dir_missing(struct bench *b) { b->facts.data_dir_state = DATA_DIR_MISSING; }
 static void data_dir_unmounted(struct bench *b) { b->facts.data_dir_state = DATA_DIR_NOT_MOUNTED; }
 static void wal_is_mount(struct bench *b) { b->facts.data_dir_state = DATA_DIR_WAL_IS_MOUNT; }
+static void data_dir_unlisted(struct bench *b) { b->facts.data_dir_state = DATA_DIR_UNLISTED; }
 static void wal_elsewhere(struct bench *b) { b->facts.data_dir_state = DATA_DIR_WAL_ELSEWHERE; }
 static void data_dir_unknown(struct bench *b) { b->facts.data_dir_state = DATA_DIR_UNKNOWN; }
 static void wal_unknown(struct bench *b) { b->facts.wal.state = WAL_UNKNOWN; }
@@ -43,7 +44,7 @@ static void remains_used_nonce(struct bench *b) { remains_nonce(b), b->facts.vol
 static void remains_no_quorum(struct bench *b) { remains(b), bench_no_quorum(b); }
 static void data_dir_state_out_of_range(struct bench *b)
 {
-    b->facts.data_dir_state = (enum data_dir_state)(DATA_DIR_WAL_IS_MOUNT + 1);
+    b->facts.data_dir_state = (enum data_dir_state)(DATA_DIR_UNLISTED + 1);
 }
 
 static const struct join_case cases[] = {
@@ -53,6 +54,7 @@ static const struct join_case cases[] = {
     CASE(etcd_unknown, WAIT, FACTS_INCOMPLETE, 0, 0, ""),
     CASE(pod_removed, HOLD_REMOVED, POD_WAS_REMOVED, 0, 0, ""),
     CASE(pod_removed_always, ADD, ADD_LEARNER, 0, 0xc1, ""),
+    CASE(data_dir_unlisted, WAIT, DATA_DIR_UNLISTED, 0, 0, ""),
     CASE(wal_is_mount, REFUSE, WAL_IS_MOUNT, 0, 0, ""),
     CASE(data_dir_missing, REFUSE, DATA_DIR_MISSING, 0, 0, ""),
     CASE(data_dir_unmounted, REFUSE, DATA_DIR_NOT_MOUNTED, 0, 0, ""),

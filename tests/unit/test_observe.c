@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -455,6 +456,50 @@ static void our_url_is_found_under_another_spelling_in_either_kind_of_list(void 
     assert_int_equal(usher.facts.here.count, 1);
 }
 
+/* Observes the volume as a user who may enter every directory of `mode` 0711, but not list it. */
+static enum data_dir_state state_with_mode(const char *path, mode_t mode)
+{
+    scratch_mkdir(path);
+    assert_int_equal(chmod(path, mode), 0);
+    assert_int_equal(seteuid(65534), 0);
+    observe_disk(&usher);
+    assert_int_equal(seteuid(0), 0);
+    assert_int_equal(chmod(path, 0755), 0);
+    return usher.facts.data_dir_state;
+}
+
+static void a_failed_listing_does_not_prove_a_volume_empty(void **state)
+{
+    const char *data_dir = fake.settings.data_dir;
+
+    if (geteuid() != 0)
+        skip();
+    assert_int_equal(chmod(*state, 0755), 0);
+    assert_int_equal(state_with_mode(data_dir, 0711), DATA_DIR_UNLISTED);
+    assert_non_null(strstr(usher.observed.data_dir_detail, "Permission denied"));
+    usher.facts.etcd_runs_here = TRI_NO;
+    assert_int_equal(join_decide(&usher.facts).reason, REASON_DATA_DIR_UNLISTED);
+    assert_int_equal(join_decide(&usher.facts).action, JOIN_WAIT);
+    assert_int_equal(state_with_mode(scratch_path("%s/etcd", data_dir), 0700), DATA_DIR_UNLISTED);
+    assert_non_null(strstr(usher.observed.data_dir_detail, "/etcd/wal"));
+    assert_int_equal(state_with_mode(scratch_path("%s/../wal", data_dir), 0700), DATA_DIR_UNLISTED);
+}
+
+static void ordinary_unreadable_directories_do_not_block_a_start(void **state)
+{
+    const char *data_dir = fake.settings.data_dir;
+
+    if (geteuid() != 0)
+        skip();
+    assert_int_equal(chmod(data_dir, 0755), 0);
+    scratch_write(scratch_path("%s/a-file", data_dir), "x", 1);
+    assert_int_equal(state_with_mode(*state, 0711), DATA_DIR_GOOD);
+    assert_int_equal(state_with_mode(scratch_path("%s/lost+found", data_dir), 0700), DATA_DIR_GOOD);
+    assert_int_equal(usher.facts.wal.state, WAL_NONE);
+    scratch_lay_member(data_dir);
+    assert_int_equal(state_with_mode(data_dir, 0711), DATA_DIR_GOOD);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -476,6 +521,8 @@ int main(void)
         TEST(the_response_to_our_own_change_replaces_one_poll),
         TEST(at_most_eight_endpoints_of_other_clusters_are_logged),
         TEST(our_url_is_found_under_another_spelling_in_either_kind_of_list),
+        TEST(a_failed_listing_does_not_prove_a_volume_empty),
+        TEST(ordinary_unreadable_directories_do_not_block_a_start),
     };
     return cmocka_run_group_tests_name("observe", tests, NULL, NULL);
 }

@@ -211,6 +211,20 @@ static void an_incomplete_listing_gives_unknown(void **state)
     assert_int_equal(compat, WAL_COMPAT_UNKNOWN);
 }
 
+/* The snapshot may cover the old entry, which then does not matter. */
+static void unlisted_snapshots_give_unknown(void **state)
+{
+    struct bytes old = request("PUT", "/0/version", false);
+    FILE *file = open_in("wal", "0000000000000000-0000000000000000.wal");
+
+    (void)state;
+    write_record(file, ENTRY, 5, &old);
+    fclose(file);
+    assert_int_equal(rename(scratch_path("%s/member/snap", data), scratch_path("%s/away", data)), 0);
+    scratch_write(scratch_path("%s/member/snap", data), "", 0);
+    assert_int_equal(read_it(), WAL_COMPAT_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -221,6 +235,7 @@ int main(void)
         TEST(a_read_error_gives_unknown),
         TEST(a_finding_outlasts_a_later_read_error),
         TEST(an_incomplete_listing_gives_unknown),
+        TEST(unlisted_snapshots_give_unknown),
     };
     return cmocka_run_group_tests_name("wal_compat", tests, NULL, NULL);
 }

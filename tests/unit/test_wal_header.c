@@ -287,22 +287,22 @@ static void a_wal_elsewhere_is_found(void **state)
     char found[512] = "";
 
     scratch_mkdir(data_dir);
-    assert_false(wal_exists_elsewhere(data_dir, "", found, sizeof found));
+    assert_int_equal(wal_exists_elsewhere(data_dir, "", found, sizeof found), TRI_NO);
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         char path[512];
         bool is_configured = i == 1;
         snprintf(path, sizeof path, "%s/%s", root, paths[i]);
         scratch_write(path, "x", 1);
-        if (wal_exists_elsewhere(data_dir, "", found, sizeof found) == is_configured)
+        if (wal_exists_elsewhere(data_dir, "", found, sizeof found) != (is_configured ? TRI_NO : TRI_YES))
             fail_msg("%s", paths[i]);
         if (!is_configured)
             assert_string_equal(found, path);
         unlink(path);
     }
     scratch_write(scratch_path("%s/usher-archive-1-left-a/member/wal/0.wal", data_dir), "x", 1);
-    assert_false(wal_exists_elsewhere(data_dir, "", found, sizeof found));
+    assert_int_equal(wal_exists_elsewhere(data_dir, "", found, sizeof found), TRI_NO);
     scratch_write(scratch_path("%s/data/wal/0.wal", root), "x", 1);
-    assert_false(wal_exists_elsewhere(data_dir, scratch_path("%s/wal", data_dir), found, sizeof found));
+    assert_int_equal(wal_exists_elsewhere(data_dir, scratch_path("%s/wal", data_dir), found, sizeof found), TRI_NO);
 }
 
 /* As in a container that runs as a different user than etcd. */

@@ -69,7 +69,9 @@ static bool guard_data_dir(const struct join_facts *facts, struct join_decision 
 
     if (state == DATA_DIR_GOOD)
         return false;
-    if (state == DATA_DIR_UNKNOWN || (size_t)state >= sizeof refusals / sizeof refusals[0])
+    if (state == DATA_DIR_UNLISTED) /* the error may be temporary */
+        *out = join_wait(REASON_DATA_DIR_UNLISTED, JOIN_AGAIN_MS);
+    else if (state == DATA_DIR_UNKNOWN || (size_t)state >= sizeof refusals / sizeof refusals[0])
         *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
     else
         *out = join_refuse(refusals[state]);

@@ -11,8 +11,8 @@
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 #define ARCHIVE_WHY_REPLACED "replaced"
 
-/* Checks the location of the directories (G3), except for DATA_DIR_WAL_ELSEWHERE (wal_header.h) and
- * DATA_DIR_WAL_IS_MOUNT. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
+/* Checks the location of the directories (G3), except for the states that apply only to
+ * an empty volume. With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's
  * root mount (/proc/self/mountinfo). */
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,
                                             char *out_detail, size_t detail_bytes);
@@ -21,7 +21,8 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
 int64_t data_dir_free_bytes(const char *data_dir); /* -1 = unknown */
 /* Returns the size of member/snap: the database, or a snapshot being received. 0 if it is empty or unknown. */
 int64_t data_dir_snap_bytes(const char *data_dir);
-bool data_dir_has_archive(const char *data_dir);
+/* Returns TRI_UNKNOWN, with errno set, if the directory cannot be listed. */
+enum tri data_dir_has_archive(const char *data_dir);
 
 /* Moves member/ to <prefix><UTC time>-<why>-<member hex>, with one rename inside the volume, and fsyncs the directory.
  * Holds the flock on member/snap/db meanwhile, and fails if etcd holds it. A separate WAL directory is moved first,

@@ -20,9 +20,10 @@ USHER_MUST_CHECK bool wal_header_parse(const uint8_t *bytes, size_t length_bytes
                                        struct member_id *out_member, struct usher_error *err);
 
 /* Searches for a *.wal outside the configured directories: in `wal/` or `member/wal/`, up to one level above or below
- * data_dir, excluding archives. Returns true with its path in `out_path`. Call it only for an empty data directory
+ * data_dir, excluding archives and lost+found. Returns TRI_YES with its path in `out_detail`. Returns TRI_UNKNOWN with
+ * the error in `out_detail` if one of these directories cannot be listed. Call it only for an empty data directory
  * (G3): next to valid data, such a WAL is a backup or belongs to another etcd. */
-bool wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes);
+enum tri wal_exists_elsewhere(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes);
 
 /* Returns TRI_YES if etcd holds the flock on member/snap/db, or the launcher is restoring a snapshot there, and TRI_NO
  * if the file is absent or unlocked. */

@@ -52,6 +52,7 @@ enum data_dir_state {
     DATA_DIR_NOT_MOUNTED,   /* in Kubernetes: not on a mounted volume */
     DATA_DIR_WAL_ELSEWHERE, /* it is empty, and there is a *.wal one level above or below it */
     DATA_DIR_WAL_IS_MOUNT,  /* there is no WAL yet, and the WAL directory is a mount point */
+    DATA_DIR_UNLISTED,      /* there is no WAL, and a directory that may hold a WAL or an archive cannot be listed */
 };
 
 /* The member state that is stored on this volume, in usher.json. */

@@ -27,6 +27,10 @@
     X(171, WAL_IS_MOUNT, "wal-is-mount", "G3",                                                                         \
       "the WAL directory is a mount point, so etcd cannot create its WAL there",                                       \
       "set --wal-dir to a subdirectory of that volume, for both etcd and etcd-usher")                                  \
+    X(173, DATA_DIR_UNLISTED, "data-dir-unlisted", "G3",                                                               \
+      "cannot tell whether this volume is empty: a directory cannot be listed",                                        \
+      "give the agent's user read access to that directory. If it does not belong to etcd, move it elsewhere. After "  \
+      "an I/O error, check the disk")                                                                                  \
     X(108, FOREIGN_CLUSTER, "foreign-cluster", "G4",                                                                   \
       "etcd is not started: the data on this volume belongs to a different cluster",                                   \
       "attach the correct volume. If you restored this data by hand, write its cluster ID into the set record, the "   \
