@@ -6,6 +6,7 @@
 #include "disk.h"
 #include "member_poll.h"
 #include "usher/disk/data_dir.h"
+#include "usher/join/launcher_link.h"
 #include "usher/sidecar/task.h"
 
 enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
@@ -73,6 +74,33 @@ static bool needs_peer_metrics(const struct memory *memory, const struct iterati
            !member_id_equals(memory->leader.traffic.learner, iteration->id) || memory->leader.traffic.never_ran;
 }
 
+static void describe_progress(const struct promote_decision *last, const struct iteration *iteration,
+                              struct message *message)
+{
+    char last_exit[EXIT_LOG_BYTES] = "";
+
+    if (last->is_measured)
+        message_seen(message, "%u %%, %llu entries to go", last->percent, (unsigned long long)last->entries_to_go);
+    else
+        message_seen(message, "no received data was observed");
+    message_seen(message, "; %s", reason_sentence(last->reason));
+    if (!iteration->own.answered)
+        exit_log_read(iteration->usher->settings, last_exit);
+    if (last_exit[0] != '\0')
+        message_seen(message, "; etcd's last exit: %s", last_exit);
+}
+
+/* The members log such a rejection, and the learner's etcd sees only a closed connection. */
+static void advise_on_peer_tls(const struct promote_decision *last, const struct iteration *iteration,
+                               struct message *message)
+{
+    const struct url_list *urls = &iteration->usher->settings->join.peer_urls;
+
+    if (!last->is_measured && urls->count > 0 && url_is_https(urls->url[0]))
+        message_next(message, ". If the leader logs \"rejected connection\", check this member's peer certificate: a "
+                              "wildcard name needs a reverse DNS (PTR) record (docs/troubleshooting.md)");
+}
+
 /* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
 static void report_stall(struct memory *memory, const struct iteration *iteration)
 {
@@ -95,14 +123,14 @@ static void report_stall(struct memory *memory, const struct iteration *iteratio
     reached_name_denied(&memory->reached, iteration, denied);
     message_set(&message, "learner %s (%.100s) has made no progress for %lld s", hex,
                 iteration->usher->settings->join.name, (long long)(last->idle_ms / 1000));
-    message_seen(&message, "%u %%, %llu entries to go; %s", last->percent, (unsigned long long)last->entries_to_go,
-                 reason_sentence(last->reason));
+    describe_progress(last, iteration, &message);
     if (denied[0] != '\0') {
         message_seen(&message, "; %s is unreachable from %s", memory->reached.url, denied);
         cause = REASON_LEARNER_UNREACHED;
     }
     message_next(&message, "%s",
                  reason_has_remedy(cause) ? reason_remedy(cause) : "check the etcd logs of this pod and of the leader");
+    advise_on_peer_tls(last, iteration, &message);
     usher_warn(iteration->usher, last->reason, "LearnerStalled", &message);
 }
 

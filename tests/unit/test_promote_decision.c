@@ -248,25 +248,25 @@ static void disk_growth_counts_as_progress(void **state)
 
     (void)state;
     facts.own_answers = facts.leader_answers = false;
-    facts.leader_db_bytes = 4000;
+    facts.leader_db_bytes = 4000000;
     facts.leader_committed = 1000;
     assert_false(promote_decide(&progress, &facts).is_measured);
-    facts.disk_bytes = 1000;
+    facts.disk_bytes = 1000000;
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
     assert_false(promote_decide(&progress, &facts).is_stalled);
-    facts.disk_bytes = 2000;
+    facts.disk_bytes = 2000000;
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
     decision = promote_decide(&progress, &facts);
     assert_false(decision.is_stalled);
     assert_true(decision.is_measured);
     assert_in_range(decision.percent, 49, 50);
     assert_in_range(decision.entries_to_go, 500, 510);
-    assert_int_equal(decision.bytes_to_go, 2000);
+    assert_int_equal(decision.bytes_to_go, 2000000);
     assert_int_equal(decision.eta_ms, 2 * PROMOTE_STALLED_AFTER_MS);
-    facts.disk_bytes = 1500; /* a crash lost some data, which is not progress */
+    facts.disk_bytes = 1500000; /* a crash lost some data, which is not progress */
     facts.now_ms += PROMOTE_STALLED_AFTER_MS;
     assert_true(promote_decide(&progress, &facts).is_stalled);
-    facts.disk_bytes = 9000;
+    facts.disk_bytes = 9000000;
     assert_int_equal(promote_decide(&progress, &facts).percent, 99);
     assert_int_equal(promote_decide(&progress, &facts).bytes_to_go, 0);
     facts.leader_db_bytes = 0; /* without the leader's database size, the remainder is unknown */
@@ -350,7 +350,7 @@ static void an_eta_from_the_disk_needs_growth_and_time(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct promote_progress progress = {0};
         struct promote_facts facts = {
-            .list_shows_learner = TRI_YES, .leader_committed = 1, .leader_db_bytes = 200, .disk_bytes = 100};
+            .list_shows_learner = TRI_YES, .leader_committed = 1, .leader_db_bytes = 100100, .disk_bytes = 100000};
         (void)promote_decide(&progress, &facts);
         facts.disk_bytes += cases[i].grown_bytes;
         facts.now_ms += cases[i].after_ms;
@@ -371,6 +371,17 @@ static void disk_growth_is_no_progress_once_etcd_has_responded(void **state)
     assert_true(promote_decide(&progress, &facts).is_stalled);
 }
 
+/* In a new cluster, the leader's database is no larger than an empty one. */
+static void the_database_that_etcd_creates_is_not_received_data(void **state)
+{
+    struct promote_progress progress = {0};
+    struct promote_facts facts = {
+        .list_shows_learner = TRI_YES, .leader_committed = 9, .leader_db_bytes = 20480, .disk_bytes = 20480};
+
+    (void)state;
+    assert_false(promote_decide(&progress, &facts).is_measured);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -388,6 +399,7 @@ int main(void)
         cmocka_unit_test(estimates_from_the_raft_index),
         cmocka_unit_test(an_eta_from_the_disk_needs_growth_and_time),
         cmocka_unit_test(disk_growth_is_no_progress_once_etcd_has_responded),
+        cmocka_unit_test(the_database_that_etcd_creates_is_not_received_data),
     };
     return cmocka_run_group_tests_name("promote_decision", tests, NULL, NULL);
 }

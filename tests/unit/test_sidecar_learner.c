@@ -318,6 +318,25 @@ static void an_unrecorded_learner_triggers_a_record_read(void **state)
     assert_true(sidecar.iteration.record_again_at_ms <= fake.world.clock.now_ms(&fake));
 }
 
+static void a_stall_without_received_data_quotes_etcd_and_has_no_percentage(void **state)
+{
+    static const char line[] = "cannot fetch cluster info";
+    struct url_list *urls = &fake.settings.join.peer_urls;
+
+    (void)state;
+    become_learner();
+    snprintf(urls->url[0], sizeof urls->url[0], "https://etcd-0:2380");
+    scratch_write(scratch_path("%s/etcd-end", fake.settings.plan_dir), line, strlen(line));
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
+    fake_world_take(&sidecar, &task_promote);
+    fake.jumped_ms += PROMOTE_STALLED_AFTER_MS;
+    fake_world_take(&sidecar, &task_promote);
+    assert_string_equal(fake.last_event, "LearnerStalled");
+    assert_null(strchr(fake.last_event_text, '%'));
+    assert_non_null(strstr(fake.last_event_text, line));
+    assert_non_null(strstr(fake.last_event_text, "PTR"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -338,6 +357,7 @@ int main(void)
         TEST(only_the_leaders_sidecar_emits_the_event),
         TEST(a_learners_age_survives_a_quorum_loss),
         TEST(another_learner_without_traffic_is_not_promoted),
+        TEST(a_stall_without_received_data_quotes_etcd_and_has_no_percentage),
     };
     return cmocka_run_group_tests_name("sidecar_learner", tests, NULL, NULL);
 }

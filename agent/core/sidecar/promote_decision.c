@@ -84,7 +84,7 @@ static void add_estimates_by_bytes(struct promote_decision *decision, const stru
     int64_t all = facts->leader_db_bytes, done = progress->most_disk_bytes;
     int64_t grown = done - progress->start_disk_bytes, took_ms = facts->now_ms - progress->disk_at_ms;
 
-    if (facts->own_answers || all <= 0 || done == 0 || facts->leader_committed == 0)
+    if (facts->own_answers || all <= 0 || done <= PROMOTE_EMPTY_DB_BYTES || facts->leader_committed == 0)
         return;
     decision->is_measured = true;
     /* Only etcd itself can confirm 100%. */

@@ -19,9 +19,10 @@
 
 enum {
     SYNC_WINDOW_MS = 1000,
-    PROMOTE_NEAR_MS = 50,        /* poll interval while nearly in sync */
-    PROMOTE_FAR_MS = 250,        /* poll interval while far behind */
-    PROMOTE_NEAR_ENTRIES = 5000, /* "nearly in sync": at most this many entries behind */
+    PROMOTE_EMPTY_DB_BYTES = 64 * 1024, /* etcd creates a database of up to this size before it receives anything */
+    PROMOTE_NEAR_MS = 50,               /* poll interval while nearly in sync */
+    PROMOTE_FAR_MS = 250,               /* poll interval while far behind */
+    PROMOTE_NEAR_ENTRIES = 5000,        /* "nearly in sync": at most this many entries behind */
     PROMOTE_STALLED_AFTER_MS = 30 * 1000,
 };
 
