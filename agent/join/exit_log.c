@@ -2,6 +2,7 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -53,19 +54,55 @@ void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
             *at = ' ';
 }
 
+/* Returns the number that follows `word` in the launcher's report; 0 if it begins with another word. */
+static long number_after(const char *status, const char *word)
+{
+    return strncmp(status, word, strlen(word)) == 0 ? strtol(status + strlen(word), NULL, 10) : 0;
+}
+
+/* The log of an etcd that was killed does not contain the cause. */
+static bool describe_kill(const char *status, char out[EXIT_LOG_BYTES])
+{
+    long signal_number = number_after(status, ETCD_EXIT_SIGNAL);
+
+    if (strcmp(status, ETCD_EXIT_OUT_OF_MEMORY) == 0)
+        snprintf(out, EXIT_LOG_BYTES, "killed by the kernel: out of memory");
+    else if (strcmp(status, ETCD_EXIT_WITH_LAUNCHER) == 0)
+        snprintf(out, EXIT_LOG_BYTES,
+                 "killed together with its launcher; `kubectl describe pod` or the kernel's log shows whether it ran "
+                 "out of memory");
+    else if (signal_number > 0)
+        snprintf(out, EXIT_LOG_BYTES, "killed by signal %ld", signal_number);
+    else
+        return false;
+    return true;
+}
+
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
 {
-    char line[FILE_BYTES + 1];
+    char line[FILE_BYTES + 1], status[64], error[EXIT_LOG_BYTES] = "", code[48] = "";
+    bool is_warning = false;
 
-    out[0] = '\0';
-    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line))
-        exit_log_parse_line(line, out);
+    if (!plan_dir_read_text(settings, ETCD_EXIT_FILE, status, sizeof status))
+        status[0] = '\0';
+    if (describe_kill(status, out))
+        return;
+    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line)) {
+        exit_log_parse_line(line, error);
+        is_warning = strstr(line, "\"level\":\"warn\"") != NULL;
+    }
+    if (number_after(status, ETCD_EXIT_CODE) > 0)
+        snprintf(code, sizeof code, "exit code %ld%s", number_after(status, ETCD_EXIT_CODE),
+                 error[0] != '\0' ? "; " : "");
+    snprintf(out, EXIT_LOG_BYTES, "%s%s%.660s", code,
+             is_warning ? "no error was logged; a warning, possibly unrelated: " : "", error);
 }
 
 void exit_log_clear(const struct settings *settings)
 {
     char path[PLAN_PATH_BYTES];
 
-    (void)unlink(plan_dir_path(settings, ETCD_STARTS_FILE, path)); /* both are usually absent */
+    (void)unlink(plan_dir_path(settings, ETCD_STARTS_FILE, path)); /* all are usually absent */
+    (void)unlink(plan_dir_path(settings, ETCD_EXIT_FILE, path));
     (void)unlink(plan_dir_path(settings, ETCD_END_FILE, path));
 }

@@ -1,8 +1,10 @@
-/* Captures etcd's last error. The agent quotes it in messages, but bases no decision on it. */
+/* Captures etcd's last error and its exit status. The agent quotes them in messages, but bases no decision on them. */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -106,7 +108,7 @@ static void write_all(const char *text, ssize_t length)
 static _Noreturn void forward_and_capture(int from)
 {
     static struct exit_log capture;
-    char text[4096];
+    char text[4096], path[PATH_TEXT_BYTES];
     ssize_t count;
 
     signal(SIGTERM, SIG_IGN);
@@ -116,19 +118,53 @@ static _Noreturn void forward_and_capture(int from)
             write_all(text, count);
             exit_log_feed(&capture, text, (size_t)count);
         }
-    (void)write_in_plan_directory("etcd-end", exit_log_redacted(&capture));
+    if (path_in_plan_directory(ETCD_EXIT_FILE, path))
+        (void)unlink(path); /* it describes the previous etcd */
+    (void)write_in_plan_directory(ETCD_END_FILE, exit_log_redacted(&capture));
+    if (path_in_plan_directory(ETCD_STARTS_FILE, path) && truncate(path, 0) != 0)
+        _exit(EXIT_FAILED);
     _exit(EXIT_DONE);
 }
 
 static pid_t listener;
+static long long oom_kills_at_start;
 
-/* True if an etcd was started here before and has not been seen serving since. Records the current start. */
+/* Returns the number of OOM kills in this container, from cgroup v2 or v1; -1 if it is unknown. */
+static long long count_oom_kills(void)
+{
+    static const char key[] = "\noom_kill ";
+    int fd = open("/sys/fs/cgroup/memory.events", O_RDONLY | O_CLOEXEC);
+    char text[512] = "";
+    long long count = 0;
+    const char *at;
+
+    if (fd < 0)
+        fd = open("/sys/fs/cgroup/memory/memory.oom_control", O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -1;
+    at = read(fd, text, sizeof text - 1) > 0 ? strstr(text, key) : NULL;
+    close(fd);
+    if (at == NULL)
+        return -1;
+    for (at += sizeof key - 1; *at >= '0' && *at <= '9' && count < 1000000000; at++)
+        count = count * 10 + (*at - '0');
+    return count;
+}
+
+/* True if an etcd was started here before and has not been seen serving since. Records the current start.
+ * The file is not empty while a capture runs. That reveals a capture that was killed, as by Kubernetes, which kills all
+ * processes of a container that exceeds its memory limit. */
 static bool is_started_again(void)
 {
     char path[PATH_TEXT_BYTES];
-    bool is_again = path_in_plan_directory(ETCD_STARTS_FILE, path) && access(path, F_OK) == 0;
+    struct stat file;
+    bool is_again = path_in_plan_directory(ETCD_STARTS_FILE, path) && stat(path, &file) == 0;
 
-    (void)write_in_plan_directory(ETCD_STARTS_FILE, "");
+    if (is_again && file.st_size > 0) {
+        (void)write_in_plan_directory(ETCD_END_FILE, "");
+        (void)write_in_plan_directory(ETCD_EXIT_FILE, ETCD_EXIT_WITH_LAUNCHER);
+    }
+    (void)write_in_plan_directory(ETCD_STARTS_FILE, is_again ? "capturing" : "");
     return is_again;
 }
 
@@ -138,6 +174,7 @@ bool exit_log_start_capture(void)
 
     if (!is_started_again() || pipe(pipe_fds) != 0)
         return false;
+    oom_kills_at_start = count_oom_kills();
     listener = fork();
     if (listener == 0) {
         close(pipe_fds[1]);
@@ -159,4 +196,18 @@ void exit_log_finish(void)
     close(STDERR_FILENO); /* the last writer, so the listener sees EOF */
     while (waitpid(listener, NULL, WNOHANG) == 0 && now_ms() < until_ms)
         poll(NULL, 0, 5);
+}
+
+void exit_log_save_status(int status)
+{
+    char text[64], number[NUMBER_TEXT_BYTES];
+    int signal_number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+
+    if (listener <= 0 || status == 0 || signal_number == SIGTERM)
+        return;
+    if (signal_number == SIGKILL && oom_kills_at_start >= 0 && count_oom_kills() > oom_kills_at_start)
+        (void)write_in_plan_directory(ETCD_EXIT_FILE, ETCD_EXIT_OUT_OF_MEMORY);
+    else if (concatenate(text, sizeof text, signal_number != 0 ? ETCD_EXIT_SIGNAL : ETCD_EXIT_CODE,
+                         format_number(signal_number != 0 ? signal_number : WEXITSTATUS(status), number), END))
+        (void)write_in_plan_directory(ETCD_EXIT_FILE, text);
 }

@@ -109,6 +109,8 @@ const char *exit_log_redacted(struct exit_log *capture);
  * error and saves its last error in the plan directory, and returns true. */
 bool exit_log_start_capture(void);
 void exit_log_finish(void); /* after etcd has exited: waits until the error is saved */
+/* After exit_log_finish(): saves how a captured etcd ended, given its status from waitpid(). */
+void exit_log_save_status(int status);
 
 /* Starts etcd briefly as a single member, in a temporary directory on the data volume, and saves the result in the plan
  * directory (trial_protocol.h, ETCD_TRIAL_FILE). Returns false if the launcher itself refuses etcd's flags or

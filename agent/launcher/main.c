@@ -170,6 +170,13 @@ static void copy_peer_ca(char **argv)
     copy_certificates_to_plan_directory(has_file ? path : NULL, ETCD_PEER_CA_FILE);
 }
 
+/* As PID 1, an exit would kill the capture, which the next launcher would report as a killed container. */
+static int exit_without_etcd(int code)
+{
+    exit_log_finish();
+    return code;
+}
+
 static int launch(char **argv, bool leaves_first)
 {
     bool is_captured, is_final = false;
@@ -181,24 +188,22 @@ static int launch(char **argv, bool leaves_first)
     if (!rewrite_for_plan(&plan, argv))
         return EXIT_REFUSED;
     is_captured = exit_log_start_capture();
-    if (plan.restore_from[0] != '\0' && !restore_snapshot(&plan, program_of(argv), &stop_signal, &is_final)) {
-        exit_log_finish();
-        return stop_signal != 0 ? 128 + stop_signal : is_final ? EXIT_REFUSED : EXIT_FAILED;
-    }
+    if (plan.restore_from[0] != '\0' && !restore_snapshot(&plan, program_of(argv), &stop_signal, &is_final))
+        return exit_without_etcd(stop_signal != 0 ? 128 + stop_signal : is_final ? EXIT_REFUSED : EXIT_FAILED);
     if (plan_bootstraps() && !mark_launched(plan.token)) {
         print_message("cannot write the marker file `launched` in the plan directory", END);
-        return EXIT_FAILED;
+        return exit_without_etcd(EXIT_FAILED);
     }
     copy_peer_ca(argv);
     /* The agent writes a hold, then looks for the stop socket. We do the reverse, so one of us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {
         print_message("the start plan changed while etcd was about to start: exiting, to be restarted", END);
-        return EXIT_FAILED;
+        return exit_without_etcd(EXIT_FAILED);
     }
     catch_signals(false);
     if (stop_signal != 0) /* it arrived after the plan, and etcd would never receive it */
-        return 128 + stop_signal;
+        return exit_without_etcd(128 + stop_signal);
     /* The container ends with PID 1, which must outlive etcd for the preStop hook and to collect the last log lines. */
     if (leaves_first || (getpid() == 1 && (is_captured || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
         return supervise(argv, leaves_first);

@@ -61,7 +61,7 @@ static int exit_code_of(int status)
     return WTERMSIG(status) == SIGTERM && getpid() == 1 ? EXIT_DONE : 128 + WTERMSIG(status);
 }
 
-/* Reaps children, and returns etcd's exit status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
+/* Reaps children, and returns etcd's wait status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
  * finished. */
 static int reap(pid_t child, pid_t *leave_child)
 {
@@ -70,7 +70,7 @@ static int reap(pid_t child, pid_t *leave_child)
 
     while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
         if (ended == child)
-            result = exit_code_of(status);
+            result = status;
         if (ended == *leave_child) {
             *leave_child = -1;
             if (result < 0)
@@ -100,10 +100,10 @@ struct supervisor {
 /* Returns the exit status for main, or -1 if etcd still runs, or runs again. */
 static int take_exits(struct supervisor *self)
 {
-    int result = reap(self->child, &self->leave_child);
+    int status = reap(self->child, &self->leave_child);
     bool has_hook_run;
 
-    if (result < 0)
+    if (status < 0)
         return -1;
     has_hook_run = take_stop_hook();
     if (self->restarts && !self->is_stopping && !has_hook_run && !plan_is_held_again()) {
@@ -114,9 +114,11 @@ static int take_exits(struct supervisor *self)
     if (self->leave_child > 0)
         kill(self->leave_child, SIGKILL);
     exit_log_finish();
+    if (!has_hook_run && !self->is_stopping)
+        exit_log_save_status(status);
     if (has_hook_run && !self->is_stopping)
         await_stop_signal();
-    return result;
+    return exit_code_of(status);
 }
 
 static void begin_restart(struct supervisor *self)

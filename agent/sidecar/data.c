@@ -55,7 +55,7 @@ static void describe(const struct memory *memory, const struct usher *usher, str
     if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LOW_SPACE_BYTES)
         message_seen(message, "only %lld KB are free on the volume; ", (long long)(usher->facts.free_bytes / 1000));
     if (memory->log_tail[0] != '\0')
-        message_seen(message, "etcd's last log output: %s", memory->log_tail);
+        message_seen(message, "etcd's last exit: %s", memory->log_tail);
     else
         message_seen(message, "no output was captured; see etcd's log");
 }

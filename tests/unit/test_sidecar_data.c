@@ -121,6 +121,34 @@ static void the_last_log_line_is_reported(void **state)
     assert_int_equal(fake.events, 2); /* etcd has served since it logged that line */
 }
 
+static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
+{
+    static const struct {
+        const char *status, *text;
+        bool is_quoted;
+    } rows[] = {
+        {"", "possibly unrelated", true}, /* the launcher was not etcd's parent, or is older */
+        {"code 1", "exit code 1", true},
+        {"signal 9", "signal 9", false},
+        {"out-of-memory", "kernel: out of memory", false},
+        {"with-launcher", "together with its launcher", false},
+    };
+
+    (void)state;
+    health = DATA_INTACT;
+    write_plan_file(ETCD_END_FILE, "{\"level\":\"warn\",\"msg\":\"harmless\",\"error\":\"EOF\"}");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_plan_file(ETCD_EXIT_FILE, rows[i].status);
+        run_seconds(30);
+        if (strstr(fake.last_event_text, rows[i].text) == NULL ||
+            (strstr(fake.last_event_text, "harmless") != NULL) != rows[i].is_quoted)
+            fail_msg("%s: %s", rows[i].status, fake.last_event_text);
+    }
+    sidecar.iteration.own.answered = true;
+    run_seconds(1);
+    assert_false(scratch_exists(scratch_path("%s/" ETCD_EXIT_FILE, fake.settings.plan_dir)));
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -129,6 +157,7 @@ int main(void)
         TEST(each_outage_is_checked_separately),
         TEST(intact_data_and_a_terminating_pod_cause_no_event),
         TEST(the_last_log_line_is_reported),
+        TEST(a_warning_is_not_reported_as_the_cause_of_an_exit),
     };
     return cmocka_run_group_tests_name("sidecar_data", tests, NULL, NULL);
 }

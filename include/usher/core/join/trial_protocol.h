@@ -24,6 +24,13 @@
  * that finds the file writes the last log lines of the next etcd to ETCD_END_FILE. */
 #define ETCD_STARTS_FILE "etcd-starts"
 #define ETCD_END_FILE "etcd-end"
+/* How that etcd ended: one of these words, and a number after the first two. It is absent if the launcher was not
+ * etcd's parent, or if etcd was asked to stop. */
+#define ETCD_EXIT_FILE "etcd-exit"
+#define ETCD_EXIT_CODE "code "
+#define ETCD_EXIT_SIGNAL "signal "
+#define ETCD_EXIT_OUT_OF_MEMORY "out-of-memory" /* SIGKILL, and the container's count of OOM kills has risen */
+#define ETCD_EXIT_WITH_LAUNCHER "with-launcher" /* written by the next launcher: all processes were killed at once */
 /* Written by the launcher when it starts, for the checks of a restore: "etcdutl", "etcdctl" or "none"; and etcd's
  * --quota-backend-bytes. */
 #define ETCD_TOOL_FILE "etcd-restore-tool"

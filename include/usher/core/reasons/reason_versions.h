@@ -49,4 +49,4 @@
     X(199, ETCD_ENDS, "etcd-ends", "H1",                                                                               \
       "etcd fails to start, and the cluster may need this member's data to regain its quorum",                         \
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \
-      "The data is intact: do not delete it")
+      "If it ran out of memory, raise its memory limit. The data is intact: do not delete it")
