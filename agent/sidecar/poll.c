@@ -182,13 +182,16 @@ static void read_identity(struct sidecar *sidecar)
         warn_other_member(usher);
 }
 
-/* Warns if etcd runs but does not listen at --local-endpoint: nothing else would explain why we are never ready. */
+/* Warns if etcd runs but does not listen at --local-endpoint: nothing else would explain why we are never ready.
+ * An etcd that is stopping closes its port long before it releases its data, so an address that has worked is right. */
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t since_ms = sidecar->iteration.etcd_expected_since_ms;
     struct message message;
 
+    if (sidecar->iteration.port_accepted_at_ms >= 0 || sidecar->iteration.is_stopping)
+        return;
     if (usher->facts.etcd_runs_here != TRI_YES || sidecar->iteration.own.port_accepts != TRI_NO || since_ms < 0 ||
         sidecar->poll.address_was_logged || world_now_ms(usher->world) - since_ms < WRONG_ADDRESS_MS)
         return;
@@ -196,7 +199,8 @@ static void report_wrong_address(struct sidecar *sidecar)
     message_set(&message, "etcd is running, but nothing listens at --local-endpoint");
     message_seen(&message, "an etcd process uses %s, and %s is unreachable", usher->settings->data_dir,
                  usher->settings->local_endpoint);
-    message_next(&message, "set --local-endpoint to this etcd's client URL");
+    message_next(&message,
+                 "set --local-endpoint to this etcd's client URL, unless etcd's log shows that it is stopping");
     log_message(LOG_LEVEL_WARN, NULL, &message);
 }
 

@@ -277,6 +277,21 @@ static void an_unreadable_record_is_read_again_after_five_seconds(void **state)
     assert_int_equal(fake.record_reads, 2);
 }
 
+static void an_etcd_that_stops_slowly_is_not_blamed_on_its_address(void **state)
+{
+    int lock;
+
+    (void)state;
+    sidecar.iteration.etcd_expected_since_ms = 0;
+    sidecar_poll(&sidecar);
+    scratch_lay_member(fake.settings.data_dir);
+    lock = open(scratch_path("%s/member/snap/db", fake.settings.data_dir), O_RDWR);
+    assert_int_equal(flock(lock, LOCK_EX), 0);
+    fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://0"};
+    assert_int_equal(logged_after(60, "--local-endpoint"), 0);
+    assert_int_equal(close(lock), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -296,6 +311,7 @@ int main(void)
         TEST(a_torn_wal_is_reported_as_unreadable_data),
         TEST(a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_seconds),
         TEST(an_unreadable_record_is_read_again_after_five_seconds),
+        TEST(an_etcd_that_stops_slowly_is_not_blamed_on_its_address),
     };
     return cmocka_run_group_tests_name("sidecar_poll_reports", tests, NULL, NULL);
 }

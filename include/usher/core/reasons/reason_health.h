@@ -31,5 +31,6 @@
     X(611, UNREADY_UNREACHED, "unready-unreached", "HTTP",                                                             \
       "too few voters have connected to this member's peer URL since its etcd started",                                \
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error")  \
-    X(612, UNREADY_DOWN, "unready-down", "HTTP", "the local etcd is not running: nothing listens at its client URL",   \
-      "start etcd, or check its log for why it exited. If it is running, set --local-endpoint to its client URL")
+    X(612, UNREADY_DOWN, "unready-down", "HTTP", "nothing listens at the local etcd's client URL",                     \
+      "start etcd, or check its log for why it stopped. If it serves at another address, set --local-endpoint to "     \
+      "that client URL")
