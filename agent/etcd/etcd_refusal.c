@@ -141,6 +141,8 @@ enum reason access_of_reply(const struct http_reply *reply)
         return REASON_ACCESS_NO_GATEWAY;
     if (reply->has_invalid_dates)
         return REASON_ACCESS_OUT_OF_TIME;
+    if (reply->rejection == HTTP_FILES_UNUSABLE)
+        return REASON_ACCESS_TLS_FILES;
     if (reply->rejection == HTTP_SERVER_UNTRUSTED)
         return REASON_ACCESS_THEIR_CERTIFICATE;
     return reply->rejection == HTTP_CLIENT_REJECTED ? REASON_ACCESS_OUR_CERTIFICATE : REASON_UNKNOWN;

@@ -114,7 +114,7 @@ static void on_other_scheme_reply(struct probe *probe, const struct http_reply *
         return;
     if (url_is_https(probe->endpoint->address))
         probe->access = has_answered && reply->status == 200 ? REASON_ACCESS_WITHOUT_TLS : REASON_UNKNOWN;
-    else if (has_answered || reply->rejection != HTTP_REJECTION_UNKNOWN)
+    else if (has_answered || reply->rejection == HTTP_SERVER_UNTRUSTED || reply->rejection == HTTP_CLIENT_REJECTED)
         probe->access = REASON_ACCESS_WANTS_TLS;
     if (probe->access != REASON_UNKNOWN)
         probe->endpoint->state = ENDPOINT_REFUSES;

@@ -26,6 +26,8 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
 /* --- port identification --- */
 static enum port_result classify_failure(const struct http_reply *reply)
 {
+    if (reply->rejection == HTTP_FILES_UNUSABLE)
+        return PORT_FILES_UNUSABLE;
     if (reply->rejection == HTTP_SERVER_UNTRUSTED)
         return PORT_SERVER_UNTRUSTED;
     if (reply->rejection == HTTP_CLIENT_REJECTED)

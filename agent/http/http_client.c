@@ -208,10 +208,10 @@ static const char *problem_of(CURLcode result)
 /* Uses the error code where there is one. With TLS 1.3 the client learns of a rejection only from an alert on read. */
 static enum http_rejection rejection_of(CURLcode result, const char *problem)
 {
-    if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
+    if (result == CURLE_PEER_FAILED_VERIFICATION)
         return HTTP_SERVER_UNTRUSTED;
-    if (result == CURLE_SSL_CERTPROBLEM)
-        return HTTP_CLIENT_REJECTED;
+    if (result == CURLE_SSL_CERTPROBLEM || result == CURLE_SSL_CACERT_BADFILE)
+        return HTTP_FILES_UNUSABLE;
     if (strstr(problem, "alert") != NULL &&
         (strstr(problem, "certificate") != NULL || strstr(problem, "unknown ca") != NULL))
         return HTTP_CLIENT_REJECTED;

@@ -102,6 +102,7 @@ def test_a_refused_certificate_is_no_empty_place(bed):
         "wrong-ca": ("etcd-is-not-trusted", {"cacert": stranger.ca, **mine}),
         "no-certificate": ("we-are-not-trusted", {"cacert": authority.ca}),
         "their-certificate": ("we-are-not-trusted", {"cacert": authority.ca, **theirs}),
+        "their-key": ("tls-files-unusable", {"cacert": authority.ca, "cert": mine["cert"], "key": theirs["key"]}),
         "no-tls": ("wants-tls", {"endpoints": f"http://{port}"}),
         "wrong-name": ("etcd-is-not-trusted", {"cacert": authority.ca, "tls-server-name": "etcd.example.org", **mine}),
     }

@@ -64,6 +64,11 @@ static void they_distrust_us(void)
     with_certificate();
     second_facts->peer = PORT_CLIENT_REJECTED;
 }
+static void our_key_is_unusable(void)
+{
+    with_certificate();
+    second_facts->peer = PORT_FILES_UNUSABLE;
+}
 static void we_distrust_them(void)
 {
     with_certificate();
@@ -133,6 +138,7 @@ static const struct check_case cases[] = {
     {"TLS on one side", tls_only_on_members, {"schemes-differ", "certificates-not-told"}, SEVERITY_WARN},
     {"TLS with a valid certificate", with_certificate, {NULL}, SEVERITY_UNKNOWN},
     {"a member rejects our certificate", they_distrust_us, {"peer-distrusts-us"}, SEVERITY_STOP},
+    {"our key cannot be loaded", our_key_is_unusable, {"peer-files-unusable"}, SEVERITY_STOP},
     {"we reject a member's certificate", we_distrust_them, {"peer-not-trusted"}, SEVERITY_STOP},
     {"rejected, but our certificate cannot be read", rejected_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
     {"unverified, but our certificate cannot be read", unverified_without_files,

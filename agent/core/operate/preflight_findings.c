@@ -137,6 +137,7 @@ static const char *const ignorable[] = {
     "name-unknown",
     "own-url-unknown",
     "peer-distrusts-us",
+    "peer-files-unusable",
     "peer-not-trusted",
     "peer-port-taken",
     "quota-below-database",

@@ -111,6 +111,11 @@ static bool is_distrusted(const struct preflight_facts *facts, size_t member)
     return facts->members[member].peer == PORT_SERVER_UNTRUSTED;
 }
 
+static bool tls_files_are_unusable(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].peer == PORT_FILES_UNUSABLE;
+}
+
 static bool has_expired(const struct certificate_facts *one)
 {
     return one->state == CERTIFICATE_READ && one->left_s <= 0;
@@ -169,6 +174,11 @@ static const struct preflight_row rows[] = {
      "Its certificate is rejected by {members}",
      "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them "
      "one at a time: etcd reads the file at startup"},
+    {SEVERITY_STOP, "peer-files-unusable",
+     WHEN(.holds = peer_certificate_is_read, .any_member = tls_files_are_unusable),
+     "the peer key or CA file of this pod's etcd cannot be loaded here", "No TLS connection to {members} was attempted",
+     "Check that --peer-key-file matches --peer-cert-file, and that it and --peer-trusted-ca-file are readable PEM "
+     "files"},
     {SEVERITY_STOP, "certificate-ended", WHEN(.any_certificate = has_expired),
      "the certificate of this pod's etcd has expired or is not yet valid", "{certificates}", "Renew the certificate"},
     {SEVERITY_STOP, "certificate-for-clients", WHEN(.any_certificate = is_for_clients),

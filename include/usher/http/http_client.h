@@ -74,7 +74,12 @@ enum http_outcome {
 };
 
 /* Which side rejected the other's certificate in a failed TLS handshake. */
-enum http_rejection { HTTP_REJECTION_UNKNOWN = 0, HTTP_SERVER_UNTRUSTED, HTTP_CLIENT_REJECTED };
+enum http_rejection {
+    HTTP_REJECTION_UNKNOWN = 0,
+    HTTP_SERVER_UNTRUSTED,
+    HTTP_CLIENT_REJECTED,
+    HTTP_FILES_UNUSABLE, /* our certificate, key or CA file cannot be loaded; this says nothing about the server */
+};
 
 struct http_reply {
     enum http_outcome outcome;

@@ -23,6 +23,7 @@ enum port_result {
     PORT_PREFLIGHT,        /* `etcd-usher preflight`; `text` has its greeting */
     PORT_SERVER_UNTRUSTED, /* its certificate is not signed by our CA, or does not cover the URL's host */
     PORT_CLIENT_REJECTED,  /* it requires a client certificate, and ours is missing or rejected */
+    PORT_FILES_UNUSABLE,   /* it accepts connections, but our certificate, key or CA file cannot be loaded */
 };
 
 struct port_answer {

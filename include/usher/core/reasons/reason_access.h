@@ -33,4 +33,8 @@
       "renew the certificate. If its dates are correct, correct this machine's clock")                                 \
     X(810, ACCESS_PROXY, "grpc-proxy", "J15",                                                                          \
       "this endpoint is an etcd gRPC proxy, which does not report the cluster's members",                              \
-      "set --endpoints to the client URLs of the members themselves")
+      "set --endpoints to the client URLs of the members themselves")                                                  \
+    X(811, ACCESS_TLS_FILES, "tls-files-unusable", "J15",                                                              \
+      "the agent cannot load its client certificate, key or CA file",                                                  \
+      "check that --cert, --key and --cacert are PEM files that the agent can read, and that the key matches the "     \
+      "certificate and has no passphrase")
