@@ -106,6 +106,13 @@ static void a_remedy_that_needs_no_action_is_marked(void **state)
     assert_false(reason_has_remedy(REASON_UNKNOWN) || reason_needs_action(REASON_UNKNOWN));
 }
 
+/* No value of --cacert verifies the certificates that the members generate for themselves. */
+static void an_untrusted_server_may_use_auto_tls(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(reason_remedy(REASON_ACCESS_THEIR_CERTIFICATE), "--auto-tls"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -115,6 +122,7 @@ int main(void)
         cmocka_unit_test(authentication_is_enabled_by_the_agent),
         cmocka_unit_test(every_declared_reason_is_listed_with_its_name),
         cmocka_unit_test(a_remedy_that_needs_no_action_is_marked),
+        cmocka_unit_test(an_untrusted_server_may_use_auto_tls),
     };
     return cmocka_run_group_tests_name("reason", tests, NULL, NULL);
 }
