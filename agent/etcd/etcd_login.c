@@ -61,6 +61,8 @@ bool etcd_client_basic(const struct etcd_client *client, const char *address, ch
 static void set_problem(struct etcd_login *login, enum reason access, const char *message)
 {
     login->access = access;
+    if (access == REASON_UNKNOWN)
+        login->has_bad_credentials = false;
     snprintf(login->problem, sizeof login->problem, "%.250s", message);
 }
 
@@ -75,8 +77,10 @@ static bool try_next_address(struct etcd_client *client)
         char *body = credentials->user[0] != '\0' ? authenticate_body(credentials) : NULL;
         const struct etcd_request request = {.path = "/v3/auth/authenticate", .body = body, .is_anonymous = true};
         if (body == NULL) {
-            if (credentials->user[0] != '\0')
+            if (credentials->user[0] != '\0') {
+                login->has_bad_credentials = true;
                 set_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
+            }
             continue;
         }
         login->sent_at_ms = monotonic_ms();
@@ -174,6 +178,7 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
             return;
         case REFUSAL_AUTH_FAILED:
             login->next = login->address_count; /* all members have the same users */
+            login->has_bad_credentials = true;
             break;
         case REFUSAL_TIMED_OUT:
         case REFUSAL_NO_LEADER:

@@ -113,6 +113,7 @@ static void classify_access(struct poll_state *poll)
             !cluster_id_differs(poll->request->wanted, endpoint->cluster))
             view->access = endpoint->access;
     }
+    view->awaits_login = view->access == REASON_ACCESS_LOGIN && !poll->client->login.has_bad_credentials;
 }
 
 static void remember_voters(const struct poll_state *poll)

@@ -7,6 +7,7 @@
 #include "usher/util/log.h"
 
 enum { POLL_MS = 2000, REMOTE_MEMBER_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
+enum { LOGIN_AWAITED_MS = 40 * 1000 }; /* longer than the timeout of one login and the pause before it */
 
 /* A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
  * URLs then lead to the others. */
@@ -99,22 +100,34 @@ static void take_alarm(struct sidecar *sidecar)
 /* Rejected credentials are no quorum loss. Requiring two iterations excludes token renewal and certificate rotation. */
 static void take_access(struct sidecar *sidecar)
 {
+    enum reason seen = sidecar->usher.view.access;
+
+    if (seen == sidecar->poll.access_seen)
+        sidecar->iteration.access = seen;
+    else
+        sidecar->poll.access_since_ms = world_now_ms(sidecar->usher.world);
+    sidecar->poll.access_seen = seen;
+}
+
+/* The agent has no token for some seconds after authentication is enabled, and after a start. That is no refusal. */
+static void report_access(struct sidecar *sidecar)
+{
     const struct usher *usher = &sidecar->usher;
-    enum reason seen = usher->view.access, before = sidecar->iteration.access;
+    enum reason access = sidecar->iteration.access, warned = sidecar->poll.access_warned;
     const char *problem = usher->view.endpoints[0].problem;
     struct message message;
 
-    sidecar->iteration.access = seen == sidecar->poll.access_seen ? seen : before;
-    sidecar->poll.access_seen = seen;
-    if (sidecar->iteration.access == before)
+    if (access == warned || access != usher->view.access ||
+        (usher->view.awaits_login && world_now_ms(usher->world) - sidecar->poll.access_since_ms < LOGIN_AWAITED_MS))
         return;
-    if (sidecar->iteration.access == REASON_UNKNOWN) {
-        log_line(LOG_LEVEL_INFO, reason_name(before), "resolved: etcd accepts the agent's requests again");
+    sidecar->poll.access_warned = access;
+    if (access == REASON_UNKNOWN) {
+        log_line(LOG_LEVEL_INFO, reason_name(warned), "resolved: etcd accepts the agent's requests again");
         return;
     }
-    message_set_reason(&message, seen);
+    message_set_reason(&message, access);
     message_seen(&message, "%s", problem[0] != '\0' ? problem : "reported by another member");
-    usher_warn(usher, seen, "AccessRefused", &message);
+    usher_warn(usher, access, "AccessRefused", &message);
 }
 
 static bool answers_as_us(const struct sidecar *sidecar)
@@ -320,6 +333,7 @@ void sidecar_poll(struct sidecar *sidecar)
     read_identity(sidecar);
     take_alarm(sidecar);
     take_access(sidecar);
+    report_access(sidecar);
     report_wrong_address(sidecar);
     usher_watch_learner(usher, sidecar->iteration.id);
     note_times(sidecar, began_ms);

@@ -334,7 +334,7 @@ static void each_access_problem_has_its_reason(void **state)
         assert_true(etcd_client_init(&bench->client, &bench->settings, -1, NULL));
         endpoint = poll_etcd(bench, LONG_MS);
         if (endpoint->state != rows[i].endpoint || bench->view.access != rows[i].access || !endpoint->has_quorum ||
-            strstr(endpoint->problem, rows[i].text) == NULL)
+            bench->view.awaits_login || strstr(endpoint->problem, rows[i].text) == NULL)
             fail_msg("%s: state %d, %s, %d, %s", rows[i].what, (int)endpoint->state, reason_name(bench->view.access),
                      endpoint->has_quorum, endpoint->problem);
     }
@@ -347,6 +347,7 @@ static void a_denial_without_a_token_is_not_blamed_on_the_user(void **state)
     bench->etcd.uses_common_name = bench->etcd.lists_to_all = bench->etcd.has_no_quorum = true;
     poll_etcd(bench, LONG_MS);
     assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
+    assert_true(bench->view.awaits_login);
     bench->etcd.has_no_quorum = false;
     skip_retry_pause(bench);
     assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);

@@ -292,6 +292,22 @@ static void an_etcd_that_stops_slowly_is_not_blamed_on_its_address(void **state)
     assert_int_equal(close(lock), 0);
 }
 
+static void a_pending_login_is_reported_only_if_it_lasts(void **state)
+{
+    (void)state;
+    fake.view.access = REASON_ACCESS_LOGIN;
+    fake.view.awaits_login = true;
+    assert_int_equal(logged_after(10, "login-refused"), 0);
+    fake.view.access = REASON_UNKNOWN;
+    fake.view.awaits_login = false;
+    assert_int_equal(logged_after(60, "resolved: "), 0);
+    fake.view.access = REASON_ACCESS_LOGIN;
+    fake.view.awaits_login = true;
+    assert_int_equal(logged_after(30, "login-refused"), 0);
+    assert_int_equal(fake.events, 0);
+    assert_int_equal(logged_after(30, "login-refused"), 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -312,6 +328,7 @@ int main(void)
         TEST(a_wrong_address_needs_a_running_etcd_and_a_closed_port_for_30_seconds),
         TEST(an_unreadable_record_is_read_again_after_five_seconds),
         TEST(an_etcd_that_stops_slowly_is_not_blamed_on_its_address),
+        TEST(a_pending_login_is_reported_only_if_it_lasts),
     };
     return cmocka_run_group_tests_name("sidecar_poll_reports", tests, NULL, NULL);
 }

@@ -20,11 +20,12 @@ enum {
 
 /* Authentication state (etcd_login.c). */
 struct etcd_login {
-    struct http_batch *batch;    /* the login in progress; NULL = none */
-    bool is_wanted;              /* a call was rejected for a missing or stale token, or no login was attempted yet */
-    bool has_new_token;          /* from the current or most recent login */
-    char token[TOKEN_BYTES];     /* the newest; empty = none; a rejected token is kept until it is replaced */
-    struct cluster_id cluster;   /* of the local member, which `token` is for; 0 = unknown */
+    struct http_batch *batch;  /* the login in progress; NULL = none */
+    bool is_wanted;            /* a call was rejected for a missing or stale token, or no login was attempted yet */
+    bool has_new_token;        /* from the current or most recent login */
+    bool has_bad_credentials;  /* etcd rejected the password, or it cannot be read, and no login has succeeded since */
+    char token[TOKEN_BYTES];   /* the newest; empty = none; a rejected token is kept until it is replaced */
+    struct cluster_id cluster; /* of the local member, which `token` is for; 0 = unknown */
     char rejected_by[URL_BYTES]; /* the member that last rejected a token; the next login starts there */
     enum reason access;          /* why the agent cannot log in or lacks permissions; UNKNOWN = no problem */
     char problem[PROBLEM_BYTES]; /* etcd's error text */

@@ -30,6 +30,8 @@ struct poll_state {
     bool local_is_enough;         /* the next poll queries only the local etcd */
     bool is_other_member;         /* the etcd at --local-endpoint is another member */
     enum reason access_seen;      /* why access was denied in the last iteration; UNKNOWN = it was not */
+    int64_t access_since_ms;      /* when `access_seen` last changed */
+    enum reason access_warned;    /* the denial that was last reported; UNKNOWN = none, or it is resolved */
     int64_t seeds_again_at_ms;    /* when an unreadable set record is next read for its client URLs */
 };
 

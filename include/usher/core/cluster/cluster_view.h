@@ -67,6 +67,7 @@ struct cluster_view {
     /* Why we cannot change or list the members although the cluster is running: a reason from reason_access.h, or
      * REASON_UNKNOWN if no obstacle was seen. With LIVE_REACHABLE it means read-only access, so a leave would fail. */
     enum reason access;
+    bool awaits_login; /* `access` is REASON_ACCESS_LOGIN for lack of a token, but etcd has not rejected the password */
     size_t endpoint_count;
     struct endpoint_view endpoints[ENDPOINTS_MAX];
 };
