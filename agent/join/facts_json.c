@@ -47,6 +47,9 @@ static const struct field endpoint_fields[] = {
     {"db-size-bytes", FIELD_NUMBER, AT(endpoint_view, db_size_bytes), .missing = -1},
     {"version", FIELD_TEXT, AT(endpoint_view, version)},
     {"problem", FIELD_TEXT, AT(endpoint_view, problem)},
+    {"raft-index", FIELD_NUMBER, AT(endpoint_view, raft_index)},
+    {"has-quorum", FIELD_BOOL, AT(endpoint_view, has_quorum)},
+    {"no-space", FIELD_ID, LIST(endpoint_view, no_space.members, no_space.count, "member IDs")},
     {0},
 };
 
@@ -312,7 +315,7 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     json_object_set_new(root, "ushers-silent", json_boolean(facts->bootstrap.unresponsive[0] != '\0'));
     if (facts->set.answer != API_FOUND)
         json_object_del(root, "set");
-    if (facts->database.member_count == 0)
+    if (facts->database.member_count == 0 && facts->database.applied_index == 0)
         json_object_del(root, "database");
     if (facts->reachability.is_asked)
         write_reachability(facts, json_object_get(root, "ways"));

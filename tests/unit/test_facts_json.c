@@ -185,6 +185,23 @@ static void corrupt_files_are_parsed_safely(void **state)
     free(bench);
 }
 
+static void the_status_that_decisions_use_is_saved(void **state)
+{
+    static struct cluster_view view = {
+        .live = LIVE_REACHABLE,
+        .cluster = {1},
+        .endpoint_count = 1,
+        .endpoints = {
+            {.state = ENDPOINT_SERVING, .cluster = {1}, .raft_index = 5, .has_quorum = true, .no_space = {1, {{7}}}}}};
+    static const struct join_facts facts = {.view = &view, .database.applied_index = 9};
+
+    (void)state;
+    read_back(&facts);
+    assert_true(join_cluster_is_older(&back));
+    assert_true(back.view->endpoints[0].has_quorum);
+    assert_int_equal(back.view->endpoints[0].no_space.count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +211,7 @@ int main(void)
         cmocka_unit_test(a_long_slot_name_is_not_truncated),
         cmocka_unit_test(broken_files_name_their_first_bad_value),
         cmocka_unit_test(corrupt_files_are_parsed_safely),
+        cmocka_unit_test(the_status_that_decisions_use_is_saved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
