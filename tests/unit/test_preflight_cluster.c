@@ -375,6 +375,19 @@ static void every_guard_of_the_join_is_reported_for_an_empty_volume(void **state
     }
 }
 
+/* Any voter forwards a promotion to the leader. */
+static void a_closed_client_port_is_not_said_to_block_promotion(void **state)
+{
+    const struct finding *finding;
+
+    (void)state;
+    client_port_closed();
+    finding = reported("client-url-unreachable");
+    assert_non_null(finding);
+    assert_null(strstr(finding->sentence, "romot"));
+    assert_null(strstr(finding->seen, "romot"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -392,6 +405,7 @@ int main(void)
         TEST(an_add_during_an_outage_needs_a_quorum_and_a_recent_responding_voter),
         TEST(a_missing_agent_is_not_noted_for_a_bitnami_or_unresponsive_member),
         TEST(every_guard_of_the_join_is_reported_for_an_empty_volume),
+        TEST(a_closed_client_port_is_not_said_to_block_promotion),
     };
     struct CMUnitTest case_tests[CASES];
 
