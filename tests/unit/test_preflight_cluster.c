@@ -72,6 +72,7 @@ static void next_to_late_36(void)
 static void few_writes(void)
 {
     next_to_late_36();
+    bench_set(join->etcd_version, VERSION_BYTES, "3.7.3");
     view->endpoints[0].raft_index = 10000;
 }
 static void few_writes_already_replayed(void)
@@ -314,8 +315,11 @@ static void only_37_joining_36_may_replay_too_old_a_log(void **state)
     static const struct {
         const char *ours, *theirs;
         bool is_reported;
-    } rows[] = {
-        {"3.7.4", "3.6.17", true}, {"3.7.4", "3.5.36", false}, {"3.6.17", "3.6.17", false}, {"3.7.4", "", false}};
+    } rows[] = {{"3.7.3", "3.6.17", true},
+                {"3.7.4", "3.6.17", false},
+                {"3.7.3", "3.5.36", false},
+                {"3.6.17", "3.6.17", false},
+                {"3.7.3", "", false}};
 
     (void)state;
     view->endpoints[0].raft_index = 1;

@@ -207,13 +207,14 @@ static bool log_may_be_too_old(const struct preflight_facts *facts)
 {
     const struct cluster_view *view = facts->join->view;
     const struct endpoint_view *leader = cluster_view_leader(view);
+    struct etcd_version ours = version_parse(facts->join->etcd_version);
     struct version_range members;
 
     (void)member_versions(view, &members);
     return leader != NULL && leader->raft_index > 0 && leader->raft_index <= SNAPSHOT_ENTRIES &&
-           versions_are_compatible(facts) &&
-           etcd_has(version_parse(facts->join->etcd_version), ETCD_NEEDS_V3_MEMBERS) &&
-           version_is_known(members.highest) && !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
+           versions_are_compatible(facts) && etcd_has(ours, ETCD_NEEDS_V3_MEMBERS) &&
+           !etcd_has(ours, ETCD_SKIPS_V2_MEMBERS) && version_is_known(members.highest) &&
+           !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
 }
 
 static bool has_known_fault(const struct preflight_facts *facts, size_t member)
@@ -397,7 +398,8 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "log-may-be-too-old", WHEN(.holds = log_may_be_too_old),
      "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
      "etcd {our-version} here, {their-versions} in the cluster, and too few writes so far for a Raft snapshot",
-     "If so, restart each existing member with --snapshot-count=1, write a key, and restart it without that flag"},
+     "Run etcd " ETCD_3_7 " or later here. Otherwise restart each existing member with --snapshot-count=1, write a "
+     "key, and restart it without that flag"},
     {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad),
      "an etcd version in use has a known bug that affects data or membership", "{known-bad}",
      "Upgrade to a newer patch release of the same minor version before the migration"},
