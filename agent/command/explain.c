@@ -1,11 +1,12 @@
 /* `etcd-usher explain FILE` prints the join decision and its reason for saved facts, without side effects. `explain
- * REASON` describes one reason, and `explain --reasons` prints the table of all. */
+ * REASON` describes one reason or preflight check, and `explain --reasons` prints the table of all. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "usher/command/commands.h"
+#include "usher/core/operate/preflight_findings.h"
 #include "usher/join/facts_json.h"
 #include "usher/join/message.h"
 #include "usher/util/text_file.h"
@@ -47,6 +48,34 @@ static bool explain_reason(const char *word)
         return true;
     }
     return false;
+}
+
+/* A fix that needs observed values can be printed only by preflight itself. */
+static void print_check(const struct finding *check)
+{
+    int instruction_bytes = (int)strcspn(check->fix, "\n");
+    struct message message;
+
+    message_set(&message, "%s", check->sentence);
+    if (memchr(check->fix, '{', (size_t)instruction_bytes) != NULL || check->fix[instruction_bytes] != '\0')
+        message_next(&message, "run `etcd-usher preflight`, which prints the fix with this cluster's values");
+    else if (check->fix != preflight_no_fix)
+        message_next(&message, "%s", check->fix);
+    message_print(stdout, "preflight check: ", &message, "");
+}
+
+/* A name may belong to a reason and to checks. */
+static bool explain_name(const char *word)
+{
+    bool is_known = explain_reason(word);
+    struct finding check;
+
+    for (size_t i = 0; preflight_check_at(i, &check); i++)
+        if (check.sentence[0] != '\0' && strcmp(word, check.name) == 0) {
+            print_check(&check);
+            is_known = true;
+        }
+    return is_known;
 }
 
 static void print_decision(const struct join_facts *facts)
@@ -104,7 +133,7 @@ enum usher_exit command_explain(int argc, char *argv[])
 {
     if (argc == 2 && strcmp(argv[1], "--reasons") == 0)
         return print_reasons();
-    if (argc == 2 && access(argv[1], F_OK) != 0 && explain_reason(argv[1]))
+    if (argc == 2 && access(argv[1], F_OK) != 0 && explain_name(argv[1]))
         return USHER_EXIT_DONE;
     if (argc == 2 && (argv[1][0] != '-' || argv[1][1] == '\0'))
         return explain_file(argv[1]);

@@ -14,6 +14,7 @@
 
 #include "scratch.h"
 #include "usher/command/commands.h"
+#include "usher/core/operate/preflight_findings.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/util/error.h"
 
@@ -125,11 +126,26 @@ static void facts_are_explained_from_a_file_and_a_pipe(void **state)
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
+static void every_preflight_check_is_explained(void **state)
+{
+    struct finding check;
+    size_t count = 0;
+
+    for (; preflight_check_at(count, &check); count++)
+        if (check.sentence[0] != '\0' &&
+            (run(command_explain, *state, check.name) != USHER_EXIT_DONE ||
+             strstr(stdout_text, check.sentence) == NULL || strchr(stdout_text, '{') != NULL))
+            fail_msg("%s: %s%s", check.name, stdout_text, stderr_text);
+    assert_true(count >= 65);
+    assert_int_equal(run(command_explain, *state, "not-known"), USHER_EXIT_DONE); /* the last row of --reach */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ROW(errors_are_reported_with_a_remedy),
         ROW(facts_are_explained_from_a_file_and_a_pipe),
+        ROW(every_preflight_check_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

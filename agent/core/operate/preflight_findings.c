@@ -7,6 +7,9 @@
 
 const char preflight_no_fix[] = "Nothing";
 
+static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
+                                                       &preflight_limit_rows};
+
 /* Alternative fixes outside Kubernetes, where kubectl and chart values do not apply. */
 static const struct {
     const char *name, *fix; /* `name` is that of the row */
@@ -58,8 +61,6 @@ static bool applies(const struct preflight_condition *when, const struct preflig
 
 size_t preflight_judge(const struct preflight_facts *facts, struct finding out_findings[FINDINGS_MAX])
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
-                                                           &preflight_limit_rows};
     size_t count = 0;
 
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++)
@@ -121,6 +122,28 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
             count = add(&finding, out_findings, count);
     }
     return count;
+}
+
+bool preflight_check_at(size_t index, struct finding *out)
+{
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        if (index < tables[i]->count) {
+            const struct preflight_row *row = &tables[i]->rows[index];
+            *out = (struct finding){row->severity, row->name, row->sentence, row->seen, row->fix, 0, false};
+            return true;
+        }
+        index -= tables[i]->count;
+    }
+    if (index >= sizeof reach_rows / sizeof reach_rows[0])
+        return false;
+    *out = (struct finding){reach_rows[index].severity,
+                            reach_rows[index].name,
+                            reach_rows[index].sentence,
+                            "{urls}",
+                            reach_rows[index].fix,
+                            0,
+                            false};
+    return true;
 }
 
 /* --- `preflight --ignore-checks` ---------------------------------------------------------------------------------- */

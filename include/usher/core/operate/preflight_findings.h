@@ -96,6 +96,10 @@ struct reach_facts {
 };
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
 
+/* Describes check number `index` of all that preflight has, for `explain`. Several may share a name. Returns false past
+ * the end. A check that reports a reason instead has an empty sentence. */
+bool preflight_check_at(size_t index, struct finding *out);
+
 /* --ignore-checks. `names` is a comma-separated list. Checks of the quorum, of versions and of the
  * identity of the cluster or a member cannot be ignored. Returns the first entry that is such a check, or none at all;
  * NULL if all are valid. */
