@@ -78,15 +78,15 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
     return count;
 }
 
-/* An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
- * does the work of init can report that while they wait; the other pods are configured like ours. */
+/* An older volume may hold a cluster that neither the record nor a ready pod shows any more. The other pods are
+ * configured like ours, so they can report while they wait only if we run with --with-init. */
 static void check_older_volumes(struct usher *usher, const struct peer_agent *agents)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
     struct older_volumes older = {0};
 
-    if (facts->set.answer != API_FOUND || !usher->settings->with_init)
+    if (!bootstrap_peers_checks_older_volumes(facts, usher->settings->with_init))
         return;
     if (world->kube.find_older_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &older))
         facts->bootstrap.has_older_volume =

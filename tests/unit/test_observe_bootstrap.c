@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/core/join/bootstrap_peers.h"
 #include "usher/join/join_loop.h"
 #include "usher/join/observe.h"
 
@@ -345,7 +346,19 @@ static void an_older_volume_may_hold_a_cluster(void **state)
     api_lists_claims = false;
     assert_int_equal(decided(), REASON_SET_NOT_KNOWN);
     fake.settings.with_init = false; /* pods that wait in init cannot report their volumes */
+    api_lists_claims = true;
     assert_int_equal(decided(), REASON_BOOTSTRAP);
+    older.count = 2;
+    assert_int_equal(decided(), REASON_ELDER_VOLUME);
+    usher.record.forgotten_count = 1;
+    assert_false(bootstrap_peers_checks_older_volumes(&usher.facts, false));
+    assert_true(bootstrap_peers_checks_older_volumes(&usher.facts, true));
+    usher.record.forgotten_count = 0;
+    usher.record.replaced_count = 1;
+    assert_false(bootstrap_peers_checks_older_volumes(&usher.facts, false));
+    usher.record.replaced_count = 0;
+    usher.facts.settings.bootstrap = BOOTSTRAP_ONCE;
+    assert_false(bootstrap_peers_checks_older_volumes(&usher.facts, false));
 }
 
 static void read_no_agent_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,

@@ -106,3 +106,12 @@ bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, con
         }
     return false;
 }
+
+bool bootstrap_peers_checks_older_volumes(const struct join_facts *facts, bool pods_report)
+{
+    const struct set_record *record = facts->record;
+    bool is_requested = facts->settings.bootstrap == BOOTSTRAP_ONCE ||
+                        (record != NULL && (record->forgotten_count > 0 || record->replaced_count > 0));
+
+    return facts->set.answer == API_FOUND && (pods_report || !is_requested);
+}

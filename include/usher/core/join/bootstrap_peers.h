@@ -18,3 +18,8 @@ struct bootstrap_facts bootstrap_peers_evaluate(const struct join_facts *facts, 
 /* Kubernetes only. True if one of these pods, whose ordinal goes to *out_ordinal, has not reported its volume yet. */
 bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, const struct peer_agent *agents_or_null,
                                              const struct older_volumes *older, int64_t *out_ordinal);
+
+/* True if older volumes of the StatefulSet's other pods must be ruled out before a bootstrap. Waiting pods report their
+ * volumes only if `pods_report`. A pod that waits in its init container does not, so an administrator's explicit
+ * request for a new cluster then overrides the check. */
+bool bootstrap_peers_checks_older_volumes(const struct join_facts *facts, bool pods_report);

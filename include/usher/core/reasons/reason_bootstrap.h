@@ -106,6 +106,7 @@
     X(233, ELDER_VOLUME, "elder-volume", "J16",                                                                        \
       "not bootstrapping yet: another pod has an older volume, which may contain a cluster",                           \
       "let that pod start, so that its agent can report what the volume contains. If it cannot start until this pod "  \
-      "is ready, set podManagementPolicy to Parallel (docs/kubernetes.md)")                                            \
+      "is ready, set podManagementPolicy to Parallel (docs/kubernetes.md). If it waits in its init container and "     \
+      "logs an empty data directory, delete that pod and its volume claim")                                            \
     X(214, BOOTSTRAP_PLANNED, "founding-planned", "J16",                                                               \
       "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", NO_REMEDY)
