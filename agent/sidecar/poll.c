@@ -43,6 +43,8 @@ static void log_version(struct sidecar *sidecar, const char *version)
         return;
     sidecar->poll.version_was_logged = true;
     log_known_bug(LOG_LEVEL_WARN, version, known_bad_etcd(version));
+    log_known_bug(LOG_LEVEL_WARN, version, known_defrag_bug_etcd(version));
+    log_known_bug(LOG_LEVEL_INFO, version, known_update_bug_etcd(version));
     log_known_bug(LOG_LEVEL_INFO, version, known_caution_etcd(version));
 }
 

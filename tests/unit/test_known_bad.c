@@ -68,12 +68,31 @@ static void a_caution_applies_until_a_release_fixes_it(void **state)
     assert_null(known_caution_etcd(""));
 }
 
+static void bugs_of_defragmentation_and_member_update_end_with_their_fixes(void **state)
+{
+    static const struct {
+        const char *version;
+        bool has_defrag_bug, has_update_bug;
+    } rows[] = {
+        {"3.4.23", true, true},   {"3.5.30", true, true}, {"3.5.31", true, false}, {"3.5.36", true, false},
+        {"3.5.37", false, false}, {"3.6.11", true, true}, {"3.6.12", true, false}, {"3.6.17", true, false},
+        {"3.6.18", false, false}, {"3.7.4", true, false}, {"3.7.5", false, false}, {"", false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        if ((known_defrag_bug_etcd(rows[i].version) != NULL) != rows[i].has_defrag_bug ||
+            (known_update_bug_etcd(rows[i].version) != NULL) != rows[i].has_update_bug)
+            fail_msg("%s", rows[i].version);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_bad_version_names_its_bug),
         cmocka_unit_test(the_recommended_version_needs_no_further_patch),
         cmocka_unit_test(a_caution_applies_until_a_release_fixes_it),
+        cmocka_unit_test(bugs_of_defragmentation_and_member_update_end_with_their_fixes),
     };
     return cmocka_run_group_tests_name("known_bad", tests, NULL, NULL);
 }

@@ -130,7 +130,8 @@ static void a_bad_version_is_logged_once(void **state)
     assert_int_equal(logged_after(1, "etcd is version"), 0);
     snprintf(fake.view.endpoints[0].version, sizeof fake.view.endpoints[0].version, "3.5.2");
     assert_int_equal(logged_after(3, "etcd issue 13766"), 1);
-    assert_int_equal(logged_after(3, "etcd is version 3.5.2: "), 2); /* plus an issue that other versions share */
+    assert_int_equal(logged_after(3, "etcd is version 3.5.2: "), 4); /* plus the issues that other versions share */
+    assert_true(log_bench_count("after a defragmentation") == 1 && log_bench_count("etcd issue 21694") == 1);
 }
 
 /* A certificate is refused once during its rotation, but a wrong certificate is refused every time. */
@@ -204,8 +205,9 @@ static void each_finding_is_logged_with_its_level_and_text(void **state)
 
     (void)state;
     snprintf(own->version, sizeof own->version, "3.5.2");
-    assert_int_equal(logged_after(1, known_bad_etcd("3.5.2")->remedy), 1);
-    assert_true(log_bench_count(" warn ") == 1 && log_bench_count(" info ") == 1);
+    assert_int_equal(logged_after(1, known_bad_etcd("3.5.2")->description), 1);
+    assert_int_equal(log_bench_count(known_bad_etcd("3.5.2")->remedy), 3); /* one upgrade fixes three bugs */
+    assert_true(log_bench_count(" warn ") == 2 && log_bench_count(" info ") == 2);
     own->is_corrupt = true;
     assert_int_equal(logged_after(1, reason_sentence(REASON_UNREADY_CORRUPT)), 1);
     assert_int_equal(log_bench_count(" error "), 1);

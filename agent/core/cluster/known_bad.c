@@ -16,6 +16,8 @@
 #define STALE_READS                                                                                                    \
     "a linearizable read may return stale data after a process pause or a leader change (etcd issue 20418)"
 
+enum { ALL_PATCHES = 999 };
+
 struct range {
     unsigned minor, last; /* affects 3.minor.0 to 3.minor.last, inclusive */
     struct known_bug bug;
@@ -43,14 +45,48 @@ static const struct range ranges[] = {
     {7, 1, {SNAPSHOT_LOST, USE_3_7}},
 };
 
-const struct known_bug *known_bad_etcd(const char *text)
+#define DEFRAG_UNSYNCED                                                                                                \
+    "a power loss soon after a defragmentation may bring back the old database file, without the later writes"
+#define UPDATE_PROMOTES                                                                                                \
+    "`etcdctl member update` makes a learner appear as a voter, although it does not vote (etcd issue 21694)"
+#define NO_UPDATE "remove a learner and add it again instead of updating it"
+
+static const struct range defrag_ranges[] = {
+    {4, ALL_PATCHES, {DEFRAG_UNSYNCED, "upgrade to etcd " ETCD_3_5 " or later"}},
+    {5, 36, {DEFRAG_UNSYNCED, USE_3_5}},
+    {6, 17, {DEFRAG_UNSYNCED, USE_3_6}},
+    {7, 4, {DEFRAG_UNSYNCED, USE_3_7}},
+};
+
+static const struct range update_ranges[] = {
+    {4, ALL_PATCHES, {UPDATE_PROMOTES, NO_UPDATE}},
+    {5, 30, {UPDATE_PROMOTES, NO_UPDATE ", or " USE_3_5}},
+    {6, 11, {UPDATE_PROMOTES, NO_UPDATE ", or " USE_3_6}},
+};
+
+static const struct known_bug *find(const struct range *table, size_t count, const char *text)
 {
     struct etcd_version version = version_parse(text);
 
-    for (size_t i = 0; version.patch_plus_one != VERSION_PATCH_UNKNOWN && i < sizeof ranges / sizeof ranges[0]; i++)
-        if (ranges[i].minor == version.minor && version.patch_plus_one <= ranges[i].last + 1)
-            return &ranges[i].bug;
+    for (size_t i = 0; version.patch_plus_one != VERSION_PATCH_UNKNOWN && i < count; i++)
+        if (table[i].minor == version.minor && version.patch_plus_one <= table[i].last + 1)
+            return &table[i].bug;
     return NULL;
+}
+
+const struct known_bug *known_bad_etcd(const char *text)
+{
+    return find(ranges, sizeof ranges / sizeof ranges[0], text);
+}
+
+const struct known_bug *known_defrag_bug_etcd(const char *text)
+{
+    return find(defrag_ranges, sizeof defrag_ranges / sizeof defrag_ranges[0], text);
+}
+
+const struct known_bug *known_update_bug_etcd(const char *text)
+{
+    return find(update_ranges, sizeof update_ranges / sizeof update_ranges[0], text);
 }
 
 const struct known_bug *known_caution_etcd(const char *text)
