@@ -162,6 +162,7 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
         return;
     }
     login->work_ms += work_ms_of(reply);
+    login->was_sent |= reply->outcome != HTTP_NOT_SENT;
     if (login->has_new_token)
         return;
     if (http_reply_is_ok(reply) && store_token(client, tag, reply, &err)) {
@@ -208,7 +209,7 @@ static bool begin_login(struct etcd_client *client, const char *const *addresses
     struct etcd_login *login = &client->login;
 
     login->address_count = login->next = 0;
-    login->has_new_token = false;
+    login->has_new_token = login->was_sent = false;
     login->work_ms = 0;
     if (login->rejected_by[0] != '\0')
         add_address(login, login->rejected_by);
@@ -238,13 +239,19 @@ static bool has_user(const struct etcd_client *client)
     return client->settings->tls.user[0] != '\0' || client->settings->remote_tls.user[0] != '\0';
 }
 
+/* The pause limits the load on etcd. After a login that reached no server, it ends once a member asks for a token. */
+static bool is_paused(const struct etcd_login *login)
+{
+    return monotonic_ms() < login->retry_at_ms && (login->was_sent || login->rejected_by[0] == '\0');
+}
+
 bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t wait_ms)
 {
     struct etcd_login *login = &client->login;
     struct deadline until = deadline_in_ms(login->batch == NULL ? wait_ms : 0); /* wait only once for each login */
 
     if (login->batch == NULL) {
-        if (!login->is_wanted || !has_user(client) || count == 0 || monotonic_ms() < login->retry_at_ms)
+        if (!login->is_wanted || !has_user(client) || count == 0 || is_paused(login))
             return false;
         if (!begin_login(client, addresses, count))
             until = deadline_in_ms(0);

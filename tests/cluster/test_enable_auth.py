@@ -55,6 +55,22 @@ def test_a_new_cluster_grows_with_it(bed, secret):  # noqa: F811
         wait_enabled(pod)
 
 
+@pytest.mark.one_version
+def test_a_sidecar_that_starts_before_any_etcd_reports_no_refusal(bed, secret):  # noqa: F811
+    pods = bed.set(2, user="root", password_file=secret)
+    for pod in pods:
+        pod.env_extra["USHER_ENABLE_AUTH"] = "true"
+        pod.new_life()
+        pod.start_sidecar("--with-init")
+    for pod in pods:
+        wait_until(lambda: pod.probe("/startupz")[0] == 200, pod.sidecar.tail)
+        pod.start_etcd()
+        wait_enabled(pod)
+    for pod in pods:
+        lines = (pod.folder / "sidecar.log").read_text().splitlines()
+        assert not [line for line in lines if "login-refused" in line and '"level":"warn"' in line]
+
+
 def test_not_for_a_user_that_cannot_have_a_password(bed, secret):  # noqa: F811
     pod, = bed.grow(bed.set(1, user="root", password_file=secret))
     call(pod.client, "/v3/auth/user/add", {"name": "root", "options": {"no_password": True}}, 20)

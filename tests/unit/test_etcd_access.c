@@ -1,4 +1,5 @@
 /* Why a running etcd denies the agent access, and how the auth token is renewed. The server is a fake etcd. */
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -492,6 +494,24 @@ static void a_write_is_never_sent_twice(void **state)
     }
 }
 
+static void a_login_that_reached_no_server_does_not_delay_the_next(void **state)
+{
+    struct bench *bench = *state;
+    char closed[URL_BYTES];
+    const char *address = closed;
+    int fd = socket(AF_INET, SOCK_STREAM, 0); /* bound, but not listening */
+    struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t bytes = sizeof own;
+
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, bytes), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&own, &bytes), 0);
+    snprintf(closed, sizeof closed, "http://127.0.0.1:%d", ntohs(own.sin_port));
+    assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
+    close(fd);
+    assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
+    assert_int_equal(bench->view.access, REASON_UNKNOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -510,6 +530,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_missing_gateway_is_recognized, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unresponsive_endpoint_is_not_waited_for_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_write_is_never_sent_twice, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_login_that_reached_no_server_does_not_delay_the_next, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
       "set --user and --password-file to an etcd user with the root role; without one the agent cannot add, promote "  \
       "or remove members")                                                                                             \
     X(801, ACCESS_LOGIN, "login-refused", "J15", "the agent could not authenticate to etcd",                           \
-      "check etcd's error, and correct --user or --password-file")                                                     \
+      "check etcd's error. If it rejects the credentials, correct --user or --password-file")                          \
     X(802, ACCESS_NOT_ROOT, "not-root", "J15",                                                                         \
       "the agent's etcd user lacks the root role, so it cannot add, promote or remove members",                        \
       "run `etcdctl user grant-role USER root`, or set --user to a user with that role")                               \
