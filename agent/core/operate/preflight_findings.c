@@ -5,8 +5,6 @@
 
 #include "preflight_rows.h"
 
-const char preflight_no_fix[] = "Nothing";
-
 static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
                                                        &preflight_limit_rows};
 

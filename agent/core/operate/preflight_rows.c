@@ -1,5 +1,7 @@
 #include "preflight_rows.h"
 
+const char preflight_no_fix[] = "Nothing";
+
 const struct member_list *preflight_list(const struct preflight_facts *facts)
 {
     return facts->join->view->live == LIVE_REACHABLE ? &facts->join->view->list : NULL;
