@@ -7,18 +7,6 @@
 #include "usher/core/cluster/version.h"
 #include "usher/core/operate/restore_choice.h"
 
-/* A refusal can prove a quorum without naming the cluster. The agents' reports then show that it is ours. */
-bool restore_has_quorum(const struct restore_facts *facts)
-{
-    const struct cluster_view *view = facts->volumes.has_quorum ? facts->local->view : NULL;
-
-    for (size_t i = 0; view != NULL && i < view->endpoint_count; i++)
-        if (view->endpoints[i].has_quorum && view->endpoints[i].access != REASON_UNKNOWN &&
-            !cluster_id_differs(view->endpoints[i].cluster, facts->local->record->cluster))
-            return true;
-    return facts->live_revision > 0;
-}
-
 /* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
 static bool accepts_older_source(const struct restore_facts *facts)
 {
