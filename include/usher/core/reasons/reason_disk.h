@@ -10,4 +10,4 @@
       "check the volume and its node, then the network. Do not restart other members meanwhile "                       \
       "(docs/monitoring.md#etcddiskstalled)")                                                                          \
     X(672, LEADER_DISK_SLOW, "leader-disk-slow", "Leader placement",                                                   \
-      "the leader's disk is slow: transferring the leadership (--leader-disk=fast)", "nothing")
+      "the leader's disk is slow: transferring the leadership (--leader-disk=fast)", NO_REMEDY)
