@@ -40,8 +40,8 @@ bool path_in_plan_directory(const char *name, char out[PATH_TEXT_BYTES]);
 ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]);
 /* Atomically writes a small file in the plan directory, for the agent to read. */
 bool write_in_plan_directory(const char *name, const char *text);
-/* Copies a PEM file. Leaves no file of that name if it cannot be copied whole, or contains a key. */
-void copy_certificates_to_plan_directory(const char *path_or_null, const char *name);
+/* Copies a PEM file to ETCD_PEER_CA_FILE. The copy is empty if the file cannot be read whole, or contains a key. */
+void report_peer_ca(const char *path);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */
 
 /* Edits argv (in place, adding nothing) and the environment to match the plan. Prints why if it returns false. */

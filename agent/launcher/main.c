@@ -167,7 +167,8 @@ static void copy_peer_ca(char **argv)
     bool has_file = etcd_setting_value(argv, "peer-cert-file", "ETCD_PEER_CERT_FILE") != NULL;
     const char *path = etcd_setting_value(argv, "peer-trusted-ca-file", "ETCD_PEER_TRUSTED_CA_FILE");
 
-    copy_certificates_to_plan_directory(has_file ? path : NULL, ETCD_PEER_CA_FILE);
+    if (has_file && path != NULL)
+        report_peer_ca(path);
 }
 
 /* As PID 1, an exit would kill the capture, which the next launcher would report as a killed container. */

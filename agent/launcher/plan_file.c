@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
+#include "usher/core/join/trial_protocol.h"
 
 const char *plan_directory(void)
 {
@@ -42,21 +43,16 @@ ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]
     return path_in_plan_directory(name, path) ? read_file(path, out) : -1;
 }
 
-void copy_certificates_to_plan_directory(const char *path_or_null, const char *name)
+void report_peer_ca(const char *path)
 {
     static char text[LAUNCH_FILE_BYTES + 1];
-    char copy[PATH_TEXT_BYTES];
     struct stat entry;
-    ssize_t length = -1;
 
-    /* What is read from a pipe would be missing for etcd. */
-    if (path_or_null != NULL && stat(path_or_null, &entry) == 0 && S_ISREG(entry.st_mode))
-        length = read_file(path_or_null, text);
-    if (length > 0 && length < LAUNCH_FILE_BYTES && strstr(text, "PRIVATE KEY") == NULL &&
-        write_in_plan_directory(name, text))
-        return;
-    if (path_in_plan_directory(name, copy))
-        unlink(copy);
+    /* A pipe has the size 0. What is read from it would be missing for etcd. */
+    if (stat(path, &entry) != 0 || entry.st_size == 0 || read_file(path, text) != entry.st_size ||
+        strstr(text, "PRIVATE KEY") != NULL)
+        text[0] = '\0';
+    (void)write_in_plan_directory(ETCD_PEER_CA_FILE, text);
 }
 
 bool write_in_plan_directory(const char *name, const char *text)

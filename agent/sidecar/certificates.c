@@ -3,8 +3,8 @@
  *
  * Also warns once etcd serves a peer certificate that it does not trust itself. It reads its certificate for each
  * connection, but its CAs only at startup. So after a change of the CA, only the open connections keep working. */
+#include <sys/stat.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "usher/core/join/trial_protocol.h"
 #include "usher/join/plan.h"
@@ -107,7 +107,8 @@ static void read_chains(struct memory *memory, const struct iteration *iteration
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
     const char *peer_ca = plan_dir_path(settings, ETCD_PEER_CA_FILE, memory->peer_ca_path);
-    bool has_peer_ca = access(peer_ca, R_OK) == 0;
+    struct stat entry;
+    bool has_peer_ca = stat(peer_ca, &entry) == 0 && entry.st_size > 0;
 
     memory->chains[KIND_AGENT] = certificate_read_chain(settings->tls.cert, settings->tls.cacert);
     if (iteration->own.port_accepts == TRI_NO)

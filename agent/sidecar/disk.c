@@ -140,11 +140,11 @@ static void survey_others(struct memory *memory, const struct iteration *iterati
 
 static struct disk_report own_report(const struct memory *memory, int64_t now_ms)
 {
-    struct disk_report report = memory->watch.report;
+    struct disk_report own = memory->watch.report;
 
-    report.has_passed_leadership =
+    own.has_passed_leadership =
         memory->transferred_at_ms != 0 && now_ms - memory->transferred_at_ms < LEADER_TRANSFER_PAUSE_MS;
-    return report;
+    return own;
 }
 
 /* A silent member rules a transfer out, and each question to it would delay our readiness. */

@@ -15,10 +15,10 @@ static void the_warning_starts_two_weeks_or_a_tenth_of_the_lifetime_before_expir
         struct certificate_times times;
         int64_t warn_from_s;
     } rows[] = {
-        {{1000 * DAY_S, 1010 * DAY_S}, 1009 * DAY_S},
-        {{1000 * DAY_S, 1130 * DAY_S}, 1117 * DAY_S},
-        {{1000 * DAY_S, 1150 * DAY_S}, 1136 * DAY_S},
-        {{0, 0}, 0},
+        {{.from_s = 1000 * DAY_S, .until_s = 1010 * DAY_S}, 1009 * DAY_S},
+        {{.from_s = 1000 * DAY_S, .until_s = 1130 * DAY_S}, 1117 * DAY_S},
+        {{.from_s = 1000 * DAY_S, .until_s = 1150 * DAY_S}, 1136 * DAY_S},
+        {{.from_s = 0, .until_s = 0}, 0},
     };
 
     (void)state;

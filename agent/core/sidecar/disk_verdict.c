@@ -10,7 +10,7 @@ static int64_t average_us(struct latency_total from, struct latency_total to)
     if (to.count <= from.count)
         return 0;
     us = (to.seconds - from.seconds) * 1e6 / (double)(to.count - from.count);
-    return us < 1 ? 1 : us > LONGEST_US ? LONGEST_US : (int64_t)us;
+    return us < 1 ? 1 : us > (double)LONGEST_US ? LONGEST_US : (int64_t)us;
 }
 
 /* With `factor` 2, the thresholds are halved. */
