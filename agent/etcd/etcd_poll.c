@@ -305,7 +305,7 @@ static bool run_poll(struct poll_state *poll, struct usher_error *err)
     for (size_t i = 0; i < view->endpoint_count; i++) {
         if (poll->probes[i].is_settled)
             continue;
-        poll_send(poll, batch, &poll->probes[i], REQUEST_STATUS);
+        poll_send(poll, batch, &poll->probes[i], poll->request->expects_removals ? REQUEST_LOCAL_LIST : REQUEST_STATUS);
         poll_send(poll, batch, &poll->probes[i], poll->probes[i].has_linearizable_list ? REQUEST_LIST : REQUEST_RANGE);
     }
     if (!http_batch_run(batch, true) && !poll->has_list)

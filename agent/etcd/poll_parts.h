@@ -3,7 +3,14 @@
 
 #include "usher/etcd/etcd_client.h"
 
-enum request_type { REQUEST_STATUS = 0, REQUEST_RANGE, REQUEST_LIST, REQUEST_OTHER_SCHEME, REQUEST_TYPES };
+enum request_type {
+    REQUEST_STATUS = 0,
+    REQUEST_RANGE,
+    REQUEST_LIST,
+    REQUEST_LOCAL_LIST,
+    REQUEST_OTHER_SCHEME,
+    REQUEST_TYPES
+};
 
 struct poll_state;
 
@@ -16,6 +23,7 @@ struct probe {
     bool has_linearizable_list;    /* if so, the range request is skipped */
     bool was_sent_without_token;   /* a login may complete before the reply arrives */
     bool has_status_reply;         /* including an error reply */
+    bool is_removed;               /* its own member list lacks it */
     enum reason access;            /* why a request was denied, even if others succeeded */
 };
 

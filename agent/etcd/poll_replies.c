@@ -1,5 +1,6 @@
 /* Sends the requests of a poll, and derives each endpoint's state from the replies. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client_parts.h"
@@ -27,6 +28,7 @@ static int64_t grace_for_others_ms(const struct poll_state *poll, const struct h
     for (size_t i = 0; i < poll->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &poll->view->endpoints[i];
         bool is_connecting = http_batch_is_connecting(batch, &poll->tags[i][REQUEST_STATUS]) ||
+                             http_batch_is_connecting(batch, &poll->tags[i][REQUEST_LOCAL_LIST]) ||
                              http_batch_is_connecting(batch, &poll->tags[i][REQUEST_RANGE]);
         if (poll->probes[i].is_settled || (last_poll_is_recent && was_unresponsive(poll->client, endpoint->address)))
             continue;
@@ -73,12 +75,28 @@ static void end_without_unresponsive(struct poll_state *poll, struct http_batch 
     http_batch_end_by(batch, deadline_in_ms(took_ms > OTHERS_GRACE_MS ? took_ms : OTHERS_GRACE_MS));
 }
 
+/* A removed member never answers its linearizable read. */
+static void end_without_removed(const struct poll_state *poll, struct http_batch *batch)
+{
+    bool has_removed = false;
+
+    for (size_t i = 0; i < poll->view->endpoint_count; i++) {
+        const struct probe *probe = &poll->probes[i];
+        if (!probe->is_settled || (probe->was_accepted && !probe->has_status_reply))
+            return;
+        has_removed |= probe->is_removed;
+    }
+    if (has_removed)
+        http_batch_end_by(batch, deadline_in_ms(0));
+}
+
 void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type)
 {
     static const struct etcd_request requests[REQUEST_TYPES] = {
         [REQUEST_STATUS] = {.path = "/v3/maintenance/status", .body = "{}"},
         [REQUEST_RANGE] = {.path = "/v3/kv/range", .body = RANGE_BODY},
         [REQUEST_LIST] = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":true}"},
+        [REQUEST_LOCAL_LIST] = {.path = "/v3/cluster/member/list", .body = "{\"linearizable\":false}"},
     };
     struct tag *tag = &poll->tags[probe - poll->probes][request_type];
 
@@ -267,6 +285,30 @@ static void on_list_reply(struct probe *probe, struct http_batch *batch, const s
     }
 }
 
+static bool shows_own_removal(const struct http_reply *reply)
+{
+    struct member_list *list = malloc(sizeof *list);
+    struct etcd_header header = {{0}, {0}};
+    bool is_removed = list != NULL && http_reply_is_ok(reply) &&
+                      etcd_wire_read_list(reply->body, reply->body_bytes, &header, list, NULL) &&
+                      member_id_is_known(header.member) && member_list_find(list, header.member) == NULL;
+
+    free(list);
+    return is_removed;
+}
+
+/* An etcd that has applied its own removal runs for another second, and panics on a status request ("failed to find
+ * local ID in cluster members"). Any error here is left to the other requests, which get the same one. */
+static void on_local_list_reply(struct probe *probe, struct http_batch *batch, const struct http_reply *reply)
+{
+    probe->is_removed = shows_own_removal(reply);
+    probe->has_status_reply = probe->is_removed;
+    if (probe->is_removed)
+        poll_settle(probe, ENDPOINT_NO_QUORUM, "this member was removed from the cluster");
+    else
+        poll_send(probe->poll, batch, probe, REQUEST_STATUS);
+}
+
 static bool is_about_tls(const char *problem)
 {
     return strstr(problem, "SSL") != NULL || strstr(problem, "certificate") != NULL || strstr(problem, "https") != NULL;
@@ -303,7 +345,7 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
 static void on_no_response(struct probe *probe, enum request_type request_type, struct http_batch *batch,
                            const struct http_reply *reply)
 {
-    if (request_type == REQUEST_STATUS)
+    if (request_type == REQUEST_STATUS || request_type == REQUEST_LOCAL_LIST || probe->is_removed)
         return;
     probe->endpoint->reach = reach_of(probe, reply);
     if (probe->access == REASON_UNKNOWN)
@@ -330,7 +372,8 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
         on_other_scheme_reply(probe, reply);
         return;
     }
-    probe->has_status_reply |= tag->request_type == REQUEST_STATUS;
+    probe->has_status_reply |= tag->request_type == REQUEST_STATUS ||
+                               (tag->request_type == REQUEST_LOCAL_LIST && reply->outcome != HTTP_ANSWERED);
     probe->was_accepted |= reply->tcp_accepted;
     if (reply->outcome != HTTP_ANSWERED) {
         on_no_response(probe, tag->request_type, batch, reply);
@@ -349,6 +392,7 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
         poll_send(probe->poll, batch, probe, REQUEST_LIST);
         break;
     case REQUEST_LIST: on_list_reply(probe, batch, reply); break;
+    case REQUEST_LOCAL_LIST: on_local_list_reply(probe, batch, reply); break;
     case REQUEST_OTHER_SCHEME:
     case REQUEST_TYPES: break;
     }
@@ -364,4 +408,5 @@ void poll_on_reply(void *self, struct http_batch *batch, void *tag, const struct
     if (waited && !waits_for_own(poll))
         http_batch_end_by(batch, poll->others_deadline);
     end_without_unresponsive(poll, batch);
+    end_without_removed(poll, batch);
 }

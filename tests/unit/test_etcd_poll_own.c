@@ -262,11 +262,64 @@ static void the_version_is_also_learned_from_a_status(void **state)
     free(view);
 }
 
+static atomic_uint statuses_at_removed;
+
+/* Has applied its own removal: it lists only the other member, and answers nothing that needs a quorum. */
+static void serve_as_removed(struct fake_server *server, int connection)
+{
+    char request[FAKE_REQUEST_BYTES];
+
+    while (fake_read(server, connection, request)) {
+        if (strstr(request, "/status") != NULL)
+            atomic_fetch_add(&statuses_at_removed, 1);
+        if (strstr(request, "\"linearizable\":false") == NULL)
+            fake_stay_silent(server, connection);
+        else
+            (void)fake_reply(connection, 200,
+                             "{" HEADER_OF("3") ",\"members\":[{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"]}]}");
+    }
+}
+
+/* etcd would panic on the status request. The other member's status is still read. */
+static void a_removed_member_gets_no_status_request_and_is_not_waited_for(void **state)
+{
+    static struct settings settings;
+    struct cluster_view *view = calloc(1, sizeof *view);
+    struct fake_server removed, voter;
+    struct etcd_client client;
+    struct poll_request request = {.first_linearizable_read_is_enough = true,
+                                   .includes_own = true,
+                                   .expects_removals = true,
+                                   .others_grace_ms = POLL_MS,
+                                   .address_count = 2};
+    struct deadline deadline = deadline_in_ms(POLL_MS);
+
+    (void)state;
+    assert_non_null(view);
+    fake_server_start(&removed, serve_as_removed, NULL);
+    fake_server_start(&voter, serve_as_voter, NULL);
+    request.addresses[0].text = voter.url;
+    request.addresses[1].text = removed.url;
+    assert_true(etcd_client_init(&client, &settings, -1, NULL));
+    assert_true(etcd_client_poll(&client, &request, deadline, view, NULL));
+    assert_true(deadline_left_ms(deadline) > 0);
+    assert_int_equal(atomic_load(&statuses_at_removed), 0);
+    assert_int_equal(view->live, LIVE_REACHABLE);
+    assert_int_equal(view->endpoints[0].raft_index, 9);
+    assert_int_equal(view->endpoints[1].state, ENDPOINT_NO_QUORUM);
+    assert_int_equal(view->endpoints[1].reach, REACH_ACCEPTS);
+    etcd_client_done(&client);
+    fake_server_stop(&removed);
+    fake_server_stop(&voter);
+    free(view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_slow_local_learner_is_waited_for),
                                        cmocka_unit_test(an_identified_endpoint_is_not_waited_for),
                                        cmocka_unit_test(a_linearizable_list_replaces_the_read),
+                                       cmocka_unit_test(a_removed_member_gets_no_status_request_and_is_not_waited_for),
                                        cmocka_unit_test(the_version_is_also_learned_from_a_status)};
     return cmocka_run_group_tests_name("etcd_poll_own", tests, NULL, NULL);
 }

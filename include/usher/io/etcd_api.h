@@ -33,6 +33,9 @@ struct poll_request {
     bool includes_own;
     /* `wanted` is the cluster of our own data (0 = none). A change discards the previous cluster's tokens. */
     bool wanted_is_ours;
+    /* A member may have just been removed, and would panic on a status request. Each endpoint is first asked for its
+     * local member list, which costs one more request. */
+    bool expects_removals;
 };
 
 struct etcd_status { /* as reported by one member */
