@@ -319,6 +319,8 @@ void sidecar_poll(struct sidecar *sidecar)
     bool local_is_enough = is_local_enough(sidecar);
     int64_t began_ms = world_now_ms(world);
 
+    request.expects_removals =
+        is_leave_pending || sidecar->iteration.state.removal_was_asked || sidecar->iteration.state.was_removed;
     sidecar->poll.local_is_enough = false;
     read_state_file(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);

@@ -222,6 +222,21 @@ static void the_join_record_identifies_us_before_the_first_poll(void **state)
     assert_true(sidecar.iteration.id.value == 5 && sidecar.iteration.cluster.value == 6);
 }
 
+/* The removed etcd outlives the answer to the leave request. */
+static void removals_are_expected_during_and_after_a_leave(void **state)
+{
+    (void)state;
+    sidecar_poll(&sidecar);
+    assert_false(last_request.expects_removals);
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK;
+    sidecar_poll(&sidecar);
+    assert_true(last_request.expects_removals);
+    sidecar.iteration.asked = LEAVE_NOT_ASKED;
+    sidecar.iteration.state.removal_was_asked = true;
+    sidecar_poll(&sidecar);
+    assert_true(last_request.expects_removals);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -229,6 +244,7 @@ int main(void)
         TEST(each_state_of_the_local_etcd_is_mapped),
         TEST(the_local_endpoint_must_report_our_ids),
         TEST(other_members_are_polled_only_when_needed),
+        TEST(removals_are_expected_during_and_after_a_leave),
         TEST(the_member_list_determines_our_membership),
         TEST(our_identity_comes_from_the_wal_or_the_state_file),
         TEST(membership_is_unknown_without_an_identity),
