@@ -29,7 +29,8 @@ static enum peer_connectivity read_connectivity(struct leaving *leaving, const s
     return verdict == CONNECTIVITY_CONNECTED && !is_second ? CONNECTIVITY_UNKNOWN : verdict;
 }
 
-static void remove_dead(const struct iteration *iteration, struct member_id dead, const char *pod_name)
+static void remove_dead(struct leaving *leaving, const struct iteration *iteration, struct member_id dead,
+                        const char *pod_name)
 {
     struct usher *usher = iteration->usher;
     const char *address = usher_some_voter(usher, dead);
@@ -41,7 +42,7 @@ static void remove_dead(const struct iteration *iteration, struct member_id dead
         return;
     iteration_report(iteration, "remove", REASON_LEAVE_DEAD_FIRST, NULL);
     id_to_hex(dead.value, hex);
-    usher->world->etcd.remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
+    leaving_call_remove(leaving, iteration, address, dead, &answer);
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "removing member %s (%.200s) failed: %s", hex,
                  pod_name, answer.message);
@@ -102,37 +103,19 @@ static void leaving_remove_dead_first(struct leaving *leaving, const struct iter
         return;
     leaving->last = decision;
     if (decision.action == LEAVE_REMOVE_DEAD)
-        remove_dead(iteration, dead, pod_name);
+        remove_dead(leaving, iteration, dead, pod_name);
 }
 
 /* --- the request --- */
 enum { LAST_CALL_MS = 1000, RECORD_AGAIN_MS = 2000 };
 enum { DESCRIBE_AFTER_MS = 2000, DESCRIBE_AGAIN_MS = 5000, EVENT_AFTER_MS = 5000 };
 
-/* Sets the reason's message. A remedy that starts with "nothing" is included only for a caller whose request failed. */
+/* Sets the reason's message. A remedy that needs no action is included only for a caller whose request failed. */
 static void describe_answer(struct message *message, enum reason reason, bool has_failed)
 {
     message_set(message, "%s", reason_sentence(reason));
-    if (has_failed || strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
+    if (has_failed || reason_needs_action(reason))
         message_next(message, "%s", reason_remedy(reason));
-}
-
-/* Reports each new message once: the evaluation runs many times a second. */
-static void report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message)
-{
-    if (strcmp(leaving->last_progress.text, message->text) == 0)
-        return;
-    leaving->last_progress = *message;
-    iteration_send_progress(iteration, message);
-    log_action(LOG_LEVEL_INFO, "leaving", leaving->last.reason, message);
-}
-
-static void report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline)
-{
-    struct message message;
-
-    message_set(&message, "%s", headline);
-    report_progress(leaving, iteration, &message);
 }
 
 static bool is_deadline_over(const struct iteration *iteration) { return grace_left_ms(iteration) <= 0; }
@@ -189,38 +172,6 @@ static struct deadline call_deadline(const struct iteration *iteration)
     return grace_call_deadline(iteration, LAST_CALL_MS, WRITE_CALL_MS);
 }
 
-/* Sends the removal through another member while our etcd runs: with two voters, there is no quorum once it stops. */
-static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
-{
-    struct usher *usher = iteration->usher;
-    const struct world *world = usher->world;
-    const char *address = usher_some_voter(usher, iteration->id);
-    struct etcd_answer answer = {0};
-    struct usher_error err = {0};
-
-    leaving->removals_tried++;
-    if (address == NULL) {
-        log_warn("cannot remove this member yet: no other voter responds; retrying");
-        return;
-    }
-    world->etcd.remove(world->self, address, iteration->id, call_deadline(iteration), &answer);
-    if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
-        iteration_change_state(iteration, MEMBER_STATE_REMOVAL_ASKED);
-    if (answer.outcome == CALL_OK) {
-        usher->counters.removals++;
-        leaving->acknowledged_removal = iteration->id;
-        /* Mark the data before our etcd learns of the removal, because the pod may terminate when etcd exits. */
-        if (!apply_state_left(usher, iteration->cluster, iteration->id, &err))
-            log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
-    } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
-        report_step(leaving, iteration,
-                    "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
-                    "unhealthy cluster)");
-    } else {
-        report_step(leaving, iteration, answer.message);
-    }
-}
-
 /* No other task reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
  * never replaced by one that does not. */
 static void read_record_sometimes(struct leaving *leaving, const struct iteration *iteration)
@@ -275,6 +226,7 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
     leaving->leader_moves_tried = leaving->removals_tried = 0;
     message_clear(&leaving->last_progress);
     leaving->wait = (struct leave_wait){0};
+    leaving->removal = (struct removal){0};
 }
 
 /* Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
@@ -346,7 +298,7 @@ static void report_wait(struct leaving *leaving, const struct iteration *iterati
         }
     }
     iteration_report(iteration, "wait", wait->reason, &wait->message);
-    report_progress(leaving, iteration, &wait->message);
+    leaving_report_progress(leaving, iteration, &wait->message);
 }
 
 static void decide_and_act(struct leaving *leaving, const struct iteration *iteration)
@@ -369,17 +321,12 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
     case LEAVE_GONE: finish_gone(leaving, iteration); break;
     case LEAVE_MOVE_LEADER:
         iteration_report(iteration, "move-leader", leaving->last.reason, NULL);
-        report_step(leaving, iteration, reason_sentence(leaving->last.reason));
+        leaving_report_step(leaving, iteration, reason_sentence(leaving->last.reason));
         if (leaving_transfer_leader(leaving, iteration, leaving->last.target, call_deadline(iteration)))
             usher_event_text(iteration->usher, false, "LeaderMoved",
                              "transferred the leadership before this member leaves the cluster");
         break;
-    case LEAVE_REMOVE:
-        iteration_report(iteration, "remove", leaving->last.reason, NULL);
-        if (leaving->removals_tried == 0)
-            report_step(leaving, iteration, reason_sentence(leaving->last.reason));
-        remove_ourselves(leaving, iteration);
-        break;
+    case LEAVE_REMOVE: leaving_remove(leaving, iteration, &facts); break;
     case LEAVE_WAIT:
         if (record_may_end_wait(&facts, leaving->last.reason))
             read_record_sometimes(leaving, iteration);

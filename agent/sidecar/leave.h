@@ -1,4 +1,4 @@
-/* The state of the leave task, shared by leave.c, proof.c, restart.c and wait_text.c. */
+/* The state of the leave task, shared by leave.c, proof.c, removal.c, restart.c and wait_text.c. */
 #pragma once
 
 #include "usher/core/sidecar/restart_decision.h"
@@ -52,11 +52,19 @@ struct dead_pod {
     int64_t again_at_ms;
 };
 
+/* The progress of our own member's removal. */
+struct removal {
+    unsigned unanswered; /* calls with an unknown outcome, including those for a dead peer */
+    bool has_awaited_turn;
+    int64_t turn_since_ms;
+};
+
 struct leaving {
     /* -- this request -- */
     unsigned leader_moves_tried, removals_tried;
     struct message last_progress;
     struct leave_wait wait;
+    struct removal removal;
     struct leave_decision last;
 
     /* -- what the Kubernetes API reports about our pod and StatefulSet (proof.c) -- */
@@ -91,6 +99,13 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
 /* proof.c: whether our pod was terminating when it was last read. */
 enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iteration *iteration);
 
+/* removal.c: takes the next step towards the removal of our member, after LEAVE_REMOVE. */
+void leaving_remove(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *leave);
+
+/* removal.c: asks the voter at `address` to remove the member `id`. */
+void leaving_call_remove(struct leaving *leaving, const struct iteration *iteration, const char *address,
+                         struct member_id id, struct etcd_answer *out);
+
 /* restart.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
 bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
                              struct deadline deadline);
@@ -121,3 +136,7 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
                       struct message *message);
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
                     struct message *message);
+
+/* wait_text.c: reports a message to the caller and in the log, unless it repeats the last one. */
+void leaving_report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message);
+void leaving_report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline);

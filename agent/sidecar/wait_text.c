@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "leave.h"
+#include "usher/sidecar/task.h"
 
 enum { PROBE_MS = 300, PODS_MS = 700, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
 
@@ -101,7 +102,7 @@ static void add_tolerance(struct message *message, const struct member_list *lis
 
 static void add_remedy(struct message *message, enum reason reason)
 {
-    if (strcmp(reason_remedy(reason), "nothing") != 0)
+    if (reason_has_remedy(reason))
         message_next(message, "%s", reason_remedy(reason));
 }
 
@@ -296,4 +297,22 @@ void leave_describe(const struct iteration *iteration, const struct leaving *lea
         message_seen(message, "the set record does not list the members of all pods of this StatefulSet");
     else
         add_remedy(message, reason);
+}
+
+/* --- progress --- */
+void leaving_report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message)
+{
+    if (strcmp(leaving->last_progress.text, message->text) == 0)
+        return;
+    leaving->last_progress = *message;
+    iteration_send_progress(iteration, message);
+    log_action(LOG_LEVEL_INFO, "leaving", leaving->last.reason, message);
+}
+
+void leaving_report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline)
+{
+    struct message message;
+
+    message_set(&message, "%s", headline);
+    leaving_report_progress(leaving, iteration, &message);
 }

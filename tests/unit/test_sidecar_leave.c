@@ -290,6 +290,8 @@ static void an_acknowledged_removal_needs_no_confirmation(void **state)
     we_are_scaled_down();
     ((struct leaving *)fake_world_memory(&task_leave))->leader_moves_tried = LEADER_MOVES_MAX;
     fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
+    fake.jumped_ms += 2000; /* the turns of the members ahead */
+    fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
     assert_int_equal(fake.removed.value, 1);
     fake.removals = 0;
     the_quorum_is_lost();

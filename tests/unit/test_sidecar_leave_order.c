@@ -158,7 +158,7 @@ static void a_leave_waits_ten_seconds_for_an_optional_removal(void **state)
     assert_int_equal(fake.moves + fake.removals, 0);
     assert_int_equal(sidecar.last.reason, REASON_LEAVE_DEAD_FIRST);
     assert_string_equal(sidecar.last.action, "wait");
-    run_for(8);
+    run_for(9); /* includes the turn of the dead member */
     assert_int_equal(fake.moves, LEADER_MOVES_MAX);
     assert_int_equal(fake.removed.value, 1);
 }
@@ -251,7 +251,7 @@ static void an_accepted_removal_never_becomes_a_stay_verdict(void **state)
     scaled_down_with_a_dead_node();
     fake.answers_status[DEAD] = true;
     leaving->leader_moves_tried = LEADER_MOVES_MAX;
-    run_for(1);
+    run_for(2); /* includes the turn of etcd-2 */
     assert_int_equal(fake.removals, 1);
     fake.set.start = 0;
     sidecar.usher.view.live = LIVE_NO_QUORUM;

@@ -45,4 +45,6 @@
       "check the logs of the new pods at every site to see why they have not joined. This pod stops when its grace "   \
       "period ends")                                                                                                   \
     X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave",                                                              \
-      "a dead member that was also scaled down is removed first, to keep the quorum", NO_REMEDY)
+      "a dead member that was also scaled down is removed first, to keep the quorum", NO_REMEDY)                       \
+    X(421, LEAVE_TURN, "leave-turn", "Leave",                                                                          \
+      "waiting for another member of this scale-down: etcd removes one member at a time", NO_REMEDY)

@@ -90,6 +90,9 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 /* True if our leave ends a migration: the set has no listed member and wants no pods, and other voters remain. */
 bool leave_was_last_of_set(const struct cluster_facts *facts);
 
+/* Returns the election timeout from which waits are derived. `timeout_ms` is etcd's own; 0 = unknown. */
+int64_t election_timeout_or_default_ms(int64_t timeout_ms);
+
 /* Returns how long a loss of quorum may still be an election. `timeout_ms` is etcd's --election-timeout; 0 = unknown.
  */
 int64_t election_over_ms(int64_t timeout_ms);

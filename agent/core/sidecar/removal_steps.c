@@ -1,0 +1,49 @@
+#include "usher/core/sidecar/removal_steps.h"
+
+int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms)
+{
+    int64_t timeout_ms = election_timeout_or_default_ms(election_timeout_ms);
+
+    for (unsigned i = 0; i < unanswered && timeout_ms < max_ms; i++)
+        timeout_ms *= 2;
+    return timeout_ms < max_ms ? timeout_ms : max_ms;
+}
+
+/* raft drops a configuration change while another one or a leadership transfer is in progress. So higher ordinals go
+ * first, and a leader that is scaled down first transfers the leadership. */
+
+/* With OrderedReady, the pod of a lower ordinal terminates only after ours. */
+bool removal_awaits_leader(const struct leave_facts *facts)
+{
+    const struct cluster_facts *cluster = &facts->cluster;
+    const struct member_owners owners = cluster_member_owners(cluster);
+    const struct member *leader = member_list_find(&cluster->view->list, cluster->leader);
+
+    return leader != NULL && !member_id_equals(leader->id, cluster->ours) && cluster->set != NULL &&
+           !cluster->set->is_ordered && member_owner_is_scaled_down(&owners, leader, NULL);
+}
+
+static int64_t count_members_ahead(const struct leave_facts *leave)
+{
+    const struct cluster_facts *cluster = &leave->cluster;
+    const struct member_owners owners = cluster_member_owners(cluster);
+    int64_t ahead = 0;
+
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        int64_t ordinal = -1;
+        if (member_id_equals(member->id, cluster->ours) || !member_owner_is_scaled_down(&owners, member, &ordinal))
+            continue;
+        if (ordinal > leave->ordinal || (member_id_equals(member->id, cluster->leader) && removal_awaits_leader(leave)))
+            ahead++;
+    }
+    return ahead;
+}
+
+/* A member ahead may be dead, or its agent stuck. Each gets one election timeout, so that those behind it still go one
+ * after the other. */
+bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms)
+{
+    return cluster_has_member_list(&facts->cluster) && facts->asked != LEAVE_ASKED_ADMIN && !facts->is_deadline_over &&
+           waited_ms < count_members_ahead(facts) * election_timeout_or_default_ms(facts->election_timeout_ms);
+}

@@ -1,0 +1,17 @@
+/* When the call that removes our member is made, and how long it may take (docs/design.md, Leave). Neither is needed
+ * for safety, so each wait ends by itself. */
+#pragma once
+
+#include "usher/core/sidecar/leave_decision.h"
+
+/* True if another member of the same scale-down goes first. `facts` have led to LEAVE_REMOVE, and `waited_ms` is the
+ * time since the current wait for our turn began, or 0. */
+bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms);
+
+/* True if another member leads, and is about to transfer the leadership because it was scaled down too. */
+bool removal_awaits_leader(const struct leave_facts *facts);
+
+/* Returns the timeout of a removal call, at most `max_ms`. etcd never answers a change that raft has dropped, and
+ * commits any other within an election timeout unless its disks are slow. So the timeout starts there, and doubles with
+ * each of the `unanswered` calls before. `election_timeout_ms` is 0 if unknown. */
+int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms);

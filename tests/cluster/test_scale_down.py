@@ -1,0 +1,36 @@
+"""Scale-downs as etcd sees them. The agent's waits are bounded by time, so these tests are slow ones."""
+import pytest
+from bed.kube_api import KubeApi
+from test_leave_by_api import cluster, end_together
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def api(bed):
+    with KubeApi(bed) as api:
+        yield api
+
+
+def logged(pods, text):
+    """The names of the pods whose etcd has logged `text`."""
+    return [pod.name for pod in pods if text in (pod.folder / "etcd.log").read_text(errors="replace")]
+
+
+@pytest.mark.parametrize("size,remaining", [(5, 3), (3, 1)])
+def test_no_removal_is_dropped_and_no_etcd_panics(bed, api, size, remaining):
+    pods = cluster(bed, api, size)
+    api.replicas = remaining
+    end_together(api, pods[remaining:])
+    bed.check(pods[:remaining])
+    assert not logged(pods, "ignoring conf change {ConfChangeRemoveNode")
+    assert not logged(pods, "failed to find local ID")
+
+
+def test_a_stuck_agent_does_not_block_the_next_removal(bed, api):
+    pods = cluster(bed, api, 4)
+    pods[3].sidecar.kill()
+    api.replicas = 2
+    api.delete(pods[3])
+    api.end(pods[2])
+    assert sorted(member["name"] for member in bed.members(pods[0])) == ["etcd-0", "etcd-1", "etcd-3"]
