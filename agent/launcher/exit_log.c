@@ -118,8 +118,7 @@ static _Noreturn void forward_and_capture(int from)
             write_all(text, count);
             exit_log_feed(&capture, text, (size_t)count);
         }
-    if (path_in_plan_directory(ETCD_EXIT_FILE, path))
-        (void)unlink(path); /* it describes the previous etcd */
+    (void)remove_in_plan_directory(ETCD_EXIT_FILE); /* it describes the previous etcd */
     (void)write_in_plan_directory(ETCD_END_FILE, exit_log_redacted(&capture));
     if (path_in_plan_directory(ETCD_STARTS_FILE, path) && truncate(path, 0) != 0)
         _exit(EXIT_FAILED);

@@ -40,6 +40,7 @@ bool path_in_plan_directory(const char *name, char out[PATH_TEXT_BYTES]);
 ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]);
 /* Atomically writes a small file in the plan directory, for the agent to read. */
 bool write_in_plan_directory(const char *name, const char *text);
+bool remove_in_plan_directory(const char *name); /* false if there was no such file */
 /* Copies a PEM file to ETCD_PEER_CA_FILE. The copy is empty if the file cannot be read whole, or contains a key. */
 void report_peer_ca(const char *path);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */

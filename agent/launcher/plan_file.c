@@ -43,6 +43,13 @@ ssize_t read_in_plan_directory(const char *name, char out[LAUNCH_FILE_BYTES + 1]
     return path_in_plan_directory(name, path) ? read_file(path, out) : -1;
 }
 
+bool remove_in_plan_directory(const char *name)
+{
+    char path[PATH_TEXT_BYTES];
+
+    return path_in_plan_directory(name, path) && unlink(path) == 0;
+}
+
 void report_peer_ca(const char *path)
 {
     static char text[LAUNCH_FILE_BYTES + 1];

@@ -184,13 +184,12 @@ static void run(struct trial *trial)
 void run_restore_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal)
 {
     static struct trial trial;
-    char path[PATH_TEXT_BYTES];
 
     trial = (struct trial){.plan = plan, .argv = argv, .program = program_of(argv), .stop_signal = stop_signal};
     if (!is_due(&trial))
         return;
     report(&trial, RESTORE_TRIAL_RUNS, "", "");
     run(&trial);
-    if (!trial.has_result && path_in_plan_directory(RESTORE_TRIAL_FILE, path))
-        (void)unlink(path);
+    if (!trial.has_result)
+        (void)remove_in_plan_directory(RESTORE_TRIAL_FILE);
 }

@@ -17,12 +17,7 @@ static const char hook_file[] = "stop-hook-ran";
 void announce_stop_hook(void) { (void)write_in_plan_directory(hook_file, ""); }
 
 /* True if the hook has run since the last call. */
-static bool take_stop_hook(void)
-{
-    char path[PATH_TEXT_BYTES];
-
-    return path_in_plan_directory(hook_file, path) && unlink(path) == 0;
-}
+static bool take_stop_hook(void) { return remove_in_plan_directory(hook_file); }
 
 /* etcd exits by itself as soon as its member is removed, while the hook is still running. If the container ended with
  * it, the kubelet would report FailedPreStopHook, and its stop request would race with the exit, which can leave the

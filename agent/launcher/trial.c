@@ -109,6 +109,6 @@ void run_trial_before_init(char **argv)
     if (plan.data_dir[0] != '\0' && concatenate(path, sizeof path, plan.data_dir, "/member", END) &&
         access(path, F_OK) != 0)
         (void)run_trial(&plan, argv, &no_signal);
-    else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))
-        (void)unlink(path); /* the result applied to an empty volume */
+    else
+        (void)remove_in_plan_directory(ETCD_TRIAL_FILE); /* the result applied to an empty volume */
 }
