@@ -139,12 +139,14 @@ static bool store_token(struct etcd_client *client, const char *address, const s
     return true;
 }
 
-/* Counts the time only if etcd checked the password, or is still checking it at the deadline. A dead machine or a
- * terminating member is slow too, but does no work. */
-static int64_t work_ms_of(const struct http_reply *reply)
+/* Counts the time only if etcd checked the password, or is still checking it at the deadline. A dead machine, a
+ * terminating member, and an etcd that has started without a quorum are slow too, but do no work. Nor do they ask for a
+ * token. */
+static int64_t work_ms_of(const struct etcd_login *login, const struct http_reply *reply)
 {
-    bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500
-                                                   : reply->outcome == HTTP_UNKNOWN && reply->took_ms >= LOGIN_MS / 2;
+    bool is_work = reply->outcome == HTTP_ANSWERED
+                       ? reply->status < 500
+                       : reply->outcome == HTTP_UNKNOWN && login->was_asked_for && reply->took_ms >= LOGIN_MS / 2;
 
     return is_work ? reply->took_ms : 0;
 }
@@ -161,7 +163,7 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
         on_roles_reply(login, reply);
         return;
     }
-    login->work_ms += work_ms_of(reply);
+    login->work_ms += work_ms_of(login, reply);
     login->was_sent |= reply->outcome != HTTP_NOT_SENT;
     if (login->has_new_token)
         return;
@@ -184,7 +186,7 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
         case REFUSAL_TIMED_OUT:
         case REFUSAL_NO_LEADER:
             /* waiting for a quorum is not load, so it must not extend the backoff */
-            login->work_ms -= work_ms_of(reply);
+            login->work_ms -= work_ms_of(login, reply);
             break;
         default: break;
         }
@@ -211,7 +213,8 @@ static bool begin_login(struct etcd_client *client, const char *const *addresses
     login->address_count = login->next = 0;
     login->has_new_token = login->was_sent = false;
     login->work_ms = 0;
-    if (login->rejected_by[0] != '\0')
+    login->was_asked_for = login->rejected_by[0] != '\0';
+    if (login->was_asked_for)
         add_address(login, login->rejected_by);
     login->rejected_by[0] = '\0';
     for (size_t i = 0; i < client->voter_count; i++)

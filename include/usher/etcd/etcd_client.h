@@ -24,6 +24,7 @@ struct etcd_login {
     bool is_wanted;            /* a call was rejected for a missing or stale token, or no login was attempted yet */
     bool has_new_token;        /* from the current or most recent login */
     bool was_sent;             /* the current or most recent login has reached a server */
+    bool was_asked_for;        /* it began because a member had rejected a call for its token */
     bool has_bad_credentials;  /* etcd rejected the password, or it cannot be read, and no login has succeeded since */
     char token[TOKEN_BYTES];   /* the newest; empty = none; a rejected token is kept until it is replaced */
     struct cluster_id cluster; /* of the local member, which `token` is for; 0 = unknown */
