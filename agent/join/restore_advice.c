@@ -165,13 +165,34 @@ static bool write_advice_to_join(const struct usher *usher, const struct site_su
     return true;
 }
 
+/* An agent reports its volume some seconds into an outage, and until then a snapshot would pass for the newest data.
+ * A damaged volume is never reported, so the wait ends. */
+static bool awaits_report(struct usher *usher, const struct asked_volumes *asked)
+{
+    int64_t now_ms = world_now_ms(usher->world);
+    bool is_missing = false;
+
+    for (size_t i = 0; i < asked->count; i++)
+        is_missing |= cluster_id_equals(asked->volumes[i].cluster, usher->record.cluster) &&
+                      !asked->volumes[i].is_empty && asked->volumes[i].data.applied_index == 0;
+    if (!is_missing || now_ms - usher->advice.missed_at_ms > 2 * ASK_EVERY_MS)
+        usher->advice.missing_since_ms = now_ms;
+    if (is_missing)
+        usher->advice.missed_at_ms = now_ms;
+    return is_missing && now_ms - usher->advice.missing_since_ms < ADVISE_AFTER_MS;
+}
+
 static void advise(struct usher *usher, struct site_survey *survey)
 {
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
 
     observe_survey(usher, survey);
-    if (!write_advice_to_join(usher, survey, &text))
-        write_advice(usher, survey, &text);
+    if (!write_advice_to_join(usher, survey, &text)) {
+        if (awaits_report(usher, &survey->asked))
+            usher->advice.again_at_ms = world_now_ms(usher->world) + ASK_EVERY_MS / 2;
+        else
+            write_advice(usher, survey, &text);
+    }
     if (!text.overflowed) /* half a command is worse than none */
         snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
 }

@@ -135,8 +135,9 @@ struct usher {
     struct {
         char text[RESTORE_ADVICE_BYTES];
         int64_t again_at_ms, list_at_ms;
-        struct taken_snapshot listed; /* the newest snapshot that a listing of the backup location found */
-    } advice;                         /* restore_advice.c */
+        int64_t missing_since_ms, missed_at_ms; /* when an agent's report of its volume was first and last missing */
+        struct taken_snapshot listed;           /* the newest snapshot that a listing of the backup location found */
+    } advice;                                   /* restore_advice.c */
     struct {
         char id[NONCE_BYTES]; /* of the pending request */
         size_t stopped;       /* members that had confirmed their stop at `since_ms` */
