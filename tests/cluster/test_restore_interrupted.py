@@ -141,9 +141,11 @@ def test_withdrawn_when_newer_writes_appear(bed, deploy):
 
     def write_with_a_quorum():
         pods[1].etcd.signal(signal.SIGCONT)
-        put(pods[1], "later")
+        written.append(wait_until(lambda: unless_refused(lambda: put(pods[1], "later")), "a leader is elected"))
+    written = []
     west.api.when_request_is("none", write_with_a_quorum)  # the state of a new request, before its trial
-    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == (1, "restore-withdrawn")
+    outcome = west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome
+    assert written and outcome == (1, "restore-withdrawn"), (written, west.request)
     assert not west.request["accepts-newer-data"] and log_of(pods[0], "restore-older")
     assert_old_cluster_continues(west, original)
 
