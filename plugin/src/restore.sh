@@ -95,7 +95,7 @@ ask_with_source() { # FLAGS...
 continue_elsewhere() { # PODS that have already named another one
     local next
     next=$(field_of pod)
-    case " $1 " in *" $next "*) fail "the pods disagree about which of them bootstraps: $pod names $next again. Nothing was changed. Run the command again." 3 ;; esac
+    case " $1 " in *" $next "*) fail "the pods disagree about which of them bootstraps: $pod names $next again. Nothing was changed. Run the command again. If $next has lost its volume, add --gone=$next" 3 ;; esac
     ! is_gone "$next" || fail "etcd-usher in $pod would use $next, which --gone excludes. Stop that pod, or remove it from --gone. Nothing was changed." 3
     progress "connecting to $next"
     enter "$next" || fail "cannot run a command in $next. Nothing was changed. To continue without that pod and its data, add --gone=$next" 3

@@ -376,7 +376,9 @@ static bool follow_advice(struct plugin_call *call, const struct plugin_answer *
     if (strcmp(answer->step, "wait") == 0) {
         follow_wait_advice(call, answer);
     } else if (strcmp(answer->step, "elsewhere") == 0) {
-        if (pod_is_lost(call->site, answer->pod))
+        if (pod_is_lost(call->site, answer->pod) ||
+            (sim_is_calm && call->is_again && strstr(answer->message, "If its volume is lost") != NULL &&
+             rng_percent(30)))
             add_gone(call, answer->pod, strlen(answer->pod));
     } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE) || is_reason(answer, REASON_RESTORE_NO_SPACE) ||
                is_reason(answer, REASON_RESTORE_READ_ONLY) || is_reason(answer, REASON_RESTORE_OLDER_ETCD)) {
