@@ -59,17 +59,19 @@ image_values() {
     say "image: {${repository:+repository: $repository, }tag: v$version}"
 }
 
-usher_values() { # the agent's image and schedule, if the source has an agent
-    local usher hours
+usher_values() { # the agent's image, schedule and leader policy, if the source has an agent
+    local usher hours disk settings
     IFS='|' read -r usher _ <<<"$(value_part usher)"
     hours=$(agent_setting DEFRAG_AT)
     [ -n "$hours" ] || hours=$(agent_setting SHRINK_AT)
+    disk=$(agent_setting LEADER_DISK)
+    settings=${hours:+, defragAt: $(quoted "$hours")}${disk:+, leaderDisk: $(quoted "$disk")}
     case ${usher##*/} in
         '' | *@*)
             say "# Set usher.image.repository to the image of etcd-usher in your registry."
-            [ -z "$hours" ] || say "usher: {defragAt: $(quoted "$hours")}"
+            [ -z "$settings" ] || say "usher: {${settings#, }}"
             ;;
-        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}${hours:+, defragAt: $(quoted "$hours")}}" ;;
+        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}$settings}" ;;
     esac
 }
 

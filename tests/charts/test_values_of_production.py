@@ -134,7 +134,7 @@ def test_the_target_has_the_settings_of_the_source(sites):
     old, new = (charts.containers_of(charts.pod_of(found)) for found in (sites.source, target))
     assert [word.replace("etcd-b-headless", "etcd-headless") for word in new["etcd"]["command"]] == old["etcd"]["command"]
     assert charts.env_of(new["etcd"]) == charts.env_of(old["etcd"]) and new["etcd"]["resources"] == old["etcd"]["resources"]
-    for name in ("SHRINK_AT", "ENABLE_AUTH", "USER", "PASSWORD_FILE", "CACERT"):
+    for name in ("SHRINK_AT", "LEADER_DISK", "ENABLE_AUTH", "USER", "PASSWORD_FILE", "CACERT"):
         assert charts.env_of(new["usher"])[f"USHER_{name}"] == charts.env_of(old["usher"])[f"USHER_{name}"]
     job = job_settings(target)
     assert job["ca-secret"] == "etcd-b-ca" and "password-secret" not in job
