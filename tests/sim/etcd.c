@@ -135,7 +135,8 @@ bool etcd_has_quorum(int slot)
 
 bool etcd_voters_healthy(const struct sim_cluster *cluster)
 {
-    return cluster->leader >= 0 && voters_linked(cluster->leader, sim_now_ms()) == voter_count(cluster);
+    return cluster->leader >= 0 && sim_etcd.processes[cluster->leader].cluster == cluster &&
+           voters_linked(cluster->leader, sim_now_ms()) == voter_count(cluster);
 }
 
 static void note_links(void)
