@@ -9,9 +9,11 @@ import pytest
 from bed import Writer, call
 from bed.client import encode
 from bed.process import Process, wait_until
+from kube_api import KubeApi
 from test_orders import leader_of
 from test_restart_edges import start_hook, wait_until_held
 from test_restarts import api, said  # noqa: F401 (a fixture)
+from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 STALLED_MS = 600_000
 
@@ -88,6 +90,28 @@ def test_a_stalled_member_is_named_and_does_not_count(bed, api):  # noqa: F811
         assert hook.wait(90) == 0
         wait_until(lambda: metric(leader, "fault_tolerance_voters") == 1, "the stall is over")
     bed.check(bed.pods, writer)
+
+
+@pytest.mark.slow
+def test_a_second_stall_with_tls_and_authentication(bed, secret):  # noqa: F811
+    authority = Authority(bed.folder, "ca")
+    pods = tls_set(bed, authority, 3, authority.client(), leave="proven", user="root", password_file=secret)
+    with contextlib.closing(KubeApi(bed, pods)) as kube:
+        bed.grow(pods)
+        enable_auth(pods[0])
+        leader = leader_of(pods)
+        stalled, drained = [pod for pod in pods if pod is not leader]
+        with writes_to([leader]):
+            with slow_disk(stalled, STALLED_MS):
+                wait_until(lambda: metric(stalled, "disk_stalled") == 1, stalled.sidecar.tail)
+            wait_until(lambda: metric(stalled, "disk_stalled") == 0, "the first stall is over")
+            with slow_disk(stalled, STALLED_MS):
+                wait_until(lambda: metric(stalled, "disk_stalled") == 1, "the second stall is reported")
+                wait_until(lambda: disk_seen_by(leader, stalled)["state"] == "stalled", leader.sidecar.tail)
+                kube.delete(drained, 600)
+                hook = start_hook(drained)
+                wait_until_held(drained, hook, "restart-quorum", stalled.name)
+            assert hook.wait(90) == 0
 
 
 def test_a_slow_learner_is_named_before_its_promotion(bed):
