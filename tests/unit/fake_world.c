@@ -2,6 +2,7 @@
 #include "fake_world.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +14,14 @@
 
 /* Simulated waiting time. It is added to the process's clocks, so that no test has to sleep. */
 static _Atomic int64_t waited_ms; /* atomic, because a test's server thread may advance it too */
+static atomic_bool clock_is_stopped;
 
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
     int result = (int)syscall(SYS_clock_gettime, clock, out);
 
+    if (clock_is_stopped)
+        *out = (struct timespec){.tv_sec = 1000};
     out->tv_sec += waited_ms / 1000;
     out->tv_nsec += waited_ms % 1000 * 1000000;
     out->tv_sec += out->tv_nsec / 1000000000;
@@ -34,6 +38,8 @@ static void hang(bool hangs, struct deadline deadline)
 }
 
 void fake_world_let_pass(int64_t ms) { waited_ms += ms; }
+
+void fake_world_stop_clock(void) { clock_is_stopped = true; }
 
 static void hang_api(struct fake_world *fake, struct deadline deadline)
 {

@@ -49,6 +49,8 @@ struct fake_world {
 void fake_world_init(struct fake_world *fake, const char *folder, size_t voters);
 /* Advances the process's clocks by `ms`. */
 void fake_world_let_pass(int64_t ms);
+/* From now on, real time does not advance the process's clocks, so that ages are reproducible. */
+void fake_world_stop_clock(void);
 /* Initializes a sidecar whose member is a voter with a quorum, and has finished starting. */
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar);
 /* Runs one iteration of `task` on `sidecar->iteration`, and stores its report in `sidecar->report`. The task keeps its
