@@ -74,30 +74,33 @@ static bool has_argument(struct MHD_Connection *connection, const char *name)
 
 static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Connection *connection, enum probe probe)
 {
+    struct health_facts health;
+    uint64_t version = status_board_read_health(server->parts.board, &health);
     /* Read the clock after the status, so that none of its timestamps is in the future. */
-    uint32_t failed = probe_judge(&server->status, probe, monotonic_ms());
+    uint32_t failed = probe_judge(&health, probe, monotonic_ms());
     unsigned status = failed == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
     bool verbose = has_argument(connection, "verbose");
     if (failed == 0 && !verbose)
         return MHD_queue_response(connection, status, server->ok);
     struct cached_response *cached = &server->cached[probe][verbose];
-    if (!cached->response || cached->version != server->status_version || cached->failed != failed) {
+    if (!cached->response || cached->version != version || cached->failed != failed) {
         struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
-        probe_text(&server->status, probe, failed, verbose, &text);
+        probe_text(&health, probe, failed, verbose, &text);
         struct MHD_Response *fresh = response_of(bounded_text_c(&text), text.length_bytes, CONTENT_TEXT);
         bounded_text_done(&text);
         if (!fresh)
             return MHD_NO;
         if (cached->response)
             MHD_destroy_response(cached->response);
-        *cached = (struct cached_response){.response = fresh, .version = server->status_version, .failed = failed};
+        *cached = (struct cached_response){.response = fresh, .version = version, .failed = failed};
     }
     return MHD_queue_response(connection, status, cached->response);
 }
 
 /* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
-static void read_clients(struct http_server *server)
+static void read_status(struct http_server *server)
 {
+    (void)status_board_read(server->parts.board, &server->status);
     net_clients_refresh(&server->connected, "/proc/net", &server->status.ports, monotonic_ms());
     server->status.clients = server->connected.clients;
     server->status.clients.count = 0;
@@ -111,7 +114,7 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
         status_board_request_round(server->parts.board);
     if (has_argument(connection, "reread"))
         status_board_prompt(server->parts.board);
-    read_clients(server);
+    read_status(server);
     bool is_complete = status_json_write(&server->status, server->parts.version, monotonic_ms(), true, &text, NULL);
     return send_text(connection, is_complete, &text, CONTENT_JSON);
 }
@@ -119,9 +122,11 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
 static enum MHD_Result answer_metrics(struct http_server *server, struct MHD_Connection *connection)
 {
     struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
-    read_clients(server);
-    bool is_complete =
-        metrics_text_write(&server->status, &server->counters, server->parts.version, monotonic_ms(), &text);
+    read_status(server);
+    json_t *status =
+        status_json_new_for_metrics(&server->status, &server->counters, server->parts.version, monotonic_ms());
+    bool is_complete = status && metrics_text_write(status, &text);
+    json_decref(status);
     return send_text(connection, is_complete, &text, CONTENT_METRICS);
 }
 
@@ -147,7 +152,7 @@ static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connec
 {
     struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
     status_board_request_round(server->parts.board);
-    read_clients(server);
+    read_status(server);
     json_t *status = status_json_new(&server->status, server->parts.version, monotonic_ms());
     bool is_complete = status && page_html_write(status, &text);
     json_decref(status);
@@ -227,8 +232,6 @@ enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *c
         {"/readyz", PROBE_READY},     {"/livez", PROBE_LIVE},           {"/healthz", PROBE_READY},
         {"/startupz", PROBE_STARTUP}, {"/etcd/livez", PROBE_ETCD_LIVE},
     };
-    if (status_board_version(server->parts.board) != server->status_version)
-        server->status_version = status_board_read(server->parts.board, &server->status);
     for (size_t i = 0; i < sizeof probes / sizeof probes[0]; i++)
         if (strcmp(url, probes[i].path) == 0)
             return answer_probe(server, connection, probes[i].probe);

@@ -31,8 +31,7 @@ struct http_server {
     int epoll_fd;
     struct MHD_Response *ok;
     struct cached_response cached[PROBES][2]; /* [verbose] */
-    uint64_t status_version;
-    struct published_status status;
+    struct published_status status;           /* read for each document, never for a probe */
     struct net_clients_cache connected;
     struct http_counters counters;
     unsigned waiting;

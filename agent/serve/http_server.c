@@ -189,7 +189,6 @@ bool http_server_new(const struct serve_parts *parts, int listen_socket, struct 
     server->parts = *parts;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
         server->entries[i].fd = -1;
-    server->status_version = status_board_read(parts->board, &server->status);
     server->ok = http_ok_response();
     unsigned flags =
         MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_SUPPRESS_DATE_NO_CLOCK | MHD_USE_ITC;

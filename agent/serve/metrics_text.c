@@ -1,23 +1,38 @@
+/* GET /metrics. Each row of the table at the end names a value of the status document, and the function that writes
+ * its samples. */
 #include "usher/serve/status_formats.h"
 
-#include <inttypes.h>
 #include <math.h>
-#include <string.h>
+#include <stdio.h>
 
-#include "sites.h"
-#include "usher/core/sidecar/quorum.h"
-#include "usher/serve/probe_verdict.h"
+#include "status_display.h"
 
-/* Starts a metric family, so that each has exactly one HELP and one TYPE line. */
-static void family(struct bounded_text *text, const char *name, const char *type, const char *help)
+struct metric {
+    const char *name; /* a counter if it ends in _total */
+    const char *path; /* keys, separated by dots; "" = the whole document */
+    void (*write)(struct bounded_text *text, const char *name, const json_t *value);
+    const char *help;
+};
+
+/* Returns NULL if an object on the path is null. */
+static const json_t *find(const json_t *value, const char *path)
 {
-    (void)bounded_text_printf(text, "# HELP etcd_usher_%s %s\n# TYPE etcd_usher_%s %s\n", name, help, name, type);
+    while (*path != '\0') {
+        size_t length = strcspn(path, ".");
+        value = json_object_getn(value, path, length);
+        path += path[length] == '.' ? length + 1 : length;
+    }
+    return value;
+}
+
+static bool is_text(const json_t *value, const char *text)
+{
+    return json_is_string(value) && strcmp(json_string_value(value), text) == 0;
 }
 
 /* NAN means unknown. It makes comparisons in alert rules false, whereas 0 could trigger or hide an alert. */
-static void gauge(struct bounded_text *text, const char *name, const char *help, double value)
+static void sample(struct bounded_text *text, const char *name, double value)
 {
-    family(text, name, "gauge", help);
     if (isnan(value))
         (void)bounded_text_printf(text, "etcd_usher_%s NaN\n", name);
     else
@@ -26,355 +41,332 @@ static void gauge(struct bounded_text *text, const char *name, const char *help,
 
 static double nan_unless(bool is_known, double value) { return is_known ? value : (double)NAN; }
 
-static void counter(struct bounded_text *text, const char *name, const char *help, uint64_t value)
+/* The label's value is not escaped. */
+static void labelled(struct bounded_text *text, const char *name, const char *label, const char *label_value,
+                     json_int_t value)
 {
-    family(text, name, "counter", help);
-    (void)bounded_text_printf(text, "etcd_usher_%s %" PRIu64 "\n", name, value);
+    (void)bounded_text_printf(text, "etcd_usher_%s{%s=\"%s\"} %lld\n", name, label, label_value, value);
 }
 
-/* Writes a sample with one label. The values are our own constants, and need no escaping. */
-static void labelled(struct bounded_text *text, const char *name, const char *label, const char *label_value,
-                     uint64_t value)
+/* A number or a boolean; NaN if unknown. */
+static void write_gauge(struct bounded_text *text, const char *name, const json_t *value)
 {
-    (void)bounded_text_printf(text, "etcd_usher_%s{%s=\"%s\"} %" PRIu64 "\n", name, label, label_value, value);
+    sample(text, name,
+           json_is_number(value) ? json_number_value(value) : nan_unless(json_is_boolean(value), json_is_true(value)));
+}
+
+/* Likewise, but 0 if the object that would hold the value does not exist. */
+static void write_optional(struct bounded_text *text, const char *name, const json_t *value)
+{
+    write_gauge(text, name, value != NULL ? value : json_false());
+}
+
+/* A number; 0 if there is none. */
+static void write_count(struct bounded_text *text, const char *name, const json_t *value)
+{
+    sample(text, name, json_number_value(value));
 }
 
 /* "Never" is NaN: an age of 0 would look recent. */
-static void age(struct bounded_text *text, const char *name, const char *help, int64_t at_ms, int64_t now_ms)
+static void write_age(struct bounded_text *text, const char *name, const json_t *value)
 {
-    family(text, name, "gauge", help);
-    if (at_ms < 0)
-        (void)bounded_text_printf(text, "etcd_usher_%s NaN\n", name);
+    if (json_is_number(value))
+        (void)bounded_text_printf(text, "etcd_usher_%s %.3f\n", name, json_number_value(value));
     else
-        (void)bounded_text_printf(text, "etcd_usher_%s %.3f\n", name,
-                                  (double)(now_ms > at_ms ? now_ms - at_ms : 0) / 1000.0);
+        sample(text, name, (double)NAN);
 }
 
-/* Versions come from etcd, so replace unexpected characters before they reach a label. */
-static void add_version(struct bounded_text *text, const char *version)
+static void write_length(struct bounded_text *text, const char *name, const json_t *array)
 {
-    for (const char *c = version; *c; c++) {
-        bool is_plain = (*c >= '0' && *c <= '9') || (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || *c == '.' ||
-                        *c == '-' || *c == '+';
-        (void)bounded_text_add(text, is_plain ? c : "_", 1);
-    }
+    sample(text, name, (double)json_array_size(array));
 }
 
-static void write_probes(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
+static void write_is_false(struct bounded_text *text, const char *name, const json_t *value)
 {
-    gauge(text, "live", "1 if /livez passes (the agent's main loop is running), otherwise 0.",
-          probe_judge(published, PROBE_LIVE, now_ms) == 0);
-    gauge(text, "ready", "1 if /readyz passes (the local member is ready for clients), otherwise 0.",
-          probe_judge(published, PROBE_READY, now_ms) == 0);
-    gauge(text, "startup_done",
-          "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0.",
-          probe_judge(published, PROBE_STARTUP, now_ms) == 0);
-    gauge(text, "etcd_live", "1 if /etcd/livez, the liveness probe of the etcd container, passes, otherwise 0.",
-          probe_judge(published, PROBE_ETCD_LIVE, now_ms) == 0);
-
-    family(text, "ready_check", "gauge",
-           "1 if a check of /readyz passes, otherwise 0. Label check: the name of the check, as in /readyz?verbose.");
-    uint32_t failed = probe_judge(published, PROBE_READY, now_ms);
-    const char *name, *why;
-    for (unsigned i = 0; probe_part(published, PROBE_READY, i, &name, &why); i++)
-        labelled(text, "ready_check", "check", name, !(failed & UINT32_C(1) << i));
-
-    age(text, "loop_turn_age_seconds",
-        "Seconds since the last iteration of the agent's main loop. NaN before the first.",
-        published->health.last_iteration_at_ms, now_ms);
-    age(text, "quorum_read_age_seconds",
-        "Seconds since the last successful linearizable read through the local etcd. NaN before the first.",
-        published->health.quorum_read_at_ms, now_ms);
-    age(text, "etcd_port_accept_age_seconds",
-        "Seconds since the client port of the local etcd last accepted a connection from the agent. NaN before the "
-        "first.",
-        published->health.port_accepted_at_ms, now_ms);
-    age(text, "member_list_age_seconds",
-        "Seconds since the agent last read the member list from a cluster with quorum. NaN before the first read.",
-        published->list_read_at_ms, now_ms);
-    age(text, "uptime_seconds", "Seconds since the agent started.", published->started_at_ms, now_ms);
+    sample(text, name, json_is_false(value));
 }
 
-static void write_states(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
+static void write_is_slow(struct bounded_text *text, const char *name, const json_t *state)
 {
-    static const enum published_membership memberships[] = {PUBLISHED_MEMBERSHIP_UNKNOWN, PUBLISHED_NOT_LISTED,
-                                                            PUBLISHED_LEARNER, PUBLISHED_VOTER};
-    family(text, "membership", "gauge",
-           "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, "
-           "not-listed or unknown.");
-    for (size_t i = 0; i < sizeof memberships / sizeof memberships[0]; i++)
-        labelled(text, "membership", "state", published_membership_name(memberships[i]),
-                 published->membership == memberships[i]);
-
-    static const enum plan_state plans[] = {PLAN_UNKNOWN, PLAN_START, PLAN_HOLD, PLAN_REMOVED, PLAN_REFUSED};
-    family(text, "plan_state", "gauge",
-           "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or "
-           "unknown.");
-    for (size_t i = 0; i < sizeof plans / sizeof plans[0]; i++)
-        labelled(text, "plan_state", "state", plan_state_name(plans[i]), published->plan == plans[i]);
-
-    bool is_refused = published->plan == PLAN_REFUSED;
-    family(text, "refused", "gauge",
-           "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name "
-           "of the reason, or none.");
-    labelled(text, "refused", "reason", is_refused ? reason_name(published->last_reason) : "none", is_refused);
-
-    gauge(text, "is_leader", "1 if the local member is the Raft leader, otherwise 0.", published->is_leader);
-    gauge(text, "leaving",
-          "1 while the agent handles a leave request for the local member (for example from the preStop hook), "
-          "otherwise 0.",
-          published->is_leaving);
-    gauge(text, "left",
-          "1 if the agent has removed the local member from the cluster, for example in a scale-down, otherwise 0.",
-          published->health.has_left);
-    gauge(text, "removed",
-          "1 if the local member was removed from the cluster by anything other than its own agent, otherwise 0.",
-          published->health.was_removed);
-    gauge(text, "warnings", "Number of warnings that /status currently lists.", (double)published->warning_count);
-
-    bool is_waiting = published->waiting_for != REASON_UNKNOWN;
-    family(text, "waiting", "gauge",
-           "1 while the agent is waiting for a condition, otherwise 0. Label reason: the name of the reason, or none.");
-    labelled(text, "waiting", "reason", is_waiting ? reason_name(published->waiting_for) : "none", is_waiting);
-    bool has_time = is_waiting && published->waiting_since_ms >= 0 && now_ms > published->waiting_since_ms;
-    gauge(text, "waiting_seconds", "Duration of the current wait in seconds. 0 if the agent is not waiting.",
-          has_time ? (double)(now_ms - published->waiting_since_ms) / 1000.0 : 0.0);
+    sample(text, name, nan_unless(!is_text(state, "unknown"), is_text(state, "slow")));
 }
 
-static void write_learners(struct bounded_text *text, const struct published_status *published, int64_t now_ms)
+static void write_is_stalled(struct bounded_text *text, const char *name, const json_t *state)
 {
-    static const struct published_learner none = {.is_measured = true}; /* every value is 0 */
-    const struct published_learner *learner = published->learner.is_known ? &published->learner : &none;
+    sample(text, name, is_text(state, "stalled"));
+}
 
-    gauge(text, "learner_progress_ratio",
-          "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit "
-          "index, or the received fraction of the initial snapshot. 1 for a voter.",
-          learner->is_known ? learner->fraction : (double)(published->membership == PUBLISHED_VOTER));
-    gauge(text, "learner_entries_to_go",
-          "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
-          "unknown.",
-          nan_unless(learner->is_measured, (double)learner->entries_to_go));
-    gauge(text, "learner_bytes_to_go",
-          "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is "
-          "not a learner, NaN if unknown.",
-          nan_unless(learner->is_measured, (double)learner->bytes_to_go));
-    gauge(text, "learner_seconds_to_go",
-          "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a "
-          "learner, NaN if unknown.",
-          nan_unless(learner->left_ms >= 0, (double)learner->left_ms / 1000.0));
-    gauge(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.",
-          (double)learner->idle_ms / 1000.0);
-    gauge(text, "learner_stalled",
-          "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0.",
-          learner->is_stalled);
+static void write_build_info(struct bounded_text *text, const char *name, const json_t *version)
+{
+    labelled(text, name, "version", json_string_value(version), 1);
+}
 
-    family(text, "other_learner_seconds", "gauge",
-           "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if "
-           "there is none. Labels: member (its ID in hex), started (true once its etcd has started, otherwise false).");
-    if (published->other_learner.id.value == 0)
-        return;
-    char hex[ID_TEXT_BYTES];
-    id_to_hex(published->other_learner.id.value, hex);
-    (void)bounded_text_printf(text, "etcd_usher_other_learner_seconds{member=\"%s\",started=\"%s\"} %.3f\n", hex,
-                              published->other_learner.is_started ? "true" : "false",
-                              (double)(now_ms - published->other_learner.since_ms) / 1000.0);
+static void write_checks(struct bounded_text *text, const char *name, const json_t *checks)
+{
+    for (size_t i = 0; i < json_array_size(checks); i++)
+        labelled(text, name, "check", value_text(json_array_get(checks, i), "name"),
+                 value_is_true(json_array_get(checks, i), "ok"));
+}
+
+static void write_membership(struct bounded_text *text, const char *name, const json_t *state)
+{
+    static const char *const states[] = {"unknown", "not-listed", "learner", "voter"};
+
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
+        labelled(text, name, "state", states[i], is_text(state, states[i]));
+}
+
+static void write_plan(struct bounded_text *text, const char *name, const json_t *state)
+{
+    static const char *const states[] = {"unknown", "start", "hold", "removed", "refused"};
+
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
+        labelled(text, name, "state", states[i], is_text(state, states[i]));
+}
+
+static void write_waiting(struct bounded_text *text, const char *name, const json_t *reason)
+{
+    labelled(text, name, "reason", reason != NULL ? json_string_value(reason) : "none", reason != NULL);
+}
+
+static void write_refused(struct bounded_text *text, const char *name, const json_t *status)
+{
+    write_waiting(text, name,
+                  is_text(find(status, "plan.state"), "refused") ? find(status, "last_decision.reason") : NULL);
+}
+
+static void write_progress(struct bounded_text *text, const char *name, const json_t *status)
+{
+    sample(text, name,
+           is_text(find(status, "membership"), "voter") ? 1 : json_number_value(find(status, "learner.percent")) / 100);
+}
+
+static void write_other_learner(struct bounded_text *text, const char *name, const json_t *other)
+{
+    if (json_is_object(other))
+        (void)bounded_text_printf(text, "etcd_usher_%s{member=\"%s\",started=\"%s\"} %.3f\n", name,
+                                  value_text(other, "id"), value_is_true(other, "is_started") ? "true" : "false",
+                                  value_seconds(other, "seconds"));
 }
 
 /* Writes NaN if the value depends on voters that were not queried, because 0 triggers an alert. */
-static void write_tolerance(struct bounded_text *text, const struct published_status *published, size_t healthy,
-                            size_t quorum)
+static void write_tolerance(struct bounded_text *text, const char *name, const json_t *cluster)
 {
+    const json_t *members = find(cluster, "members");
+    double spare = json_number_value(find(cluster, "healthy_voters")) - json_number_value(find(cluster, "quorum"));
     bool is_known = true;
 
-    for (size_t i = 0; i < published->member_count; i++)
-        is_known &= published->members[i].is_learner || published->members[i].is_healthy != TRI_UNKNOWN;
-    gauge(text, "fault_tolerance_voters",
-          "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health "
-          "is unknown.",
-          healthy > quorum ? (double)(healthy - quorum) : nan_unless(is_known, 0));
+    for (size_t i = 0; i < json_array_size(members); i++)
+        is_known &= !value_is_voter(json_array_get(members, i)) ||
+                    json_is_boolean(find(json_array_get(members, i), "is_healthy"));
+    sample(text, name, spare > 0 ? spare : nan_unless(is_known, 0));
 }
 
 /* Uses the last member list regardless of health: the metric is about the effect of losing a site. */
-static void write_sites(struct bounded_text *text, const struct published_status *published)
+static void write_site_quorum(struct bounded_text *text, const char *name, const json_t *status)
 {
-    struct site_member members[MEMBERS_MAX];
     struct sites sites;
 
-    for (size_t i = 0; i < published->member_count; i++) {
-        const struct published_member *member = &published->members[i];
-        members[i] = (struct site_member){member->name, member->slot, member->peer_url, !member->is_learner};
-    }
-    sites_find(members, published->member_count, &sites);
-    gauge(text, "side_has_quorum",
-          "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
-          "that losing it loses quorum, otherwise 0.",
-          sites_find_majority(&sites) < sites.count);
+    display_find_sites(find(status, "cluster.members"), &sites);
+    sample(text, name, sites_find_majority(&sites) < sites.count);
 }
 
-static void write_cluster(struct bounded_text *text, const struct published_status *published)
+/* Versions come from etcd, so unexpected characters are replaced before they reach a label. */
+static void write_versions(struct bounded_text *text, const char *name, const json_t *members)
 {
-    size_t voters, learners, healthy;
-    published_status_count_members(published, &voters, &learners, &healthy);
-    size_t quorum = quorum_size(voters);
-    gauge(text, "voters", "Number of voting members in the last member list.", (double)voters);
-    gauge(text, "learners", "Number of learners in the last member list.", (double)learners);
-    gauge(text, "healthy_voters", "Number of voters that were healthy when this agent last checked them.",
-          (double)healthy);
-    gauge(text, "quorum_voters", "Number of voters needed for quorum. 0 until the member list has been read.",
-          voters ? (double)quorum : 0.0);
-    write_tolerance(text, published, healthy, quorum);
-    write_sites(text, published);
+    static const char plain[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-+_";
 
-    family(text, "etcd_version_info", "gauge",
-           "Always 1, with one series for each etcd version seen in the cluster. Label version: the etcd version.");
-    for (size_t i = 0; i < published->member_count; i++) {
-        const char *version = published->members[i].version;
-        bool is_known = !version[0];
-        for (size_t k = 0; k < i && !is_known; k++)
-            is_known = strcmp(published->members[k].version, version) == 0;
-        if (is_known)
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *version = value_text(json_array_get(members, i), "version");
+        char label[VERSION_BYTES];
+        size_t first = 0;
+        while (strcmp(value_text(json_array_get(members, first), "version"), version) != 0)
+            first++;
+        if (first < i || version[0] == '\0')
             continue;
-        (void)bounded_text_add_c(text, "etcd_usher_etcd_version_info{version=\"");
-        add_version(text, version);
-        (void)bounded_text_add_c(text, "\"} 1\n");
+        snprintf(label, sizeof label, "%s", version);
+        for (char *at = label + strspn(label, plain); *at != '\0'; at += strspn(at, plain))
+            *at = '_';
+        labelled(text, name, "version", label, 1);
     }
 }
 
-/* With a schedule but no known snapshot the timestamp is 0 (1970), so that an alert on its age fires. */
-static void write_schedule(struct bounded_text *text, const struct published_schedule *schedule)
+static void write_alarms(struct bounded_text *text, const char *name, const json_t *alarms)
 {
-    gauge(text, "snapshot_timestamp_seconds",
-          "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN "
-          "without a schedule.",
-          nan_unless(schedule->every_ms > 0, (double)schedule->last.at_s));
-    gauge(text, "snapshot_bytes", "Size of the last successful scheduled snapshot in bytes. 0 if none is known.",
-          (double)schedule->last.bytes);
-    gauge(text, "snapshot_schedule_seconds",
-          "Configured interval between scheduled snapshots in seconds. 0 without a schedule.",
-          (double)schedule->every_ms / 1000.0);
-    counter(text, "snapshots_taken_total", "Total number of scheduled snapshots that this agent has taken.",
-            schedule->taken);
-    counter(text, "snapshot_failures_total", "Total number of scheduled snapshots that this agent has failed to take.",
-            schedule->failures);
+    for (enum alarm_type type = ALARM_NO_SPACE; json_is_array(alarms) && type <= ALARM_CORRUPT; type++) {
+        json_int_t count = 0;
+        for (size_t i = 0; i < json_array_size(alarms); i++)
+            count += is_text(find(json_array_get(alarms, i), "type"), alarm_type_name(type)) ? 1 : 0;
+        labelled(text, name, "type", alarm_type_name(type), count);
+    }
 }
 
-static void write_certificates(struct bounded_text *text, const struct published_status *published)
+static void write_archives(struct bounded_text *text, const char *name, const json_t *archives)
 {
-    gauge(text, "certificate_end_timestamp_seconds",
-          "Earliest expiry in the certificate chains that the local etcd serves and the one that the agent uses, in "
-          "Unix seconds. NaN if none is known.",
-          nan_unless(published->certificate_until_s != 0, (double)published->certificate_until_s));
-    gauge(text, "certificate_due",
-          "1 if one of those certificates is invalid, or expires within two weeks and within the last tenth of its "
-          "lifetime, otherwise 0.",
-          published->certificate_is_due);
-    gauge(text, "peer_certificate_untrusted",
-          "1 while the CAs that the local etcd loaded at startup do not accept the peer certificate that it serves, "
-          "otherwise 0.",
-          published->peer_certificate_is_untrusted);
-}
-
-static void write_disk(struct bounded_text *text, const struct disk_report *disk)
-{
-    gauge(text, "disk_fsync_seconds",
-          "Average duration of the local etcd's WAL fsyncs in the last window, in seconds. NaN without recent writes.",
-          nan_unless(disk->fsync_us > 0, (double)disk->fsync_us / 1e6));
-    gauge(text, "disk_slow", "1 while the local member's disk is slow, otherwise 0. NaN without recent writes.",
-          nan_unless(disk->state != DISK_UNKNOWN, disk->state == DISK_SLOW));
-    gauge(text, "disk_stalled",
-          "1 while the local etcd reports a leader, but serves no read and completes no write to its disk, otherwise "
-          "0.",
-          disk->state == DISK_STALLED);
-}
-
-static void write_alarms(struct bounded_text *text, const struct alarm_list *list)
-{
-    family(text, "alarms", "gauge",
-           "Number of active etcd alarms, including those of removed members. Absent if unknown. Label type: NOSPACE "
-           "or CORRUPT.");
-    if (!list->is_known)
+    if (!json_is_object(archives))
         return;
-    labelled(text, "alarms", "type", alarm_type_name(ALARM_NO_SPACE), alarm_list_count(list, ALARM_NO_SPACE));
-    labelled(text, "alarms", "type", alarm_type_name(ALARM_CORRUPT), alarm_list_count(list, ALARM_CORRUPT));
+    labelled(text, name, "kind", "replaced", value_count(archives, "replaced_bytes"));
+    labelled(text, name, "kind", "other", value_count(archives, "bytes") - value_count(archives, "replaced_bytes"));
 }
 
-static void write_archives(struct bounded_text *text, const struct archive_usage *usage)
+static void write_leaves(struct bounded_text *text, const char *name, const json_t *leaves)
 {
-    family(text, "archive_bytes", "gauge",
-           "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: "
-           "replaced (by a restore; deleted only on request) or other.");
-    if (!usage->is_known)
-        return;
-    labelled(text, "archive_bytes", "kind", "replaced", usage->replaced_bytes);
-    labelled(text, "archive_bytes", "kind", "other", usage->bytes - usage->replaced_bytes);
+    labelled(text, name, "result", "left", value_count(leaves, "left"));
+    labelled(text, name, "result", "stayed", value_count(leaves, "stayed"));
+    labelled(text, name, "result", "failed", value_count(leaves, "failed"));
 }
 
-static void write_counters(struct bounded_text *text, const struct published_counters *counters)
-{
-    counter(text, "turns_total", "Total number of iterations of the agent's main loop.", counters->iterations);
-    counter(text, "member_adds_total", "Total number of times that this agent has added its member to the cluster.",
-            counters->adds);
-    counter(text, "promotions_total", "Total number of learners that this agent has promoted.", counters->promotions);
-    counter(text, "removals_total", "Total number of members that this agent has removed.", counters->removals);
-    counter(text, "url_updates_total", "Total number of peer URL updates that this agent has made.",
-            counters->url_updates);
-    counter(text, "leader_moves_total", "Total number of leadership transfers that this agent has made.",
-            counters->leader_moves);
-    counter(text, "archives_total", "Total number of data directories that this agent has archived or deleted.",
-            counters->archives);
-    counter(text, "record_writes_total", "Total number of writes to the set record by this agent.",
-            counters->record_writes);
-    counter(text, "waits_total", "Total number of join attempts in which the agent had to wait.", counters->waits);
-    counter(text, "errors_total", "Total number of polls of the cluster that failed.", counters->errors);
+static const struct metric metrics[] = {
+    {"build_info", "version", write_build_info, "Always 1. Label version: the version of etcd-usher."},
+    {"live", "live", write_gauge, "1 if /livez passes (the agent's main loop is running), otherwise 0."},
+    {"ready", "ready", write_gauge, "1 if /readyz passes (the local member is ready for clients), otherwise 0."},
+    {"startup_done", "startup_done", write_gauge,
+     "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0."},
+    {"etcd_live", "etcd_live", write_gauge,
+     "1 if /etcd/livez, the liveness probe of the etcd container, passes, otherwise 0."},
+    {"ready_check", "ready_checks", write_checks,
+     "1 if a check of /readyz passes, otherwise 0. Label check: the name of the check, as in /readyz?verbose."},
+    {"loop_turn_age_seconds", "age_seconds.loop_turn", write_age,
+     "Seconds since the last iteration of the agent's main loop. NaN before the first."},
+    {"quorum_read_age_seconds", "age_seconds.quorum_read", write_age,
+     "Seconds since the last successful linearizable read through the local etcd. NaN before the first."},
+    {"etcd_port_accept_age_seconds", "age_seconds.etcd_port_accepted", write_age,
+     "Seconds since the client port of the local etcd last accepted a connection from the agent. NaN before the "
+     "first."},
+    {"member_list_age_seconds", "age_seconds.member_list_read", write_age,
+     "Seconds since the agent last read the member list from a cluster with quorum. NaN before the first read."},
+    {"uptime_seconds", "up_seconds", write_age, "Seconds since the agent started."},
+    {"membership", "membership", write_membership,
+     "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, "
+     "not-listed or unknown."},
+    {"plan_state", "plan.state", write_plan,
+     "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or "
+     "unknown."},
+    {"refused", "", write_refused,
+     "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name of "
+     "the reason, or none."},
+    {"is_leader", "is_leader", write_gauge, "1 if the local member is the Raft leader, otherwise 0."},
+    {"leaving", "leave.is_leaving", write_gauge,
+     "1 while the agent handles a leave request for the local member (for example from the preStop hook), otherwise "
+     "0."},
+    {"left", "leave.has_left", write_gauge,
+     "1 if the agent has removed the local member from the cluster, for example in a scale-down, otherwise 0."},
+    {"removed", "leave.was_removed", write_gauge,
+     "1 if the local member was removed from the cluster by anything other than its own agent, otherwise 0."},
+    {"warnings", "warnings", write_length, "Number of warnings that /status currently lists."},
+    {"waiting", "waiting.reason", write_waiting,
+     "1 while the agent is waiting for a condition, otherwise 0. Label reason: the name of the reason, or none."},
+    {"waiting_seconds", "waiting.seconds", write_count,
+     "Duration of the current wait in seconds. 0 if the agent is not waiting."},
+    {"learner_progress_ratio", "", write_progress,
+     "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit index, "
+     "or the received fraction of the initial snapshot. 1 for a voter."},
+    {"learner_entries_to_go", "learner.entries_to_go", write_optional,
+     "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
+     "unknown."},
+    {"learner_bytes_to_go", "learner.bytes_to_go", write_optional,
+     "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is not a"
+     " learner, NaN if unknown."},
+    {"learner_seconds_to_go", "learner.seconds_to_go", write_optional,
+     "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a learner,"
+     " NaN if unknown."},
+    {"learner_idle_seconds", "learner.seconds_without_progress", write_optional,
+     "Seconds since the local learner last made progress. 0 if it is not a learner."},
+    {"learner_stalled", "learner.is_stalled", write_optional,
+     "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0."},
+    {"other_learner_seconds", "other_learner", write_other_learner,
+     "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if there"
+     " is none. Labels: member (its ID in hex), started (true once its etcd has started, otherwise false)."},
+    {"voters", "cluster.voters", write_gauge, "Number of voting members in the last member list."},
+    {"learners", "cluster.learners", write_gauge, "Number of learners in the last member list."},
+    {"healthy_voters", "cluster.healthy_voters", write_gauge,
+     "Number of voters that were healthy when this agent last checked them."},
+    {"quorum_voters", "cluster.quorum", write_count,
+     "Number of voters needed for quorum. 0 until the member list has been read."},
+    {"fault_tolerance_voters", "cluster", write_tolerance,
+     "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health is "
+     "unknown."},
+    {"side_has_quorum", "", write_site_quorum,
+     "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
+     "that losing it loses quorum, otherwise 0."},
+    {"etcd_version_info", "cluster.members", write_versions,
+     "Always 1, with one series for each etcd version seen in the cluster. Label version: the etcd version."},
+    {"client_connections", "clients.connections", write_gauge,
+     "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host and"
+     " from other members. NaN if unknown."},
+    {"certificate_end_timestamp_seconds", "certificates.until", write_gauge,
+     "Earliest expiry in the certificate chains that the local etcd serves and the one that the agent uses, in Unix "
+     "seconds. NaN if none is known."},
+    {"certificate_due", "certificates.is_due", write_gauge,
+     "1 if one of those certificates is invalid, or expires within two weeks and within the last tenth of its "
+     "lifetime, otherwise 0."},
+    {"peer_certificate_untrusted", "certificates.peer_is_untrusted", write_gauge,
+     "1 while the CAs that the local etcd loaded at startup do not accept the peer certificate that it serves, "
+     "otherwise 0."},
+    {"snapshot_timestamp_seconds", "snapshot_at", write_gauge,
+     "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN without"
+     " a schedule."},
+    {"snapshot_bytes", "snapshots.last.bytes", write_count,
+     "Size of the last successful scheduled snapshot in bytes. 0 if none is known."},
+    {"snapshot_schedule_seconds", "snapshots.every_seconds", write_count,
+     "Configured interval between scheduled snapshots in seconds. 0 without a schedule."},
+    {"snapshots_taken_total", "totals.snapshots", write_count,
+     "Total number of scheduled snapshots that this agent has taken."},
+    {"snapshot_failures_total", "snapshots.failures", write_count,
+     "Total number of scheduled snapshots that this agent has failed to take."},
+    {"split_brain", "split_brain", write_gauge,
+     "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
+     "otherwise 0."},
+    {"auth_disabled", "auth_enabled", write_is_false,
+     "1 if --user is set but etcd has authentication disabled, otherwise 0."},
+    {"disk_fsync_seconds", "disk.fsync_seconds", write_gauge,
+     "Average duration of the local etcd's WAL fsyncs in the last window, in seconds. NaN without recent writes."},
+    {"disk_slow", "disk.state", write_is_slow,
+     "1 while the local member's disk is slow, otherwise 0. NaN without recent writes."},
+    {"disk_stalled", "disk.state", write_is_stalled,
+     "1 while the local etcd reports a leader, but serves no read and completes no write to its disk, otherwise 0."},
+    {"alarms", "alarms", write_alarms,
+     "Number of active etcd alarms, including those of removed members. Absent if unknown. Label type: NOSPACE or "
+     "CORRUPT."},
+    {"archive_bytes", "archives", write_archives,
+     "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: replaced"
+     " (by a restore; deleted only on request) or other."},
+    {"turns_total", "counters.turns", write_count, "Total number of iterations of the agent's main loop."},
+    {"member_adds_total", "counters.adds", write_count,
+     "Total number of times that this agent has added its member to the cluster."},
+    {"promotions_total", "counters.promotions", write_count, "Total number of learners that this agent has promoted."},
+    {"removals_total", "counters.removals", write_count, "Total number of members that this agent has removed."},
+    {"url_updates_total", "counters.url_updates", write_count,
+     "Total number of peer URL updates that this agent has made."},
+    {"leader_moves_total", "counters.leader_moves", write_count,
+     "Total number of leadership transfers that this agent has made."},
+    {"archives_total", "counters.archives", write_count,
+     "Total number of data directories that this agent has archived or deleted."},
+    {"record_writes_total", "totals.record_writes", write_count,
+     "Total number of writes to the set record by this agent."},
+    {"waits_total", "totals.waits", write_count, "Total number of join attempts in which the agent had to wait."},
+    {"errors_total", "counters.errors", write_count, "Total number of polls of the cluster that failed."},
+    {"leave_evaluations_total", "leaves", write_leaves,
+     "Total number of completed leave requests. Label result: left (the member was removed), stayed (it remains a "
+     "member) or failed."},
+    {"http_requests_total", "http.requests", write_count, "Total number of HTTP requests that the agent has answered."},
+    {"http_not_found_total", "http.not_found", write_count,
+     "Total number of HTTP requests to the agent for an unknown path."},
+    {"http_bad_methods_total", "http.bad_methods", write_count,
+     "Total number of HTTP requests to the agent that were rejected because of their method."},
+    {"http_cut_off_total", "http.cut_off", write_count,
+     "Total number of HTTP connections that the agent closed because a request arrived too slowly or the connection "
+     "limit was reached."},
+    {"http_connections", "http.connections", write_gauge, "Number of open HTTP connections to the agent."},
+};
 
-    family(text, "leave_evaluations_total", "counter",
-           "Total number of completed leave requests. Label result: left (the member was removed), stayed (it remains "
-           "a member) or failed.");
-    labelled(text, "leave_evaluations_total", "result", "left", counters->leaves_done);
-    labelled(text, "leave_evaluations_total", "result", "stayed", counters->leaves_stayed);
-    labelled(text, "leave_evaluations_total", "result", "failed", counters->leaves_failed);
-}
-
-static void write_http(struct bounded_text *text, const struct http_counters *http)
+bool metrics_text_write(const json_t *status, struct bounded_text *out_text)
 {
-    counter(text, "http_requests_total", "Total number of HTTP requests that the agent has answered.", http->requests);
-    counter(text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.",
-            http->not_found);
-    counter(text, "http_bad_methods_total",
-            "Total number of HTTP requests to the agent that were rejected because of their method.",
-            http->bad_methods);
-    counter(text, "http_cut_off_total",
-            "Total number of HTTP connections that the agent closed because a request arrived too slowly or the "
-            "connection limit was reached.",
-            http->cut_off);
-    gauge(text, "http_connections", "Number of open HTTP connections to the agent.", (double)http->connections);
-}
-
-bool metrics_text_write(const struct published_status *published, const struct http_counters *http, const char *version,
-                        int64_t now_ms, struct bounded_text *out_text)
-{
-    family(out_text, "build_info", "gauge", "Always 1. Label version: the version of etcd-usher.");
-    (void)bounded_text_printf(out_text, "etcd_usher_build_info{version=\"%s\"} 1\n", version);
-    write_probes(out_text, published, now_ms);
-    write_states(out_text, published, now_ms);
-    write_learners(out_text, published, now_ms);
-    write_cluster(out_text, published);
-    gauge(out_text, "client_connections",
-          "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host "
-          "and from other members. NaN if unknown.",
-          nan_unless(published->clients.was_read, published->clients.connections));
-    write_certificates(out_text, published);
-    write_schedule(out_text, &published->schedule);
-    gauge(out_text, "split_brain",
-          "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
-          "otherwise 0.",
-          published->other_cluster.has_quorum);
-    gauge(out_text, "auth_disabled", "1 if --user is set but etcd has authentication disabled, otherwise 0.",
-          published->auth_is_enabled == TRI_NO);
-    write_disk(out_text, &published->disk);
-    write_alarms(out_text, &published->alarms);
-    write_archives(out_text, &published->archives);
-    write_counters(out_text, &published->counters);
-    write_http(out_text, http);
+    for (size_t i = 0; i < sizeof metrics / sizeof metrics[0]; i++) {
+        const char *name = metrics[i].name;
+        (void)bounded_text_printf(out_text, "# HELP etcd_usher_%s %s\n# TYPE etcd_usher_%s %s\n", name, metrics[i].help,
+                                  name, strstr(name, "_total") != NULL ? "counter" : "gauge");
+        metrics[i].write(out_text, name, find(status, metrics[i].path));
+    }
     return !out_text->overflowed;
 }

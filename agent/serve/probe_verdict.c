@@ -101,10 +101,10 @@ static bool passes(struct health_verdict verdict, enum probe probe)
     return false;
 }
 
-uint32_t probe_judge(const struct published_status *published, enum probe probe, int64_t now_ms)
+uint32_t probe_judge(const struct health_facts *health, enum probe probe, int64_t now_ms)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
-    struct health_facts facts = published->health;
+    struct health_facts facts = *health;
     facts.now_ms = now_ms;
     if (passes(health_judge(&facts), probe)) /* one evaluation suffices for nearly every request */
         return 0;
@@ -116,16 +116,16 @@ uint32_t probe_judge(const struct published_status *published, enum probe probe,
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
 
-static const char *why_failed(const struct published_status *published, enum part part)
+static const char *why_failed(const struct health_facts *health, enum part part)
 {
     if (part == PART_PLAN)
         return "the agent has not written the start plan yet";
-    if (part == PART_PORT && published->health.runs_though_held)
+    if (part == PART_PORT && health->runs_though_held)
         return "etcd is running although its start plan is on hold; after a restart it will wait for the plan";
     if (part == PART_PORT)
         return "etcd should be running, but its client port has not accepted a connection for 60 s";
     /* Evaluate at time 0 with the timestamp set to "never": only the kind of failure matters, not its age. */
-    struct health_facts facts = published->health;
+    struct health_facts facts = *health;
     if (part == PART_LOOP)
         facts.last_iteration_at_ms = -1;
     if (part == PART_QUORUM)
@@ -133,18 +133,18 @@ static const char *why_failed(const struct published_status *published, enum par
     return reason_sentence(judge_part(&facts, part, 0).ready_reason);
 }
 
-bool probe_part(const struct published_status *published, enum probe probe, unsigned part, const char **out_name,
+bool probe_part(const struct health_facts *health, enum probe probe, unsigned part, const char **out_name,
                 const char **out_why_failed)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
     if (part >= PARTS_MAX || probe_parts[probe][part] == PART_UNKNOWN)
         return false;
     *out_name = part_names[probe_parts[probe][part]];
-    *out_why_failed = why_failed(published, probe_parts[probe][part]);
+    *out_why_failed = why_failed(health, probe_parts[probe][part]);
     return true;
 }
 
-void probe_text(const struct published_status *published, enum probe probe, uint32_t failed_parts, bool is_verbose,
+void probe_text(const struct health_facts *health, enum probe probe, uint32_t failed_parts, bool is_verbose,
                 struct bounded_text *out_text)
 {
     if (failed_parts == 0 && !is_verbose) {
@@ -152,7 +152,7 @@ void probe_text(const struct published_status *published, enum probe probe, uint
         return;
     }
     const char *name, *why;
-    for (unsigned i = 0; probe_part(published, probe, i, &name, &why); i++) {
+    for (unsigned i = 0; probe_part(health, probe, i, &name, &why); i++) {
         if (failed_parts & UINT32_C(1) << i)
             (void)bounded_text_printf(out_text, "[-]%s failed: %s\n", name, why);
         else

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -13,16 +14,18 @@
 
 struct status_board {
     pthread_mutex_t lock;
-    _Atomic uint64_t version;
     _Atomic int64_t next_round_at_ms;
     atomic_bool is_prompted;
     int round_fd;
-    struct published_status value, round; /* protected by the lock */
+    /* -- protected by the lock -- */
+    uint64_t version;
+    struct published_status value, round;
 };
 
 void published_status_init(struct published_status *published)
 {
-    memset(published, 0, sizeof *published);
+    memset(published, 0, offsetof(struct published_status, members));
+    published->free_bytes = -1;
     published->published_at_ms = -1;
     published->started_at_ms = -1;
     published->health.last_iteration_at_ms = -1;
@@ -54,15 +57,9 @@ void published_status_count_members(const struct published_status *published, si
     }
 }
 
-const char *published_membership_name(enum published_membership membership)
+static void copy_status(struct published_status *to, const struct published_status *from)
 {
-    switch (membership) {
-    case PUBLISHED_NOT_LISTED: return "not-listed";
-    case PUBLISHED_LEARNER: return "learner";
-    case PUBLISHED_VOTER: return "voter";
-    case PUBLISHED_MEMBERSHIP_UNKNOWN: break;
-    }
-    return "unknown";
+    memcpy(to, from, offsetof(struct published_status, members) + from->member_count * sizeof from->members[0]);
 }
 
 bool status_board_new(struct status_board **out_board, struct usher_error *err)
@@ -78,7 +75,7 @@ bool status_board_new(struct status_board **out_board, struct usher_error *err)
         return usher_error_errno(err, number, "cannot create an eventfd");
     }
     published_status_init(&board->value);
-    published_status_init(&board->round);
+    board->round.asked_at_ms = -1;
     *out_board = board;
     return true;
 }
@@ -97,17 +94,21 @@ void status_board_publish(struct status_board *board, const struct published_sta
 {
     int64_t now_ms = monotonic_ms();
     (void)pthread_mutex_lock(&board->lock);
-    board->value = *published;
+    copy_status(&board->value, published);
     board->value.published_at_ms = now_ms;
     if (board->value.health.last_iteration_at_ms < 0)
         board->value.health.last_iteration_at_ms = now_ms;
-    atomic_fetch_add_explicit(&board->version, 1, memory_order_release);
+    board->version++;
     (void)pthread_mutex_unlock(&board->lock);
 }
 
-uint64_t status_board_version(const struct status_board *board)
+uint64_t status_board_read_health(struct status_board *board, struct health_facts *out_health)
 {
-    return atomic_load_explicit(&board->version, memory_order_acquire);
+    (void)pthread_mutex_lock(&board->lock);
+    *out_health = board->value.health;
+    uint64_t version = board->version;
+    (void)pthread_mutex_unlock(&board->lock);
+    return version;
 }
 
 static size_t index_of(const struct published_status *published, struct member_id id)
@@ -195,12 +196,12 @@ static void discount_stalled(struct published_status *out)
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published)
 {
     (void)pthread_mutex_lock(&board->lock);
-    *out_published = board->value;
+    copy_status(out_published, &board->value);
     add_round(&board->round, out_published, monotonic_ms());
     discount_stalled(out_published);
     for (size_t i = 0; i < out_published->member_count; i++) /* all versions are known only after the merge */
         warn_of_version(out_published, i);
-    uint64_t version = atomic_load_explicit(&board->version, memory_order_relaxed);
+    uint64_t version = board->version;
     (void)pthread_mutex_unlock(&board->lock);
     return version;
 }
@@ -223,7 +224,7 @@ int status_board_round_fd(const struct status_board *board) { return board->roun
 void status_board_store_round(struct status_board *board, const struct published_status *round)
 {
     (void)pthread_mutex_lock(&board->lock);
-    board->round = *round;
-    atomic_fetch_add_explicit(&board->version, 1, memory_order_release);
+    copy_status(&board->round, round);
+    board->version++;
     (void)pthread_mutex_unlock(&board->lock);
 }

@@ -1,5 +1,5 @@
 /* The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
- * colours, built from the status document. Private to the files that implement those two. */
+ * colours, built from the status document. Private to those two, and to the metrics. */
 #pragma once
 
 #include <jansson.h>
@@ -75,6 +75,8 @@ struct display {
     struct sites sites;                   /* its `of` is in the order of the document; use each row's `site` */
 };
 
+/* Groups the document's array of members. */
+void display_find_sites(const json_t *array, struct sites *out);
 /* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
 struct display *display_new(const json_t *status);
 /* Writes a member's display name, which includes its site if another member has the same name. */

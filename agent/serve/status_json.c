@@ -62,7 +62,7 @@ static json_t *ready_checks(const struct published_status *published, uint32_t f
     json_t *checks = json_array();
     const char *name, *why;
 
-    for (unsigned i = 0; probe_part(published, PROBE_READY, i, &name, &why); i++) {
+    for (unsigned i = 0; probe_part(&published->health, PROBE_READY, i, &name, &why); i++) {
         bool is_passed = !(failed & UINT32_C(1) << i);
         append(&checks, json_pack("{ss sb so}", "name", name, "ok", is_passed, "detail",
                                   is_passed ? json_null() : text_or_null(why)));
@@ -75,11 +75,11 @@ static void put_health(json_t **root, const struct published_status *published, 
     struct health_facts facts = published->health;
     facts.now_ms = now_ms;
     struct health_verdict verdict = health_judge(&facts);
-    uint32_t unready = probe_judge(published, PROBE_READY, now_ms);
-    put(root, "live", json_boolean(probe_judge(published, PROBE_LIVE, now_ms) == 0));
+    uint32_t unready = probe_judge(&published->health, PROBE_READY, now_ms);
+    put(root, "live", json_boolean(probe_judge(&published->health, PROBE_LIVE, now_ms) == 0));
     put(root, "ready", json_boolean(unready == 0));
-    put(root, "startup_done", json_boolean(probe_judge(published, PROBE_STARTUP, now_ms) == 0));
-    put(root, "etcd_live", json_boolean(probe_judge(published, PROBE_ETCD_LIVE, now_ms) == 0));
+    put(root, "startup_done", json_boolean(probe_judge(&published->health, PROBE_STARTUP, now_ms) == 0));
+    put(root, "etcd_live", json_boolean(probe_judge(&published->health, PROBE_ETCD_LIVE, now_ms) == 0));
     put(root, "ready_reason", json_string(reason_name(verdict.ready_reason)));
     put(root, "ready_sentence", json_string(reason_sentence(verdict.ready_reason)));
     put(root, "ready_remedy", json_string(reason_remedy(verdict.ready_reason)));
@@ -279,17 +279,19 @@ static json_t *last_snapshot(const struct taken_snapshot *last)
     return object;
 }
 
-static json_t *schedule_object(const struct published_schedule *schedule)
+static json_t *schedule_object(const struct published_status *published)
 {
+    const struct published_schedule *schedule = &published->schedule;
+
     if (schedule->every_ms == 0)
         return json_null();
     json_t *value = json_object();
     put(&value, "every_seconds", json_real((double)schedule->every_ms / 1000.0));
     put(&value, "to", text_or_null(schedule->to));
-    put(&value, "last", last_snapshot(&schedule->last));
-    put(&value, "is_taking", json_boolean(schedule->is_taking));
-    put(&value, "is_late", json_boolean(schedule->is_late));
-    put(&value, "failures", count_of(schedule->failures));
+    put(&value, "last", last_snapshot(&published->tasks.last_snapshot));
+    put(&value, "is_taking", json_boolean(published->tasks.is_taking_snapshot));
+    put(&value, "is_late", json_boolean(published->tasks.snapshot_is_late));
+    put(&value, "failures", count_of(published->counters.snapshots_failed));
     put(&value, "failure", text_or_null(schedule->failure));
     return value;
 }
@@ -364,9 +366,9 @@ static void put_leave_and_counters(json_t **root, const struct published_status 
     put(&leave, "has_left", json_boolean(published->health.has_left));
     put(&leave, "was_removed", json_boolean(published->health.was_removed));
     put(&leave, "text", text_or_null(published->leave_text));
-    put(&leave, "pod_is_ending", json_boolean(published->end.is_terminating));
-    put(&leave, "set_uid", text_or_null(published->end.set_uid));
-    put(&leave, "ordinal", count_if(published->end.set_uid[0] != '\0', (uint64_t)published->end.ordinal));
+    put(&leave, "pod_is_ending", json_boolean(published->tasks.end.is_terminating));
+    put(&leave, "set_uid", text_or_null(published->tasks.end.set_uid));
+    put(&leave, "ordinal", count_if(published->tasks.end.set_uid[0] != '\0', (uint64_t)published->tasks.end.ordinal));
     put(root, "leave", leave);
 
     json_t *warnings = json_array();
@@ -374,17 +376,26 @@ static void put_leave_and_counters(json_t **root, const struct published_status 
         append(&warnings, text_or_null(published->warnings[i]));
     put(root, "warnings", warnings);
 
-    const struct published_counters *counters = &published->counters;
+    const struct usher_counters *counters = &published->counters;
     json_t *counts = json_object();
-    put(&counts, "turns", count_of(counters->iterations));
+    put(&counts, "turns", count_of(counters->polls));
     put(&counts, "adds", count_of(counters->adds));
     put(&counts, "promotions", count_of(counters->promotions));
     put(&counts, "removals", count_of(counters->removals));
     put(&counts, "leader_moves", count_of(counters->leader_moves));
     put(&counts, "url_updates", count_of(counters->url_updates));
     put(&counts, "archives", count_of(counters->archives));
-    put(&counts, "errors", count_of(counters->errors));
+    put(&counts, "errors", count_of(counters->poll_failures));
     put(root, "counters", counts);
+}
+
+static const char *membership_name(enum membership membership)
+{
+    static const char *const names[] = {[MEMBERSHIP_UNKNOWN] = "unknown",
+                                        [MEMBERSHIP_NONE] = "not-listed",
+                                        [MEMBERSHIP_LEARNER] = "learner",
+                                        [MEMBERSHIP_VOTER] = "voter"};
+    return names[membership];
 }
 
 /* A missing mount or unreadable data does not count as an empty volume. */
@@ -404,12 +415,12 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "cluster_id", id_or_null(published->cluster.value));
     put(&root, "client_url", text_or_null(published->client_url));
     put(&root, "volume", json_string(volume_name(published->volume)));
-    put(&root, "volume_free_bytes", count_if(published->has_free_bytes, published->free_bytes));
-    put(&root, "volume_is_writable", tri_or_null(published->volume_is_writable));
+    put(&root, "volume_free_bytes", count_if(published->free_bytes >= 0, (uint64_t)published->free_bytes));
+    put(&root, "volume_is_writable", tri_or_null(published->tasks.volume_is_writable));
     put(&root, "etcd_version", text_or_null(published->etcd_version));
     put(&root, "stands_first", tri_or_null(published->is_first_endpoint));
     put(&root, "record_reader", text_or_null(published->reader));
-    put(&root, "membership", json_string(published_membership_name(published->membership)));
+    put(&root, "membership", json_string(membership_name(published->membership)));
     put(&root, "is_leader", json_boolean(published->is_leader));
     put(&root, "wants_to_lead", json_boolean(published->wants_to_lead));
     put_health(&root, published, now_ms);
@@ -419,19 +430,44 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "clients", clients_object(&published->clients));
     put(&root, "learner", learner_object(&published->learner));
     put(&root, "other_learner", other_learner_object(published, now_ms));
-    put(&root, "snapshots", schedule_object(&published->schedule));
-    put(&root, "last_data", last_data_object(&published->last_data));
-    put(&root, "split_brain", json_boolean(published->other_cluster.has_quorum));
-    put(&root, "other_cluster", other_cluster_object(&published->other_cluster));
+    put(&root, "snapshots", schedule_object(published));
+    put(&root, "last_data", last_data_object(&published->tasks.last_data));
+    put(&root, "split_brain", json_boolean(published->tasks.other_cluster.has_quorum));
+    put(&root, "other_cluster", other_cluster_object(&published->tasks.other_cluster));
     put(&root, "former_cluster_ids", former->is_known ? cluster_ids(former->ids, former->count) : json_null());
-    put(&root, "auth_enabled", tri_or_null(published->auth_is_enabled));
-    put(&root, "alarms", alarms_array(&published->alarms));
-    put(&root, "archives", archives_object(&published->archives));
+    put(&root, "auth_enabled", tri_or_null(published->tasks.auth_is_enabled));
+    put(&root, "alarms", alarms_array(&published->tasks.alarms));
+    put(&root, "archives", archives_object(&published->tasks.archives));
     put(&root, "restore", restore_object(published));
     put_leave_and_counters(&root, published);
-    put(&root, "disk", disk_object(&published->disk));
+    put(&root, "disk", disk_object(&published->tasks.disk));
     put(&root, "commit", text_or_null(build_commit()));
     put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
+    return root;
+}
+
+json_t *status_json_new_for_metrics(const struct published_status *published, const struct http_counters *http,
+                                    const char *version, int64_t now_ms)
+{
+    const struct task_status *tasks = &published->tasks;
+    const struct usher_counters *counters = &published->counters;
+    json_t *root = status_json_new(published, version, now_ms);
+
+    put(&root, "certificates",
+        json_pack("{so sb sb}", "until",
+                  count_if(tasks->certificate_until_s != 0, (uint64_t)tasks->certificate_until_s), "is_due",
+                  tasks->certificate_is_due, "peer_is_untrusted", tasks->peer_certificate_is_untrusted));
+    put(&root, "snapshot_at", count_if(published->schedule.every_ms > 0, (uint64_t)tasks->last_snapshot.at_s));
+    put(&root, "totals",
+        json_pack("{so so so}", "record_writes", count_of(counters->record_writes), "waits", count_of(counters->waits),
+                  "snapshots", count_of(counters->snapshots_taken)));
+    put(&root, "leaves",
+        json_pack("{so so so}", "left", count_of(counters->leaves_done), "stayed", count_of(counters->leaves_stayed),
+                  "failed", count_of(counters->leaves_failed)));
+    put(&root, "http",
+        json_pack("{so so so so so}", "requests", count_of(http->requests), "not_found", count_of(http->not_found),
+                  "bad_methods", count_of(http->bad_methods), "cut_off", count_of(http->cut_off), "connections",
+                  count_of(http->connections)));
     return root;
 }
 

@@ -99,20 +99,19 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : strcmp(value_text(left->member, "id"), value_text(right->member, "id"));
 }
 
-static void find_sites(struct display *display)
+void display_find_sites(const json_t *array, struct sites *out)
 {
     struct site_member members[MEMBERS_MAX];
+    size_t count = json_array_size(array) < MEMBERS_MAX ? json_array_size(array) : MEMBERS_MAX;
 
-    for (size_t i = 0; i < display->count; i++) {
-        const json_t *member = display->rows[i].member;
+    for (size_t i = 0; i < count; i++) {
+        const json_t *member = json_array_get(array, i);
         members[i] = (struct site_member){.name = value_text(member, "name"),
                                           .slot = value_text(member, "slot"),
                                           .peer_url = value_text(member, "peer_url"),
                                           .is_voter = value_is_voter(member)};
     }
-    sites_find(members, display->count, &display->sites);
-    for (size_t i = 0; i < display->count; i++)
-        display->rows[i].site = display->sites.of[i];
+    sites_find(members, count, out);
 }
 
 struct display *display_new(const json_t *status)
@@ -122,9 +121,11 @@ struct display *display_new(const json_t *status)
 
     if (display == NULL)
         return NULL;
-    for (; display->count < json_array_size(members) && display->count < MEMBERS_MAX; display->count++)
+    display_find_sites(members, &display->sites);
+    for (; display->count < json_array_size(members) && display->count < MEMBERS_MAX; display->count++) {
         display->rows[display->count].member = json_array_get(members, display->count);
-    find_sites(display);
+        display->rows[display->count].site = display->sites.of[display->count];
+    }
     qsort(display->rows, display->count, sizeof display->rows[0], compare);
     for (size_t i = 0; i < display->count; i++) {
         put_member(display->rows[i].cells, display->rows[i].member, value_text(status, "member_id"));

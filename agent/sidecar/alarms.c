@@ -139,7 +139,7 @@ static void report_alarms(const void *own, struct report *out)
 {
     const struct alarms_memory *memory = own;
 
-    out->alarms = memory->list;
+    out->status.alarms = memory->list;
     out->no_space_alarm = &memory->no_space_warning;
     out->corrupt_alarm = &memory->corrupt_warning;
 }

@@ -41,7 +41,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
-    out->archives = memory->usage;
+    out->status.archives = memory->usage;
 }
 
 const struct sidecar_task task_archives = {run_iteration, report, sizeof(struct memory)};

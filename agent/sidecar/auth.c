@@ -125,7 +125,7 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->auth_is_enabled = memory->is_enabled;
+    out->status.auth_is_enabled = memory->is_enabled;
     out->auth_warning = &memory->warning;
 }
 

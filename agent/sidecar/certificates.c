@@ -169,7 +169,9 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->certificate_until_s = memory->until_s;
+    out->status.certificate_until_s = memory->until_s;
+    out->status.certificate_is_due = memory->warning.text[0] != '\0';
+    out->status.peer_certificate_is_untrusted = memory->distrust.text[0] != '\0';
     out->certificate_warning = &memory->warning;
     out->peer_certificate_warning = &memory->distrust;
 }

@@ -210,7 +210,7 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->disk = memory->published;
+    out->status.disk = memory->published;
     out->disk_warning = &memory->warning;
     out->other_disks = &memory->others;
 }

@@ -50,7 +50,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
-    out->last_data = &memory->data;
+    out->status.last_data = memory->data;
 }
 
 const struct sidecar_task task_last_data = {run_iteration, report, sizeof(struct memory)};

@@ -359,9 +359,9 @@ static void report(const void *own, struct report *out)
     const struct leaving *leaving = own;
 
     out->leave = leaving->last.reason;
-    out->end.is_terminating = leaving->termination_is_published;
-    out->end.ordinal = leaving->pod.ordinal;
-    memcpy(out->end.set_uid, leaving->pod.set_uid, sizeof out->end.set_uid);
+    out->status.end.is_terminating = leaving->termination_is_published;
+    out->status.end.ordinal = leaving->pod.ordinal;
+    memcpy(out->status.end.set_uid, leaving->pod.set_uid, sizeof out->status.end.set_uid);
 }
 
 const struct sidecar_task task_leave = {run_iteration, report, sizeof(struct leaving)};

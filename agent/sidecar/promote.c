@@ -17,9 +17,8 @@ struct memory {
     struct promote_progress progress;
     struct promote_decision last;
     struct leader_watch leader;
-    struct reached reached;   /* reachability of our member, as learner and as voter */
-    int64_t learner_since_ms; /* 0 = not a learner */
-    int64_t noop_at_ms;       /* earliest time for the next no-op entry */
+    struct reached reached; /* reachability of our member, as learner and as voter */
+    int64_t noop_at_ms;     /* earliest time for the next no-op entry */
     bool stall_was_reported;
 };
 
@@ -229,10 +228,6 @@ static void promote(struct memory *memory, const struct iteration *iteration)
         facts.is_reached = reached_evaluate(&memory->reached, iteration, &member_poll);
     }
     memory->last = promote_decide(&memory->progress, &facts);
-    if (iteration->membership == MEMBERSHIP_LEARNER && memory->learner_since_ms == 0)
-        memory->learner_since_ms = facts.now_ms;
-    if (memory->last.action == PROMOTE_DONE)
-        memory->learner_since_ms = 0;
     report_stall(memory, iteration);
     propose_noop(memory, iteration, facts.now_ms);
     if (!can_ask)
@@ -291,7 +286,6 @@ static void report(const void *own, struct report *out)
     const struct memory *memory = own;
 
     out->promote = memory->last;
-    out->learner_since_ms = memory->learner_since_ms == 0 ? -1 : memory->learner_since_ms;
     out->is_reached = memory->reached.is_shown;
 }
 

@@ -295,13 +295,10 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->snapshots = (struct snapshots_report){
-        .last = &memory->last,
-        .is_taking = memory->is_taking,
-        .is_late = memory->is_late,
-        .failed_at_ms = memory->failed_at_ms,
-        .failure = &memory->failure,
-    };
+    out->status.last_snapshot = memory->last;
+    out->status.is_taking_snapshot = memory->is_taking;
+    out->status.snapshot_is_late = memory->is_late;
+    out->snapshot_failure = &memory->failure;
 }
 
 const struct sidecar_task task_snapshot = {run_iteration, report, sizeof(struct memory)};

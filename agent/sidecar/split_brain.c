@@ -277,7 +277,7 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->other_cluster = memory->found;
+    out->status.other_cluster = memory->found;
     out->other_cluster_warning = &memory->warning;
 }
 

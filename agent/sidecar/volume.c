@@ -60,7 +60,7 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->volume_is_writable = memory->is_writable;
+    out->status.volume_is_writable = memory->is_writable;
 }
 
 const struct sidecar_task task_volume = {run_iteration, report, sizeof(struct memory)};

@@ -5,17 +5,6 @@
 
 #include "usher/core/sidecar/record_verdict.h"
 
-static enum published_membership membership_of(const struct sidecar *sidecar)
-{
-    switch (sidecar->iteration.membership) {
-    case MEMBERSHIP_NONE: return PUBLISHED_NOT_LISTED;
-    case MEMBERSHIP_LEARNER: return PUBLISHED_LEARNER;
-    case MEMBERSHIP_VOTER: return PUBLISHED_VOTER;
-    case MEMBERSHIP_UNKNOWN: break;
-    }
-    return PUBLISHED_MEMBERSHIP_UNKNOWN;
-}
-
 static bool is_stopping_for_restore(const struct sidecar *sidecar)
 {
     return set_record_restore_stops(&sidecar->usher.record, sidecar->usher.settings->join.slot_name);
@@ -59,11 +48,11 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
                             sidecar->iteration.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
-    out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN  ? sidecar->iteration.access
-                         : sidecar->report.has_moved                  ? REASON_ADDRESS_MOVED
-                         : is_down(sidecar)                           ? REASON_UNREADY_DOWN
-                         : sidecar->report.disk.state == DISK_STALLED ? REASON_DISK_STALLED
-                                                                      : REASON_UNKNOWN;
+    out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN         ? sidecar->iteration.access
+                         : sidecar->report.has_moved                         ? REASON_ADDRESS_MOVED
+                         : is_down(sidecar)                                  ? REASON_UNREADY_DOWN
+                         : sidecar->report.status.disk.state == DISK_STALLED ? REASON_DISK_STALLED
+                                                                             : REASON_UNKNOWN;
     out->is_corrupt = sidecar->iteration.is_corrupt;
     out->is_voter = sidecar->iteration.membership == MEMBERSHIP_VOTER && !sidecar->iteration.own.is_learner;
     out->is_learner = sidecar->iteration.membership == MEMBERSHIP_LEARNER ||
@@ -91,7 +80,6 @@ static void fill_learner(const struct sidecar *sidecar, struct published_status 
     out->learner.idle_ms = promote->idle_ms;
     out->learner.left_ms = promote->eta_ms;
     out->learner.is_stalled = promote->is_stalled;
-    out->learner.learner_since_ms = sidecar->report.learner_since_ms;
 }
 
 static void fill_other_learner(const struct usher *usher, struct published_status *out)
@@ -115,28 +103,6 @@ static void add_reason_warning(struct published_status *out, enum reason reason)
     published_status_add_warning(out, &warning);
 }
 
-static void fill_schedule(const struct sidecar *sidecar, struct published_status *out)
-{
-    const struct snapshots_report *report = &sidecar->report.snapshots;
-    struct published_schedule *schedule = &out->schedule;
-
-    schedule->every_ms = sidecar->usher.settings->snapshot_every_ms;
-    if (schedule->every_ms == 0 || report->last == NULL)
-        return;
-    snprintf(schedule->to, sizeof schedule->to, "%s", sidecar->usher.settings->snapshot_to);
-    schedule->last = *report->last;
-    schedule->is_taking = report->is_taking;
-    schedule->is_late = report->is_late;
-    schedule->taken = sidecar->usher.counters.snapshots_taken;
-    schedule->failures = sidecar->usher.counters.snapshots_failed;
-    schedule->failed_at_ms = report->failed_at_ms;
-    message_copy_line(report->failure, schedule->failure, sizeof schedule->failure);
-    if (schedule->failure[0] != '\0')
-        published_status_add_warning(out, report->failure);
-    else if (schedule->is_late)
-        add_reason_warning(out, REASON_SCHEDULE_LATE);
-}
-
 /* False if `warning` is NULL or empty. */
 static bool add_warning(struct published_status *out, const struct message *warning)
 {
@@ -146,13 +112,18 @@ static bool add_warning(struct published_status *out, const struct message *warn
     return true;
 }
 
-/* Of the warnings about space, the most specific one is enough. */
-static void fill_alarms(const struct report *report, struct published_status *out)
+static void fill_schedule(const struct sidecar *sidecar, struct published_status *out)
 {
-    out->alarms = report->alarms;
-    (void)add_warning(out, report->corrupt_alarm);
-    if (!add_warning(out, report->database_is_full) && !add_warning(out, report->no_space_alarm))
-        (void)add_warning(out, report->quota_is_near);
+    struct published_schedule *schedule = &out->schedule;
+
+    schedule->every_ms = sidecar->usher.settings->snapshot_every_ms;
+    if (schedule->every_ms == 0)
+        return;
+    snprintf(schedule->to, sizeof schedule->to, "%s", sidecar->usher.settings->snapshot_to);
+    if (add_warning(out, sidecar->report.snapshot_failure))
+        message_copy_line(sidecar->report.snapshot_failure, schedule->failure, sizeof schedule->failure);
+    else if (out->tasks.snapshot_is_late)
+        add_reason_warning(out, REASON_SCHEDULE_LATE);
 }
 
 /* Abandoning the old cluster empties the slots, so a slot that is missing has not joined the new one yet. */
@@ -186,23 +157,6 @@ static void fill_restore(const struct sidecar *sidecar, struct published_status 
         message_next(&warning, "%s", advice);
         published_status_add_warning(out, &warning);
     }
-}
-
-static void fill_counters(const struct usher_counters *from, struct published_counters *out)
-{
-    out->iterations = from->polls;
-    out->promotions = from->promotions;
-    out->removals = from->removals;
-    out->adds = from->adds;
-    out->url_updates = from->url_updates;
-    out->leader_moves = from->leader_moves;
-    out->archives = from->archives;
-    out->record_writes = from->record_writes;
-    out->waits = from->waits;
-    out->leaves_done = from->leaves_done;
-    out->leaves_stayed = from->leaves_stayed;
-    out->leaves_failed = from->leaves_failed;
-    out->errors = from->poll_failures;
 }
 
 /* The member rows of the published status. An established voter polls only its own etcd, so the last responses that any
@@ -301,7 +255,7 @@ static void update_disk(const struct sidecar *sidecar, struct published_member *
         if (member_id_equals(others->of[i].id, row->id))
             row->disk = others->of[i].disk;
     if (member_id_equals(row->id, sidecar->iteration.id)) {
-        row->disk = sidecar->report.disk;
+        row->disk = sidecar->report.status.disk;
         row->disk_at_ms = now_ms;
     }
 }
@@ -322,8 +276,8 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
             memcpy(row->slot, slot->name, sizeof row->slot);
         update_row(sidecar, row, now_ms);
         update_disk(sidecar, row, now_ms);
-        row->is_corrupt = alarm_list_has(&sidecar->report.alarms, ALARM_CORRUPT, row->id);
-        row->has_no_space = alarm_list_has(&sidecar->report.alarms, ALARM_NO_SPACE, row->id);
+        row->is_corrupt = alarm_list_has(&sidecar->report.status.alarms, ALARM_CORRUPT, row->id);
+        row->has_no_space = alarm_list_has(&sidecar->report.status.alarms, ALARM_NO_SPACE, row->id);
     }
 }
 
@@ -351,25 +305,22 @@ void publish_note_status(struct published_status *out, const char *address, cons
 /* The order of the calls is the order of the warnings. */
 static void fill_reports(const struct sidecar *sidecar, struct published_status *out)
 {
-    out->other_cluster = sidecar->report.other_cluster;
-    out->former_clusters = former_clusters_of(&sidecar->usher.record);
-    (void)add_warning(out, sidecar->report.other_cluster_warning);
-    fill_alarms(&sidecar->report, out);
-    out->disk = sidecar->report.disk;
-    (void)add_warning(out, sidecar->report.disk_warning);
-    out->auth_is_enabled = sidecar->report.auth_is_enabled;
-    (void)add_warning(out, sidecar->report.auth_warning);
+    const struct report *report = &sidecar->report;
+
+    out->tasks = report->status;
+    (void)add_warning(out, report->other_cluster_warning);
+    (void)add_warning(out, report->corrupt_alarm);
+    /* Of the warnings about space, the most specific one is enough. */
+    if (!add_warning(out, report->database_is_full) && !add_warning(out, report->no_space_alarm))
+        (void)add_warning(out, report->quota_is_near);
+    (void)add_warning(out, report->disk_warning);
+    (void)add_warning(out, report->auth_warning);
     if (sidecar->iteration.access != REASON_UNKNOWN)
         add_reason_warning(out, sidecar->iteration.access);
-    out->certificate_until_s = sidecar->report.certificate_until_s;
-    out->certificate_is_due = add_warning(out, sidecar->report.certificate_warning);
-    out->peer_certificate_is_untrusted = add_warning(out, sidecar->report.peer_certificate_warning);
+    (void)add_warning(out, report->certificate_warning);
+    (void)add_warning(out, report->peer_certificate_warning);
     fill_schedule(sidecar, out);
-    out->archives = sidecar->report.archives;
     fill_restore(sidecar, out);
-    out->end = sidecar->report.end;
-    if (sidecar->report.last_data != NULL)
-        out->last_data = *sidecar->report.last_data;
     if (sidecar->report.may_bootstrap_again)
         add_reason_warning(out, REASON_MAY_BOOTSTRAP_AGAIN);
     if (sidecar->iteration.state.other_cluster_is_recorded) {
@@ -385,7 +336,6 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     const struct settings *settings = usher->settings;
     struct published_member before[MEMBERS_MAX];
     size_t before_count = out->member_count;
-    int64_t free_bytes = data_dir_free_bytes(settings->data_dir);
 
     memcpy(before, out->members, before_count * sizeof before[0]);
     published_status_init(out);
@@ -398,11 +348,10 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     out->is_first_endpoint = usher->observed.is_first_endpoint;
     memcpy(out->reader, usher->observed.reader, sizeof out->reader);
     out->volume = usher->facts.data_dir_state == DATA_DIR_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
-    out->volume_is_writable = sidecar->report.volume_is_writable;
     memcpy(out->etcd_version, usher->facts.etcd_version, sizeof out->etcd_version);
-    out->has_free_bytes = free_bytes >= 0;
-    out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
-    out->membership = membership_of(sidecar);
+    out->free_bytes = data_dir_free_bytes(settings->data_dir);
+    out->former_clusters = former_clusters_of(&usher->record);
+    out->membership = sidecar->iteration.membership;
     out->is_leader = member_id_equals(sidecar->iteration.id, sidecar->iteration.own.leader);
     fill_health(sidecar, &out->health);
     out->started_at_ms = sidecar->iteration.started_at_ms;
@@ -427,5 +376,5 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
     if (out->is_leaving)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
     fill_reports(sidecar, out);
-    fill_counters(&usher->counters, &out->counters);
+    out->counters = usher->counters;
 }

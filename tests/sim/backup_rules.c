@@ -39,7 +39,7 @@ static int64_t last_backup_ms(const struct sim_set *site, const struct sim_clust
 
 static void check_status(int slot, const struct sim_cluster *cluster)
 {
-    const char *location = sim_pods.of[slot].published->schedule.last.location, *slash = strrchr(location, '/');
+    const char *location = sim_pods.of[slot].published->tasks.last_snapshot.location, *slash = strrchr(location, '/');
     struct snapshot_name name;
 
     if (slash != NULL && snapshot_name_read(slash + 1, &name) && cluster_id_differs(name.cluster, cluster->id))

@@ -153,7 +153,7 @@ static bool read_status(const struct sim_set *site)
             continue;
         for (size_t i = 0; i < status->warning_count; i++)
             operator_reads(slot, status->warnings[i]);
-        has_other_cluster |= cluster_id_is_known(status->other_cluster.id);
+        has_other_cluster |= cluster_id_is_known(status->tasks.other_cluster.id);
     }
     return has_other_cluster;
 }

@@ -48,9 +48,9 @@ static void fill_volume_report(const struct published_status *status, struct vol
     out->bootstraps = status->restore.bootstraps;
     out->is_restoring = out->bootstraps || status->restore.phase == RESTORE_PHASE_STOPPING;
     out->abilities = (struct member_abilities){.tries_restores = true,
-                                               .has_free_bytes = status->has_free_bytes,
-                                               .free_bytes = (int64_t)status->free_bytes,
-                                               .is_writable = status->volume_is_writable,
+                                               .has_free_bytes = status->free_bytes >= 0,
+                                               .free_bytes = status->free_bytes >= 0 ? status->free_bytes : 0,
+                                               .is_writable = status->tasks.volume_is_writable,
                                                .etcd_version = version_parse(status->etcd_version)};
     out->is_started = status->plan == PLAN_START;
     out->is_refused = status->plan == PLAN_REFUSED;
@@ -58,8 +58,8 @@ static void fill_volume_report(const struct published_status *status, struct vol
     out->min_revision = status->restore.min_revision;
     out->replaced_count = status->restore.replaced_count;
     memcpy(out->replaced, status->restore.replaced, sizeof out->replaced);
-    if (status->last_data.applied_index > 0)
-        out->data = status->last_data;
+    if (status->tasks.last_data.applied_index > 0)
+        out->data = status->tasks.last_data;
 }
 
 static void read_agent_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
@@ -90,7 +90,8 @@ static void read_agent_snapshots(void *self, const struct member_list *list, str
         const struct published_status *status = status_at(self, list->members[i].peer_urls.url[0], &all_responded);
         if (status == NULL)
             continue;
-        out[i] = (struct reported_snapshot){.last = status->schedule.last, .is_taking = status->schedule.is_taking};
+        out[i] = (struct reported_snapshot){.last = status->tasks.last_snapshot,
+                                            .is_taking = status->tasks.is_taking_snapshot};
         out[i].last.cluster = status->cluster;
     }
     await_timeout(all_responded, deadline);

@@ -47,7 +47,7 @@ static const struct sim_cluster *served_at(const struct sim_set *site)
 static bool is_reported_by(const struct sim_cluster *cluster)
 {
     for (int slot = 0; slot < SLOTS; slot++)
-        if (sim_etcd.processes[slot].cluster == cluster && sim_pods.of[slot].published->other_cluster.has_quorum)
+        if (sim_etcd.processes[slot].cluster == cluster && sim_pods.of[slot].published->tasks.other_cluster.has_quorum)
             return true;
     return false;
 }

@@ -13,11 +13,12 @@ int main(void)
     snapshot.member_count = 1;
     snprintf(snapshot.members[0].version, sizeof snapshot.members[0].version, "3.6.0");
     snapshot.other_learner.id.value = 1;
-    snapshot.alarms.is_known = true;
-    snapshot.archives.is_known = true;
+    snapshot.tasks.alarms.is_known = true;
+    snapshot.tasks.archives.is_known = true;
     bounded_text_init(&text, 1024 * 1024);
-    is_printed = metrics_text_write(&snapshot, &(struct http_counters){0}, "0", 0, &text) &&
-                 fputs(bounded_text_c(&text), stdout) >= 0;
+    json_t *status = status_json_new_for_metrics(&snapshot, &(struct http_counters){0}, "0", 0);
+    is_printed = status != NULL && metrics_text_write(status, &text) && fputs(bounded_text_c(&text), stdout) >= 0;
+    json_decref(status);
     bounded_text_done(&text);
     return is_printed ? 0 : 1;
 }

@@ -82,7 +82,7 @@ void serve_bench_publish_well(struct serve_bench *bench)
     snprintf(snapshot->name, sizeof snapshot->name, "etcd-0");
     snapshot->member.value = 0xa0;
     snapshot->cluster.value = 0xc1;
-    snapshot->membership = PUBLISHED_VOTER;
+    snapshot->membership = MEMBERSHIP_VOTER;
     snapshot->plan = PLAN_START;
     snapshot->health = (struct health_facts){.last_iteration_at_ms = now_ms,
                                              .quorum_read_at_ms = now_ms,

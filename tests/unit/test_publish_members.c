@@ -99,13 +99,13 @@ static void a_removed_member_is_not_published(void **state)
 static void alarms_are_attributed_to_their_members(void **state)
 {
     (void)state;
-    sidecar.report.alarms = (struct alarm_list){true, 2, {{ALARM_NO_SPACE, {2}}, {ALARM_CORRUPT, {3}}}};
+    sidecar.report.status.alarms = (struct alarm_list){true, 2, {{ALARM_NO_SPACE, {2}}, {ALARM_CORRUPT, {3}}}};
     sidecar.report.no_space_alarm = &(struct message){.text = "alarm NOSPACE"};
     publish_fill(&sidecar, &last);
     assert_true(!last.members[1].is_corrupt && last.members[2].is_corrupt);
     assert_true(!last.members[0].has_no_space && last.members[1].has_no_space && !last.members[2].has_no_space);
     assert_int_equal(last.warning_count, 1);
-    sidecar.report.alarms.count = 0;
+    sidecar.report.status.alarms.count = 0;
     sidecar.report.no_space_alarm = &(struct message){.text = ""};
     publish_fill(&sidecar, &last);
     assert_true(!last.members[1].has_no_space && last.warning_count == 0);

@@ -396,7 +396,7 @@ static void metrics_pass_promtool(void **state)
     assert_promtool_passes(reply.body, reply.body_bytes, bench->plan_dir);
     serve_bench_publish_well(bench);
     status_board_read(bench->board, full);
-    full->membership = PUBLISHED_LEARNER;
+    full->membership = MEMBERSHIP_LEARNER;
     full->learner.is_known = true;
     full->learner.fraction = 0.5;
     full->waiting_for = REASON_STAY_UNPROVEN;

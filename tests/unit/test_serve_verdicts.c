@@ -11,6 +11,7 @@
 #include "usher/serve/leave_request.h"
 #include "usher/serve/listen_address.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/serve/published_status.h"
 #include "usher/util/deadline.h"
 
 static void listen_addresses_are_parsed(void **state)
@@ -75,7 +76,7 @@ static void assert_text(const struct published_status *published, enum probe pro
 {
     struct bounded_text text;
     bounded_text_init(&text, 8192);
-    probe_text(published, probe, probe_judge(published, probe, now_ms), is_verbose, &text);
+    probe_text(&published->health, probe, probe_judge(&published->health, probe, now_ms), is_verbose, &text);
     if (!strstr(bounded_text_c(&text), expected))
         fail_msg("expected '%s' in:\n%s", expected, bounded_text_c(&text));
     bounded_text_done(&text);
@@ -87,14 +88,14 @@ static void probes_fail_when_the_status_is_stale(void **state)
     struct published_status published;
     fill_healthy(&published, 1000);
     for (enum probe probe = PROBE_LIVE; probe < PROBES; probe++)
-        assert_int_equal(probe_judge(&published, probe, 1000), 0);
+        assert_int_equal(probe_judge(&published.health, probe, 1000), 0);
     /* Nothing more is published. After 3 s the member is not ready, and after a minute not live. */
-    assert_int_not_equal(probe_judge(&published, PROBE_READY, 1000 + 3000), 0);
-    assert_int_equal(probe_judge(&published, PROBE_LIVE, 1000 + 59 * 1000), 0);
-    assert_int_not_equal(probe_judge(&published, PROBE_LIVE, 1000 + 61 * 1000), 0);
-    assert_int_not_equal(probe_judge(&published, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
+    assert_int_not_equal(probe_judge(&published.health, PROBE_READY, 1000 + 3000), 0);
+    assert_int_equal(probe_judge(&published.health, PROBE_LIVE, 1000 + 59 * 1000), 0);
+    assert_int_not_equal(probe_judge(&published.health, PROBE_LIVE, 1000 + 61 * 1000), 0);
+    assert_int_not_equal(probe_judge(&published.health, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
     published.health.etcd_expected_since_ms = -1; /* etcd is held back */
-    assert_int_equal(probe_judge(&published, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
+    assert_int_equal(probe_judge(&published.health, PROBE_ETCD_LIVE, 1000 + 61 * 1000), 0);
     assert_text(&published, PROBE_READY, 1000 + 3000, false, "[-]quorum-read failed: ");
     assert_text(&published, PROBE_READY, 1000 + 3000, false, "[+]voter ok\n");
     assert_text(&published, PROBE_READY, 1000 + 3000, false, "readyz check failed\n");
@@ -120,7 +121,7 @@ static void each_check_fails_independently(void **state)
     published_status_init(&published);
     assert_text(&published, PROBE_STARTUP, 1000, false, "[-]plan failed: ");
     for (enum probe probe = PROBE_LIVE; probe < PROBE_ETCD_LIVE; probe++)
-        assert_int_not_equal(probe_judge(&published, probe, 1000), 0);
+        assert_int_not_equal(probe_judge(&published.health, probe, 1000), 0);
 }
 
 static struct leave_request *new_request(void)

@@ -159,10 +159,10 @@ static void alarms_are_reported_until_a_status_no_longer_lists_them(void **state
     assert_non_null(strstr(sidecar.report.corrupt_alarm->text, "If the remaining members agree"));
     *own() = (struct endpoint_view){0};
     fake_world_take(&sidecar, &task_alarms);
-    assert_int_equal(sidecar.report.alarms.count, 3);
+    assert_int_equal(sidecar.report.status.alarms.count, 3);
     snprintf(own()->version, VERSION_BYTES, "3.6.0");
     fake_world_take(&sidecar, &task_alarms);
-    assert_int_equal(sidecar.report.alarms.count, 0);
+    assert_int_equal(sidecar.report.status.alarms.count, 0);
     assert_string_equal(sidecar.report.corrupt_alarm->text, "");
     assert_string_equal(sidecar.report.no_space_alarm->text, "");
 }

@@ -59,7 +59,7 @@ static void an_expiring_certificate_is_reported_once(void **state)
     run_hours(20);
     assert_int_equal(fake.events, 0);
     assert_string_equal(sidecar.report.certificate_warning->text, "");
-    assert_in_range(sidecar.report.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
+    assert_in_range(sidecar.report.status.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
     peer_left_s = 3 * DAY_S;
     run_hours(30);
     /* The fake expiry is relative to now, and a second may pass between two checks. */

@@ -82,7 +82,7 @@ static void the_new_cluster_gets_its_own_snapshot_and_the_counters_go_on(void **
     change_cluster();
     run_loop();
     assert_int_equal(begun, 2);
-    assert_int_equal(sidecar.report.snapshots.last->cluster.value, NEW_CLUSTER);
+    assert_int_equal(sidecar.report.status.last_snapshot.cluster.value, NEW_CLUSTER);
     assert_int_equal(sidecar.usher.counters.snapshots_taken, 2);
 }
 

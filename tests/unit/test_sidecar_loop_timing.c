@@ -24,7 +24,7 @@ static unsigned published, unready, polls_until_promotion;
 static void publish(void *self, const struct sidecar *source)
 {
     (void)self;
-    if (published >= 3 && probe_judge(&last, PROBE_READY, monotonic_ms()) != 0)
+    if (published >= 3 && probe_judge(&last.health, PROBE_READY, monotonic_ms()) != 0)
         unready++;
     if (fake.promotions > 0 && polls_until_promotion == 0)
         polls_until_promotion = fake.polls;

@@ -227,8 +227,9 @@ static void read_terminations(void *self, const struct member_list *list, struct
                               struct termination_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
-    assert_true(sidecar.report.end.is_terminating); /* our own termination is published before we query the others */
-    assert_string_equal(sidecar.report.end.set_uid, "set-uid");
+    assert_true(
+        sidecar.report.status.end.is_terminating); /* our own termination is published before we query the others */
+    assert_string_equal(sidecar.report.status.end.set_uid, "set-uid");
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_int_equal(list->members[2].id.value, 3);
     out[2] = remote_pod;
@@ -378,7 +379,7 @@ static void every_termination_is_published(void **state)
 {
     (void)state;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
-    assert_true(sidecar.report.end.is_terminating);
+    assert_true(sidecar.report.status.end.is_terminating);
 }
 
 static void leadership_is_transferred_first(void **state)

@@ -110,7 +110,7 @@ static void a_completed_snapshot_is_recorded(void **state)
     run_after(0);
     assert_int_equal(begun, 1);
     run_after(1000);
-    assert_true(sidecar.report.snapshots.is_taking);
+    assert_true(sidecar.report.status.is_taking_snapshot);
     progress = SNAPSHOT_DONE;
     run_after(1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
@@ -127,7 +127,7 @@ static void a_recent_snapshot_by_another_member_counts(void **state)
     fake.record.snapshot = taken_at((int64_t)time(NULL) - 60);
     run_after(0);
     assert_int_equal(begun, 0);
-    assert_int_equal(sidecar.report.snapshots.last->at_s, fake.record.snapshot.at_s);
+    assert_int_equal(sidecar.report.status.last_snapshot.at_s, fake.record.snapshot.at_s);
 }
 
 static void a_snapshot_in_progress_elsewhere_is_waited_for(void **state)
@@ -210,16 +210,16 @@ static void a_failure_is_reported_once_and_retried(void **state)
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "SnapshotFailed");
     assert_non_null(strstr(fake.last_event_text, "the bucket refuses"));
-    assert_non_null(strstr(sidecar.report.snapshots.failure->text, "Next: give it the right to write"));
+    assert_non_null(strstr(sidecar.report.snapshot_failure->text, "Next: give it the right to write"));
     assert_int_equal(sidecar.usher.counters.snapshots_failed, begun);
-    assert_false(sidecar.report.snapshots.is_late);
+    assert_false(sidecar.report.status.snapshot_is_late);
     run_after(EVERY_MS);
-    assert_true(sidecar.report.snapshots.is_late);
+    assert_true(sidecar.report.status.snapshot_is_late);
     progress = SNAPSHOT_DONE;
     run_after(EVERY_MS);
     run_after(EVERY_MS);
-    assert_string_equal(sidecar.report.snapshots.failure->text, "");
-    assert_false(sidecar.report.snapshots.is_late);
+    assert_string_equal(sidecar.report.snapshot_failure->text, "");
+    assert_false(sidecar.report.status.snapshot_is_late);
 }
 
 /* Otherwise a slow snapshot would never complete. */
@@ -294,7 +294,7 @@ static void an_agent_that_is_locked_out_reports_a_failure(void **state)
     run_after(1000);
     run_after(1000);
     assert_string_equal(fake.last_event, "SnapshotFailed");
-    assert_non_null(strstr(sidecar.report.snapshots.failure->text, reason_sentence(REASON_ACCESS_LOGIN)));
+    assert_non_null(strstr(sidecar.report.snapshot_failure->text, reason_sentence(REASON_ACCESS_LOGIN)));
     assert_true(begun == 0 && sidecar.usher.counters.snapshots_failed == 1);
 }
 

@@ -88,7 +88,7 @@ static bool check_after(int64_t ms)
     fake.jumped_ms += ms;
     for (int i = 0; i < 6; i++)
         fake_world_take(&sidecar, &task_split_brain);
-    return sidecar.report.other_cluster.has_quorum;
+    return sidecar.report.status.other_cluster.has_quorum;
 }
 
 static bool check(void) { return check_after(MINUTE_MS / 2); }
@@ -136,7 +136,7 @@ static void names_are_scanned_and_unrelated_clusters_ignored(void **state)
     assert_true(check());
     remote.cluster.value = OTHER + 1;
     assert_false(check());
-    assert_false(cluster_id_is_known(sidecar.report.other_cluster.id));
+    assert_false(cluster_id_is_known(sidecar.report.status.other_cluster.id));
 }
 
 static void an_unresponsive_cluster_stays_reported_for_a_while(void **state)

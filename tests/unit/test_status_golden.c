@@ -139,7 +139,7 @@ static void no_quorum(void)
     sidecar.iteration.own.leader.value = 0;
     sidecar.usher.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     sidecar.usher.view.endpoints[1].state = sidecar.usher.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
-    sidecar.report.last_data = &data;
+    sidecar.report.status.last_data = data;
     sidecar.report.restore_advice = "restore the last snapshot";
 }
 
@@ -160,7 +160,7 @@ static void leaving(void)
     sidecar.iteration.leaving_since_ms = now_ms;
     sidecar.iteration.membership = MEMBERSHIP_NONE;
     sidecar.report.leave = REASON_LEFT;
-    sidecar.report.end = (struct pod_termination){true, "set-uid", 2};
+    sidecar.report.status.end = (struct pod_termination){true, "set-uid", 2};
 }
 
 static void disks(void)
@@ -169,7 +169,7 @@ static void disks(void)
     static const struct member_disks others = {
         .count = 2, .of = {{{2}, {DISK_SLOW, 1500, 400000, true}}, {{3}, {DISK_SLOW, 200000, 0, false}}}};
 
-    sidecar.report.disk = (struct disk_report){DISK_STALLED, 2500, 9000, false};
+    sidecar.report.status.disk = (struct disk_report){DISK_STALLED, 2500, 9000, false};
     sidecar.report.disk_warning = &warning;
     sidecar.report.other_disks = &others;
 }
@@ -177,18 +177,18 @@ static void disks(void)
 static void backups(void)
 {
     static const struct taken_snapshot last = {NOW_S - 600, 4711, 8123456, {FAKE_CLUSTER}, {2}, "ab", "s3://b/x.db"};
-    static const struct message none;
 
     fake.settings.snapshot_every_ms = 3600 * 1000;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "s3://b");
     sidecar.usher.counters.snapshots_taken = 14;
     sidecar.usher.counters.snapshots_failed = 15;
-    sidecar.report.snapshots = (struct snapshots_report){.last = &last, .is_late = true, .failure = &none};
-    sidecar.report.archives = (struct archive_usage){true, 3, 5000000, 1, 2000000};
-    sidecar.report.volume_is_writable = sidecar.report.auth_is_enabled = TRI_YES;
-    sidecar.report.alarms.is_known = true;
-    sidecar.report.disk = (struct disk_report){DISK_OK, 2500, 9000, false};
-    sidecar.report.certificate_until_s = NOW_S + 9000000;
+    sidecar.report.status.last_snapshot = last;
+    sidecar.report.status.snapshot_is_late = true;
+    sidecar.report.status.archives = (struct archive_usage){true, 3, 5000000, 1, 2000000};
+    sidecar.report.status.volume_is_writable = sidecar.report.status.auth_is_enabled = TRI_YES;
+    sidecar.report.status.alarms.is_known = true;
+    sidecar.report.status.disk = (struct disk_report){DISK_OK, 2500, 9000, false};
+    sidecar.report.status.certificate_until_s = NOW_S + 9000000;
 }
 
 static void warnings(void)
@@ -198,17 +198,18 @@ static void warnings(void)
                                 peer = {.text = "untrusted"}, failure = {.text = "snapshot failed"};
 
     backups();
-    sidecar.report.other_cluster = (struct other_cluster){{0xc2}, true, "http://other"};
+    sidecar.report.status.other_cluster = (struct other_cluster){{0xc2}, true, "http://other"};
     sidecar.report.other_cluster_warning = &other;
-    sidecar.report.alarms =
+    sidecar.report.status.alarms =
         (struct alarm_list){true, 3, {{ALARM_NO_SPACE, {2}}, {ALARM_CORRUPT, {3}}, {ALARM_NO_SPACE, {9}}}};
     sidecar.report.corrupt_alarm = &corrupt;
     sidecar.report.no_space_alarm = &space;
-    sidecar.report.auth_is_enabled = TRI_NO;
+    sidecar.report.status.auth_is_enabled = TRI_NO;
     sidecar.report.auth_warning = &auth;
+    sidecar.report.status.certificate_is_due = sidecar.report.status.peer_certificate_is_untrusted = true;
     sidecar.report.certificate_warning = &due;
     sidecar.report.peer_certificate_warning = &peer;
-    sidecar.report.snapshots.failure = &failure;
+    sidecar.report.snapshot_failure = &failure;
     sidecar.report.may_bootstrap_again = true;
 }
 

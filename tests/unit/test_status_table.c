@@ -307,12 +307,14 @@ static void scheduled_snapshots_are_shown(void **state)
         char wanted[128];
         last.at_s = (int64_t)time(NULL) - rows[i].age_s - 5;
         published = scene_well();
-        published->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
+        published->schedule.every_ms = 3600 * 1000;
+        published->tasks.last_snapshot = last;
         snprintf(wanted, sizeof wanted, "%s, 8.1 MB, revision 4711: s3://backups/etcd/x.db\n", rows[i].expected);
         assert_contains(published, &wide, i == 0 ? "snapshot  9" : wanted);
     }
     published = scene_well();
-    published->schedule = (struct published_schedule){.every_ms = 3600 * 1000, .last = last};
+    published->schedule.every_ms = 3600 * 1000;
+    published->tasks.last_snapshot = last;
     published->members[1].snapshot_failed = true;
     assert_contains(published, &wide,
                     "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");

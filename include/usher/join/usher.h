@@ -4,20 +4,13 @@
 #include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/core/operate/restore_join.h"
+#include "usher/core/sidecar/own_status.h"
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/disk/state_file.h"
 #include "usher/io/record_store.h"
 #include "usher/io/world.h"
 #include "usher/settings/settings.h"
 #include "usher/util/error.h"
-
-/* Counters since the start, for metrics. */
-struct usher_counters {
-    uint64_t polls, poll_failures, adds, removals, promotions, leader_moves, url_updates, archives, record_writes,
-        waits;
-    uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
-    uint64_t snapshots_taken, snapshots_failed;         /* scheduled ones */
-};
 
 enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900 };
 

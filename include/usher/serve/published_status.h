@@ -12,17 +12,14 @@
 #include <stdint.h>
 
 #include "usher/compiler.h"
-#include "usher/core/cluster/agent_report.h"
-#include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/member_list.h"
-#include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/join/plan.h"
 #include "usher/core/net/tcp_clients.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/health_verdict.h"
+#include "usher/core/sidecar/own_status.h"
 #include "usher/util/error.h"
 #include "usher/util/message.h"
 
@@ -33,19 +30,6 @@ enum {
     PUBLISHED_WARNINGS_MAX = 8,
     ROUND_EVERY_MS = 5000,
     ROUND_KEPT_MS = 15 * 1000,
-};
-
-enum published_membership {
-    PUBLISHED_MEMBERSHIP_UNKNOWN = 0,
-    PUBLISHED_NOT_LISTED,
-    PUBLISHED_LEARNER,
-    PUBLISHED_VOTER,
-};
-
-/* Monotonic counters since the start of the process. */
-struct published_counters {
-    uint64_t iterations, promotions, removals, adds, url_updates, leader_moves, archives, record_writes, waits, errors;
-    uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
 
 /* A learner's progress. */
@@ -61,15 +45,11 @@ struct published_learner {
     int64_t learner_since_ms;
 };
 
-/* The state of scheduled etcd snapshots (backups). */
+/* Scheduled etcd snapshots (backups). */
 struct published_schedule {
     int64_t every_ms; /* 0 = off */
     char to[LOCATION_TEXT_BYTES];
-    struct taken_snapshot last;         /* the newest known successful snapshot, by any member */
-    bool is_taking, is_late;            /* this sidecar is taking one; the last is older than twice the interval */
-    uint64_t taken, failures;           /* by our own sidecar, since it started */
-    int64_t failed_at_ms;               /* time of its last failure */
-    char failure[PUBLISHED_TEXT_BYTES]; /* the message, until a snapshot succeeds; "" = none */
+    char failure[PUBLISHED_TEXT_BYTES]; /* of our own sidecar, until a snapshot succeeds; "" = none */
 };
 
 struct published_member {
@@ -106,20 +86,17 @@ struct published_status {
     char name[NAME_BYTES], slot[NAME_BYTES];
     struct member_id member;
     struct cluster_id cluster;
-    enum published_membership membership; /* from the last linearizable member list */
+    enum membership membership; /* from the last linearizable member list */
     bool is_leader;
-    bool wants_to_lead;         /* --leader-side=ours */
-    struct tcp_ports ports;     /* of our etcd */
-    uint16_t listen_port;       /* of this sidecar's HTTP server; 0 = none */
-    char client_url[URL_BYTES]; /* of our etcd, from --client-url; "" = not set */
-    enum wal_state volume;      /* what the volume holds; read by an agent that is about to bootstrap */
-    enum tri volume_is_writable;
-    struct disk_report disk;
+    bool wants_to_lead;               /* --leader-side=ours */
+    struct tcp_ports ports;           /* of our etcd */
+    uint16_t listen_port;             /* of this sidecar's HTTP server; 0 = none */
+    char client_url[URL_BYTES];       /* of our etcd, from --client-url; "" = not set */
+    enum wal_state volume;            /* what the volume holds; read by an agent that is about to bootstrap */
     char etcd_version[VERSION_BYTES]; /* in etcd's container, even if it does not run; "" = unknown */
-    bool has_free_bytes;
-    uint64_t free_bytes;        /* on the data volume; read by `shrink` */
-    enum tri is_first_endpoint; /* we are first in --endpoints; unknown = not checked yet, or not needed */
-    char reader[READER_BYTES];  /* Our signature beside the set record that allows us to bootstrap; "" = none. */
+    int64_t free_bytes;               /* on the data volume, read by `shrink`; -1 = unknown */
+    enum tri is_first_endpoint;       /* we are first in --endpoints; unknown = not checked yet, or not needed */
+    char reader[READER_BYTES];        /* Our signature beside the set record that allows us to bootstrap; "" = none. */
 
     /* -- input of the probes (its now_ms is set at the time of the request) -- */
     struct health_facts health;
@@ -134,13 +111,6 @@ struct published_status {
     enum reason waiting_for; /* REASON_UNKNOWN = not waiting */
     int64_t waiting_since_ms;
     char waiting_text[PUBLISHED_TEXT_BYTES];
-
-    /* -- the cluster, from the last linearizable member list -- */
-    int64_t list_read_at_ms; /* -1 = never */
-    size_t member_count;
-    struct published_member members[MEMBERS_MAX];
-
-    int64_t asked_at_ms; /* time of the last round; -1 = never */
 
     struct published_learner learner; /* while our member is a learner */
 
@@ -159,16 +129,10 @@ struct published_status {
     bool is_stopping; /* SIGTERM was received */
     bool is_leaving;  /* a leave request is being evaluated */
     char leave_text[PUBLISHED_TEXT_BYTES];
-    struct pod_termination end; /* our pod's termination, for the members of other sets */
 
+    struct task_status tasks;
     struct published_schedule schedule;
-    struct last_data last_data; /* of our volume, while there is no quorum */
-
-    struct other_cluster other_cluster;
     struct former_clusters former_clusters; /* in a split brain, the other cluster asks for them */
-    enum tri auth_is_enabled;               /* checked only with --user */
-    struct archive_usage archives;
-    struct alarm_list alarms; /* including those that name no current member */
 
     struct { /* from the set record, as last read */
         enum restore_phase phase;
@@ -180,12 +144,16 @@ struct published_status {
         struct cluster_id replaced[FORGOTTEN_MAX];
     } restore;
 
-    int64_t certificate_until_s; /* earliest expiry, in Unix seconds; 0 = unknown */
-    bool certificate_is_due, peer_certificate_is_untrusted;
     size_t warning_count;
     char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_WARNING_BYTES];
 
-    struct published_counters counters;
+    struct usher_counters counters;
+
+    /* -- the cluster, from the last linearizable member list -- */
+    int64_t list_read_at_ms; /* -1 = never */
+    int64_t asked_at_ms;     /* time of the last round; -1 = never */
+    size_t member_count;
+    struct published_member members[MEMBERS_MAX]; /* last, because unused rows are neither initialized nor copied */
 };
 
 /* Sets all timestamps to "never", and everything else to unknown. */
@@ -197,9 +165,6 @@ void published_status_add_warning(struct published_status *published, const stru
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
                                     size_t *out_healthy_voters);
 
-const char *
-published_membership_name(enum published_membership membership); /* "voter", "learner", "not-listed", "unknown" */
-
 /* Holds the latest status, for one writer and any number of readers. The lock is held only for a copy. */
 struct status_board;
 
@@ -207,8 +172,8 @@ USHER_MUST_CHECK bool status_board_new(struct status_board **out_board, struct u
 void status_board_free(struct status_board *board); /* accepts NULL */
 /* Publishes a copy of the status. Sets its published_at_ms to now, and health.last_iteration_at_ms if that is -1. */
 void status_board_publish(struct status_board *board, const struct published_status *published);
-/* Returns the version of the latest status, without locking; 0 = none yet. */
-uint64_t status_board_version(const struct status_board *board);
+/* Copies only the input of the probes, and returns the version of the latest status; 0 = none yet. */
+uint64_t status_board_read_health(struct status_board *board, struct health_facts *out_health);
 /* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published);
 

@@ -1,5 +1,5 @@
-/* The formats of the published status: JSON, a table, a web page and Prometheus metrics. Each writer appends to a
- * bounded_text, and returns false if that exceeds its maximum size, or if out of memory. */
+/* The status document (JSON), and what is derived from it: a table, a web page and Prometheus metrics. Each writer
+ * appends to a bounded_text, and returns false if that exceeds its maximum size, or if out of memory. */
 #pragma once
 
 #include <jansson.h>
@@ -35,9 +35,12 @@ struct http_counters {
     unsigned connections;
 };
 
-/* GET /metrics: the published status in Prometheus text format 0.0.4, which passes `promtool check metrics`. Names have
+/* The status document, plus the values that only /metrics shows. */
+json_t *status_json_new_for_metrics(const struct published_status *published, const struct http_counters *http,
+                                    const char *version, int64_t now_ms);
+
+/* GET /metrics: that document in Prometheus text format 0.0.4, which passes `promtool check metrics`. Names have
  * the prefix etcd_usher_ and use base units, and counters end in _total. Labels have fixed sets of values (reasons,
  * verbs, outcomes, states), except for versions and the ID of one other learner. None holds an address or free text, so
  * the number of series is bounded. */
-USHER_MUST_CHECK bool metrics_text_write(const struct published_status *published, const struct http_counters *http,
-                                         const char *version, int64_t now_ms, struct bounded_text *out_text);
+USHER_MUST_CHECK bool metrics_text_write(const json_t *status, struct bounded_text *out_text);

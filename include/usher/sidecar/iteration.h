@@ -40,13 +40,6 @@ enum member_state_change {
 
 void member_state_change(struct member_state *state, enum member_state_change change);
 
-enum membership {
-    MEMBERSHIP_UNKNOWN = 0,
-    MEMBERSHIP_NONE, /* a linearizable member list does not contain our member */
-    MEMBERSHIP_LEARNER,
-    MEMBERSHIP_VOTER,
-};
-
 /* The state of the local etcd in this iteration. */
 struct own_etcd {
     bool answered;   /* it reported its member and cluster IDs */
