@@ -93,7 +93,7 @@ static void write_is_slow(struct bounded_text *text, const char *name, const jso
 
 static void write_is_stalled(struct bounded_text *text, const char *name, const json_t *state)
 {
-    sample(text, name, is_text(state, "stalled"));
+    sample(text, name, nan_unless(!is_text(state, "unknown"), is_text(state, "stalled")));
 }
 
 static void write_build_info(struct bounded_text *text, const char *name, const json_t *version)
@@ -299,10 +299,10 @@ static const struct metric metrics[] = {
      "seconds. NaN if none is known."},
     {"certificate_due", "certificates.is_due", write_gauge,
      "1 if one of those certificates is invalid, or expires within two weeks and within the last tenth of its "
-     "lifetime, otherwise 0."},
+     "lifetime, otherwise 0. NaN if no certificate is known."},
     {"peer_certificate_untrusted", "certificates.peer_is_untrusted", write_gauge,
      "1 while the CAs that the local etcd loaded at startup do not accept the peer certificate that it serves, "
-     "otherwise 0."},
+     "otherwise 0. NaN if that could not be checked."},
     {"snapshot_timestamp_seconds", "snapshot_at", write_gauge,
      "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN without"
      " a schedule."},
@@ -324,7 +324,8 @@ static const struct metric metrics[] = {
     {"disk_slow", "disk.state", write_is_slow,
      "1 while the local member's disk is slow, otherwise 0. NaN without recent writes."},
     {"disk_stalled", "disk.state", write_is_stalled,
-     "1 while the local etcd reports a leader, but serves no read and completes no write to its disk, otherwise 0."},
+     "1 while the local etcd reports a leader, but serves no read and completes no write to its disk, otherwise 0. NaN "
+     "if the disk has no verdict, as without recent writes."},
     {"alarms", "alarms", write_alarms,
      "Number of active etcd alarms, including those of removed members. Absent if unknown. Label type: NOSPACE or "
      "CORRUPT."},

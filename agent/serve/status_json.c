@@ -454,9 +454,10 @@ json_t *status_json_new_for_metrics(const struct published_status *published, co
     json_t *root = status_json_new(published, version, now_ms);
 
     put(&root, "certificates",
-        json_pack("{so sb sb}", "until",
+        json_pack("{so so so}", "until",
                   count_if(tasks->certificate_until_s != 0, (uint64_t)tasks->certificate_until_s), "is_due",
-                  tasks->certificate_is_due, "peer_is_untrusted", tasks->peer_certificate_is_untrusted));
+                  tasks->certificate_until_s != 0 ? json_boolean(tasks->certificate_is_due) : json_null(),
+                  "peer_is_untrusted", tri_or_null(tasks->peer_certificate_is_untrusted)));
     put(&root, "snapshot_at", count_if(published->schedule.every_ms > 0, (uint64_t)tasks->last_snapshot.at_s));
     put(&root, "totals",
         json_pack("{so so so}", "record_writes", count_of(counters->record_writes), "waits", count_of(counters->waits),

@@ -29,6 +29,7 @@ struct memory {
     struct message warning;
 
     char peer_ca_path[PLAN_PATH_BYTES];
+    enum tri is_untrusted;
     struct message distrust; /* empty unless etcd distrusts its own peer certificate */
 };
 
@@ -75,12 +76,13 @@ static void judge_expiry(struct memory *memory, const struct iteration *iteratio
     usher_warn(iteration->usher, REASON_CERTIFICATE_ENDS, "CertificateEnds", &memory->warning);
 }
 
-static void judge_trust(struct memory *memory, const struct usher *usher, bool is_untrusted)
+static void judge_trust(struct memory *memory, const struct usher *usher, enum tri is_untrusted)
 {
-    bool was_untrusted = memory->distrust.text[0] != '\0';
+    bool was_untrusted = memory->is_untrusted == TRI_YES;
 
+    memory->is_untrusted = is_untrusted;
     message_clear(&memory->distrust);
-    if (!is_untrusted)
+    if (is_untrusted != TRI_YES)
         return;
     message_set_reason(&memory->distrust, REASON_PEER_CERTIFICATE_UNTRUSTED);
     message_seen(&memory->distrust, "no CA that etcd loaded at startup has signed the certificate at %.250s",
@@ -116,7 +118,10 @@ static void read_chains(struct memory *memory, const struct iteration *iteration
     (void)read_served(memory, usher, KIND_SERVER, settings->local_endpoint, NULL);
     if (settings->join.peer_urls.count > 0 &&
         read_served(memory, usher, KIND_PEER, settings->join.peer_urls.url[0], has_peer_ca ? peer_ca : NULL))
-        judge_trust(memory, usher, has_peer_ca && memory->chains[KIND_PEER].is_untrusted);
+        judge_trust(memory, usher,
+                    !has_peer_ca                             ? TRI_UNKNOWN
+                    : memory->chains[KIND_PEER].is_untrusted ? TRI_YES
+                                                             : TRI_NO);
 }
 
 static void check_soon(struct memory *memory)
@@ -171,7 +176,7 @@ static void report(const void *own, struct report *out)
 
     out->status.certificate_until_s = memory->until_s;
     out->status.certificate_is_due = memory->warning.text[0] != '\0';
-    out->status.peer_certificate_is_untrusted = memory->distrust.text[0] != '\0';
+    out->status.peer_certificate_is_untrusted = memory->is_untrusted;
     out->certificate_warning = &memory->warning;
     out->peer_certificate_warning = &memory->distrust;
 }

@@ -60,6 +60,7 @@ static void an_expiring_certificate_is_reported_once(void **state)
     assert_int_equal(fake.events, 0);
     assert_string_equal(sidecar.report.certificate_warning->text, "");
     assert_in_range(sidecar.report.status.certificate_until_s - time(NULL), 99 * DAY_S, 100 * DAY_S);
+    assert_int_equal(sidecar.report.status.peer_certificate_is_untrusted, TRI_UNKNOWN); /* there is no CA to check */
     peer_left_s = 3 * DAY_S;
     run_hours(30);
     /* The fake expiry is relative to now, and a second may pass between two checks. */

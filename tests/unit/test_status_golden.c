@@ -189,6 +189,7 @@ static void backups(void)
     sidecar.report.status.alarms.is_known = true;
     sidecar.report.status.disk = (struct disk_report){DISK_OK, 2500, 9000, false};
     sidecar.report.status.certificate_until_s = NOW_S + 9000000;
+    sidecar.report.status.peer_certificate_is_untrusted = TRI_NO;
 }
 
 static void warnings(void)
@@ -206,7 +207,8 @@ static void warnings(void)
     sidecar.report.no_space_alarm = &space;
     sidecar.report.status.auth_is_enabled = TRI_NO;
     sidecar.report.auth_warning = &auth;
-    sidecar.report.status.certificate_is_due = sidecar.report.status.peer_certificate_is_untrusted = true;
+    sidecar.report.status.certificate_is_due = true;
+    sidecar.report.status.peer_certificate_is_untrusted = TRI_YES;
     sidecar.report.certificate_warning = &due;
     sidecar.report.peer_certificate_warning = &peer;
     sidecar.report.snapshot_failure = &failure;

@@ -34,8 +34,9 @@ struct task_status {
     struct last_data last_data;         /* last_data.c: zeroed unless the quorum has been lost for a while */
 
     /* -- certificates.c -- */
-    int64_t certificate_until_s; /* earliest known expiry, in Unix seconds; 0 = unknown */
-    bool certificate_is_due, peer_certificate_is_untrusted;
+    int64_t certificate_until_s;            /* earliest known expiry, in Unix seconds; 0 = unknown */
+    bool certificate_is_due;                /* valid if an expiry is known */
+    enum tri peer_certificate_is_untrusted; /* unknown until it was checked against the CAs that etcd loaded */
 
     /* -- snapshot.c -- */
     struct taken_snapshot last_snapshot; /* the newest known successful one, by any member */
