@@ -332,7 +332,8 @@ static const struct metric metrics[] = {
     {"archive_bytes", "archives", write_archives,
      "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: replaced"
      " (by a restore; deleted only on request) or other."},
-    {"turns_total", "counters.turns", write_count, "Total number of iterations of the agent's main loop."},
+    {"turns_total", "counters.turns", write_count,
+     "Total number of polls of the cluster. An iteration of the agent's main loop makes one or more."},
     {"member_adds_total", "counters.adds", write_count,
      "Total number of times that this agent has added its member to the cluster."},
     {"promotions_total", "counters.promotions", write_count, "Total number of learners that this agent has promoted."},
