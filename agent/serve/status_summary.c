@@ -312,16 +312,19 @@ static void print_disks(const struct display *display, const json_t *status, con
 {
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member, *disk = json_object_get(member, "disk");
-        char name[CELL_BYTES];
+        char name[CELL_BYTES], commit[64] = "";
         if (strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
         display_name(display, i, name);
+        if (value_seconds(disk, "commit_seconds") > 0)
+            snprintf(commit, sizeof commit, ", and a database commit %.1f ms",
+                     value_seconds(disk, "commit_seconds") * 1000);
         if (strcmp(value_text(disk, "state"), "stalled") == 0)
             summary_printf(sink, "disk", TONE_BAD, "%s completes no write to its disk: check its volume and its node",
                            name);
         else if (strcmp(value_text(disk, "state"), "slow") == 0)
-            summary_printf(sink, "disk", TONE_WARNING, "%s has a slow disk: on average a WAL fsync takes %.1f ms", name,
-                           value_seconds(disk, "fsync_seconds") * 1000);
+            summary_printf(sink, "disk", TONE_WARNING, "%s has a slow disk: on average a WAL fsync takes %.1f ms%s",
+                           name, value_seconds(disk, "fsync_seconds") * 1000, commit);
     }
 }
 
