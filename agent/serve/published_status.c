@@ -162,10 +162,9 @@ static void add_round(const struct published_status *round, struct published_sta
 }
 
 /* Warns once per version, for the first member that runs it. */
-static void warn_of_version(struct published_status *out, size_t first)
+static void warn_of_version(struct published_status *out, size_t first, const struct known_bug *bug)
 {
     const char *version = out->members[first].version;
-    const struct known_bug *bug = known_bad_etcd(version);
     struct message warning;
     char names[512] = "";
 
@@ -200,7 +199,9 @@ uint64_t status_board_read(struct status_board *board, struct published_status *
     add_round(&board->round, out_published, monotonic_ms());
     discount_stalled(out_published);
     for (size_t i = 0; i < out_published->member_count; i++) /* all versions are known only after the merge */
-        warn_of_version(out_published, i);
+        warn_of_version(out_published, i, known_bad_etcd(out_published->members[i].version));
+    for (size_t i = 0; i < out_published->member_count; i++) /* last, as the first to be dropped */
+        warn_of_version(out_published, i, known_defrag_bug_etcd(out_published->members[i].version));
     uint64_t version = board->version;
     (void)pthread_mutex_unlock(&board->lock);
     return version;

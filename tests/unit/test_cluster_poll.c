@@ -206,16 +206,18 @@ static void a_poll_is_merged_with_newer_data(void **state)
     free(later);
 }
 
-static void a_version_with_a_known_bug_gets_one_warning(void **state)
+static void each_known_bug_of_a_version_gets_one_warning(void **state)
 {
     struct bench *bench = *state;
     struct published_status *old = scene_well();
 
     snprintf(old->members[0].version, VERSION_BYTES, "3.4.23");
+    snprintf(old->members[1].version, VERSION_BYTES, "3.6.99");
     snprintf(old->members[2].version, VERSION_BYTES, "3.4.23");
     status_board_publish(bench->board, old);
     (void)status_board_read(bench->board, &bench->seen);
-    assert_int_equal(bench->seen.warning_count, 1);
+    assert_int_equal(bench->seen.warning_count, 2);
+    assert_non_null(strstr(bench->seen.warnings[1], "after a defragmentation"));
     assert_ptr_equal(strstr(bench->seen.warnings[0], "etcd 3.4.23 (etcd-0, etcd-2): "), bench->seen.warnings[0]);
     free(old);
 }
@@ -224,7 +226,7 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
     static const struct CMUnitTest tests[] = {
-        TEST(a_version_with_a_known_bug_gets_one_warning),    TEST(a_poll_queries_every_member),
+        TEST(each_known_bug_of_a_version_gets_one_warning),   TEST(a_poll_queries_every_member),
         TEST(an_unresponsive_member_is_not_shown_as_reached), TEST(a_response_from_another_member_is_ignored),
         TEST(an_unresponsive_member_does_not_block_the_poll), TEST(a_poll_is_merged_with_newer_data)};
     return cmocka_run_group_tests_name("cluster_poll", tests, NULL, NULL);
