@@ -137,6 +137,7 @@ static json_t *learner_object(const struct published_learner *learner)
     put(&object, "seconds_to_go", learner->left_ms < 0 ? json_null() : json_real((double)learner->left_ms / 1000.0));
     put(&object, "seconds_without_progress", json_real((double)learner->idle_ms / 1000.0));
     put(&object, "is_stalled", json_boolean(learner->is_stalled));
+    put(&object, "is_by_bytes", tri_or_null(learner->is_by_bytes));
     return object;
 }
 

@@ -157,14 +157,23 @@ static void print_learner(const json_t *learner, const char *name, const struct 
            idle = value_seconds(learner, "seconds_without_progress");
     json_int_t entries = value_count(learner, "entries_to_go");
     const char *colon = name[0] != '\0' ? ": " : "";
-    char when[64] = "";
+    const json_t *is_by_bytes = json_object_get(learner, "is_by_bytes");
+    char when[64] = "", size[CELL_BYTES];
 
     if (!json_is_object(learner))
         return;
+    display_write_size(value_count(learner, "bytes_to_go"), size);
     if (to_go >= 1)
         snprintf(when, sizeof when, ", about %.0f s", to_go);
     if (percent < 0 || entries < 0)
         summary_printf(sink, "learner", TONE_WARNING, "%.100s%scatching up with the leader", name, colon);
+    else if (!json_is_boolean(is_by_bytes))
+        summary_printf(sink, "learner", TONE_WARNING, "%.100s%san estimated %.0f %% caught up%s", name, colon, percent,
+                       when);
+    else if (json_is_true(is_by_bytes))
+        summary_printf(sink, "learner", TONE_WARNING,
+                       "%.100s%s%.0f %% of the leader's database size on disk, %s to go%s", name, colon, percent, size,
+                       when);
     else
         summary_printf(sink, "learner", TONE_WARNING, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s",
                        name, colon, percent, entries, entries == 1 ? "entry" : "entries", when);

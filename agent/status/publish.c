@@ -75,6 +75,8 @@ static void fill_learner(const struct sidecar *sidecar, struct published_status 
     out->learner.is_known = true;
     out->learner.fraction = (double)promote->percent / 100;
     out->learner.is_measured = promote->is_measured;
+    if (promote->is_measured)
+        out->learner.is_by_bytes = promote->is_by_bytes ? TRI_YES : TRI_NO;
     out->learner.entries_to_go = promote->entries_to_go;
     out->learner.bytes_to_go = promote->bytes_to_go;
     out->learner.idle_ms = promote->idle_ms;

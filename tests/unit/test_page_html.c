@@ -60,8 +60,12 @@ static struct published_status *learner(void)
     joiner->slot[0] = '\0';
     add_details(published);
     joiner->lag = 60000;
-    joiner->learner = (struct published_learner){
-        .is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
+    joiner->learner = (struct published_learner){.is_known = true,
+                                                 .is_measured = true,
+                                                 .is_by_bytes = TRI_NO,
+                                                 .fraction = 0.4,
+                                                 .entries_to_go = 60000,
+                                                 .left_ms = 12000};
     return published;
 }
 

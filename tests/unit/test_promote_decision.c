@@ -182,6 +182,7 @@ static void progress_is_reported(void **state)
     assert_int_equal(decision.bytes_to_go, 2000);
     assert_int_equal(decision.again_in_ms, PROMOTE_NEAR_MS);
     assert_int_equal(decision.percent, 75);
+    assert_false(decision.is_by_bytes);
     assert_int_equal(decision.eta_ms, 1000);
     assert_false(decision.is_stalled);
     facts.now_ms += PROMOTE_STALLED_AFTER_MS - 1;
@@ -260,6 +261,7 @@ static void disk_growth_counts_as_progress(void **state)
     assert_false(decision.is_stalled);
     assert_true(decision.is_measured);
     assert_in_range(decision.percent, 49, 50);
+    assert_true(decision.is_by_bytes);
     assert_in_range(decision.entries_to_go, 500, 510);
     assert_int_equal(decision.bytes_to_go, 2000000);
     assert_int_equal(decision.eta_ms, 2 * PROMOTE_STALLED_AFTER_MS);

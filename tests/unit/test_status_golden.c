@@ -96,6 +96,12 @@ static void learner(void)
         .is_measured = true, .percent = 57, .entries_to_go = 600, .bytes_to_go = 4096, .eta_ms = 12300, .idle_ms = 50};
 }
 
+static void receiving_learner(void)
+{
+    learner();
+    sidecar.report.promote.is_by_bytes = true;
+}
+
 static void stalled_learner(void)
 {
     learner();
@@ -228,7 +234,7 @@ static const struct scene {
     {"one-down", 3, one_down, NULL},   {"no-quorum", 3, no_quorum, NULL},
     {"restoring", 1, restoring, NULL}, {"leaving", 1, leaving, NULL},
     {"disks", 3, disks, NULL},         {"backups", 1, backups, NULL},
-    {"warnings", 3, warnings, NULL},
+    {"warnings", 3, warnings, NULL},   {"receiving-learner", 2, receiving_learner, NULL},
 };
 
 /* -- the outputs. The parts that never vary are pinned only for the first state -- */

@@ -113,6 +113,7 @@ static void a_learner_shows_its_progress(void **state)
     published->health.is_voter = false;
     published->health.is_learner = true;
     published->learner.is_known = published->learner.is_measured = true;
+    published->learner.is_by_bytes = TRI_NO;
     published->learner.fraction = 0.4;
     published->learner.entries_to_go = 600;
     published->learner.left_ms = 12 * 1000;
@@ -263,8 +264,12 @@ static void a_joining_member_is_not_shown_as_down(void **state)
 
     (void)state;
     joiner->is_learner = true;
-    joiner->learner = (struct published_learner){
-        .is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
+    joiner->learner = (struct published_learner){.is_known = true,
+                                                 .is_measured = true,
+                                                 .is_by_bytes = TRI_NO,
+                                                 .fraction = 0.9,
+                                                 .entries_to_go = 8,
+                                                 .left_ms = -1};
     assert_contains(
         published, &wide,
         "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "

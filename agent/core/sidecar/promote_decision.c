@@ -86,7 +86,7 @@ static void add_estimates_by_bytes(struct promote_decision *decision, const stru
 
     if (facts->own_answers || all <= 0 || done <= PROMOTE_EMPTY_DB_BYTES || facts->leader_committed == 0)
         return;
-    decision->is_measured = true;
+    decision->is_measured = decision->is_by_bytes = true;
     /* Only etcd itself can confirm 100%. */
     decision->percent = done >= all ? 99 : (unsigned)((double)done / (double)all * 99);
     decision->bytes_to_go = done >= all ? 0 : all - done;

@@ -39,8 +39,9 @@ struct published_learner {
     double fraction;  /* 0 to 1 */
     uint64_t entries_to_go;
     int64_t bytes_to_go;
-    int64_t left_ms; /* estimate; -1 = none */
-    int64_t idle_ms; /* without progress */
+    enum tri is_by_bytes; /* measured by bytes on disk, not by Raft indexes; an older agent does not say */
+    int64_t left_ms;      /* estimate; -1 = none */
+    int64_t idle_ms;      /* without progress */
     bool is_stalled;
     int64_t learner_since_ms;
 };

@@ -77,6 +77,7 @@ struct promote_decision {
     unsigned percent; /* 0 to 100, of the leader's commit index */
     uint64_t entries_to_go;
     int64_t bytes_to_go; /* estimated from the two database sizes; accurate during a snapshot transfer */
+    bool is_by_bytes;    /* percent and entries_to_go are such estimates */
     int64_t eta_ms;      /* -1 = unknown */
     int64_t idle_ms;     /* time without progress: no pending entry was applied, or the learner was unresponsive */
     bool is_stalled;     /* idle for PROMOTE_STALLED_AFTER_MS */
