@@ -148,6 +148,8 @@ static void take_learner(const json_t *learner, struct published_learner *out)
         out->left_ms = (int64_t)(left * 1000);
     if (idle >= 0)
         out->idle_ms = (int64_t)(idle * 1000);
+    if (json_is_boolean(json_object_get(learner, "is_by_bytes")))
+        out->is_by_bytes = json_is_true(json_object_get(learner, "is_by_bytes")) ? TRI_YES : TRI_NO;
     out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
 }
 

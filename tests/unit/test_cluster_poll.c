@@ -32,7 +32,8 @@ struct bench {
 static const char sidecar_response[] =
     "{\"member_id\": \"20000000000000a0\", \"cluster_id\": \"c1\", \"clients\": {\"connections\": 7}, "
     "\"snapshots\": {\"failure\": \"no room\"},"
-    "\"learner\": {\"percent\": 40, \"entries_to_go\": 600, \"seconds_to_go\": 12, \"is_stalled\": false}}";
+    "\"learner\": {\"percent\": 40, \"entries_to_go\": 600, \"seconds_to_go\": 12, \"is_stalled\": false, "
+    "\"is_by_bytes\": true}}";
 
 static void answer(struct fake_server *server, int connection)
 {
@@ -145,6 +146,7 @@ static void a_poll_queries_every_member(void **state)
     assert_true(third->has_connections && third->connections == 7 && !bench->seen.members[1].has_connections);
     assert_true(third->snapshot_failed && !bench->seen.members[1].snapshot_failed);
     assert_true(third->learner.is_measured && third->learner.entries_to_go == 600 && third->learner.left_ms == 12000);
+    assert_int_equal(third->learner.is_by_bytes, TRI_YES);
     asked = bench->etcds[1].requests;
     for (int i = 0; i < 100; i++)
         status_board_request_round(bench->board);
