@@ -8,12 +8,12 @@
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/operate/restore_members.h"
 #include "usher/core/sidecar/member_owner.h"
+#include "usher/join/observe.h"
 #include "usher/join/restore.h"
 #include "usher/util/log.h"
 
-enum { ASK_EVERY_MS = 10 * 1000, LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };
-/* A restart or an election is over by then, and every agent reports its volume. */
-enum { ADVISE_AFTER_MS = LAST_DATA_AFTER_MS + 5000, ADVICE_LINE_EVERY_MS = 60 * 1000 };
+enum { LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };
+enum { ADVICE_LINE_EVERY_MS = 60 * 1000 };
 
 /* A location comes from the set record, and the command is copied into a shell. */
 static void add_quoted(struct bounded_text *text, const char *word)
@@ -165,31 +165,15 @@ static bool write_advice_to_join(const struct usher *usher, const struct site_su
     return true;
 }
 
-/* An agent reports its volume some seconds into an outage, and until then a snapshot would pass for the newest data.
- * A damaged volume is never reported, so the wait ends. */
-static bool awaits_report(struct usher *usher, const struct asked_volumes *asked)
-{
-    int64_t now_ms = world_now_ms(usher->world);
-    bool is_missing = false;
-
-    for (size_t i = 0; i < asked->count; i++)
-        is_missing |= cluster_id_equals(asked->volumes[i].cluster, usher->record.cluster) &&
-                      !asked->volumes[i].is_empty && asked->volumes[i].data.applied_index == 0;
-    if (!is_missing || now_ms - usher->advice.missed_at_ms > 2 * ASK_EVERY_MS)
-        usher->advice.missing_since_ms = now_ms;
-    if (is_missing)
-        usher->advice.missed_at_ms = now_ms;
-    return is_missing && now_ms - usher->advice.missing_since_ms < ADVISE_AFTER_MS;
-}
-
 static void advise(struct usher *usher, struct site_survey *survey)
 {
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = sizeof usher->advice.text - 1};
 
     observe_survey(usher, survey);
     if (!write_advice_to_join(usher, survey, &text)) {
-        if (awaits_report(usher, &survey->asked))
-            usher->advice.again_at_ms = world_now_ms(usher->world) + ASK_EVERY_MS / 2;
+        if (restore_advice_awaits_report(&usher->advice.wait, survey->asked.volumes, survey->asked.count,
+                                         usher->record.cluster, world_now_ms(usher->world)))
+            usher->advice.again_at_ms = world_now_ms(usher->world) + ADVICE_ASK_EVERY_MS / 2;
         else
             write_advice(usher, survey, &text);
     }
@@ -206,7 +190,7 @@ const char *restore_advice(struct usher *usher)
         return "";
     if (now_ms < usher->advice.again_at_ms)
         return usher->advice.text;
-    usher->advice.again_at_ms = now_ms + ASK_EVERY_MS;
+    usher->advice.again_at_ms = now_ms + ADVICE_ASK_EVERY_MS;
     usher->advice.text[0] = '\0';
     if (usher->settings->snapshot_to[0] != '\0' && now_ms >= usher->advice.list_at_ms) {
         usher->advice.list_at_ms = now_ms + LIST_EVERY_MS;
@@ -224,8 +208,10 @@ const char *restore_advice(struct usher *usher)
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms)
 {
     int64_t now_ms = world_now_ms(usher->world);
-    const char *advice =
-        outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
+    /* The first condition spares a healthy cluster the read of a file. */
+    bool is_due = outage_ms >= LAST_DATA_AFTER_MS &&
+                  restore_advice_is_due(&usher->record, outage_ms, observe_election_timeout_ms(usher));
+    const char *advice = is_due ? restore_advice(usher) : "";
 
     if (advice[0] != '\0' && now_ms >= *line_at_ms) {
         struct message warning;

@@ -25,7 +25,7 @@ static void describe_wait(const struct set_record *record, int64_t waited_ms, ch
     bool is_trying = set_record_restore_phase(record) == RESTORE_PHASE_TRYING;
     const char *awaited = is_trying ? NULL : set_record_restore_awaited(record);
 
-    if (set_record_restore_patience_ms(record) == 0)
+    if (set_record_restore_patience_ms(record, 0) == 0)
         snprintf(out, RESTORE_WHY_BYTES, "%.253s, which has the snapshot, has left the cluster", record->restore.slot);
     else
         snprintf(out, RESTORE_WHY_BYTES, "for %lld s, %.253s has not %s", (long long)(waited_ms / 1000),
@@ -51,7 +51,7 @@ void restore_withdraw_if_overdue(struct usher *usher)
         usher->restore_wait.since_ms = now_ms;
     }
     waited_ms = now_ms - usher->restore_wait.since_ms;
-    if (waited_ms < set_record_restore_patience_ms(record))
+    if (waited_ms < set_record_restore_patience_ms(record, observe_election_timeout_ms(usher)))
         return;
     describe_wait(record, waited_ms, evidence);
     if (apply_restore_withdraw(usher, REASON_RESTORE_TIMED_OUT, evidence, &err))

@@ -5,6 +5,7 @@
 
 #include "usher/core/sidecar/schedule_decision.h"
 #include "usher/join/apply.h"
+#include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
 /* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
@@ -125,7 +126,7 @@ static void note_success(struct memory *memory, const struct iteration *iteratio
 static void describe_unresponsive(struct message *out)
 {
     message_set(out, "the local etcd stopped responding");
-    message_seen(out, "no linearizable read succeeded for 10 s during the snapshot");
+    message_seen(out, "no linearizable read succeeded within etcd's request timeout during the snapshot");
     message_next(
         out, "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log");
 }
@@ -136,7 +137,8 @@ static void cancel_if_blocking(struct memory *memory, const struct iteration *it
     const struct world *world = iteration->usher->world;
 
     memory->etcd_stops |= iteration->asked != LEAVE_NOT_ASKED;
-    memory->etcd_is_unresponsive |= schedule_must_abort(now_ms - iteration->quorum_read_at_ms);
+    memory->etcd_is_unresponsive |=
+        schedule_must_abort(now_ms - iteration->quorum_read_at_ms, observe_election_timeout_ms(iteration->usher));
     if (memory->etcd_stops || memory->etcd_is_unresponsive)
         world->host.end_snapshot(world->self);
 }

@@ -92,20 +92,24 @@ static const struct {
     bool is_plain;
     int64_t for_ms;
     enum tri verdict;
+    int64_t election_ms;
 } voter_rows[] = {
-    {"the connection also existed at the previous read", {.held_ms = 50}, true, 0, TRI_YES},
-    {"a new connection may belong to another process", {.held_ms = 0}, true, 0, TRI_UNKNOWN},
-    {"with TLS it may still refuse our certificate", {.held_ms = 50}, false, 0, TRI_UNKNOWN},
-    {"the connection has outlasted a handshake", {.held_ms = 250}, false, 0, TRI_YES},
-    {"a handshake with a distant voter takes longer", {.held_ms = 250, .response_ms = 200}, false, 0, TRI_UNKNOWN},
+    {"the connection also existed at the previous read", {.held_ms = 50}, true, 0, TRI_YES, 0},
+    {"a new connection may belong to another process", {.held_ms = 0}, true, 0, TRI_UNKNOWN, 0},
+    {"with TLS it may still refuse our certificate", {.held_ms = 50}, false, 0, TRI_UNKNOWN, 0},
+    {"the connection has outlasted a handshake", {.held_ms = 250}, false, 0, TRI_YES, 0},
+    {"a handshake with a distant voter takes longer", {.held_ms = 250, .response_ms = 200}, false, 0, TRI_UNKNOWN, 0},
     {"the connection has outlasted a distant voter's handshake",
      {.held_ms = 450, .response_ms = 200},
      false,
      0,
-     TRI_YES},
-    {"a dial from our own network cannot hang", {.is_here = true}, true, 300, TRI_YES},
-    {"a distant voter has a longer dial timeout", {.response_ms = 200}, true, 3400, TRI_UNKNOWN},
-    {"the longer dial timeout has passed", {.response_ms = 200}, true, 3500, TRI_YES},
+     TRI_YES,
+     0},
+    {"a dial from our own network cannot hang", {.is_here = true}, true, 300, TRI_YES, 0},
+    {"a distant voter has a longer dial timeout", {.response_ms = 200}, true, 3400, TRI_UNKNOWN, 0},
+    {"the longer dial timeout has passed", {.response_ms = 200}, true, 3500, TRI_YES, 0},
+    {"a long election timeout lets a dial hang longer", {.response_ms = 200}, true, 11400, TRI_UNKNOWN, 10000},
+    {"that dial would have timed out", {.response_ms = 200}, true, 11500, TRI_YES, 10000},
 };
 
 static void a_held_connection_proves_reachability_without_waiting(void **state)
@@ -116,6 +120,7 @@ static void a_held_connection_proves_reachability_without_waiting(void **state)
             .target = {OURS}, .may_hang = true, .is_plain = voter_rows[i].is_plain, .voter_count = 1};
         struct reached_watch watch = {0};
         enum tri verdict = TRI_UNKNOWN;
+        facts.election_timeout_ms = voter_rows[i].election_ms;
         facts.voters[0] = voter_rows[i].voter;
         facts.voters[0].id.value = 1;
         facts.voters[0].is_up = TRI_YES;

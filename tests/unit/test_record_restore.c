@@ -98,18 +98,19 @@ static void a_trial_is_stored_in_a_state_that_older_agents_ignore(void **state)
 static void the_patience_depends_on_the_phase_and_the_snapshot(void **state)
 {
     (void)state;
-    assert_true(set_record_restore_patience_ms(record) == INT64_MAX);
+    assert_true(set_record_restore_patience_ms(record, 0) == INT64_MAX);
     scene_trial(bench, "pod-1");
-    assert_in_range(set_record_restore_patience_ms(record), 20 * 60 * 1000, 21 * 60 * 1000); /* unknown size */
+    assert_in_range(set_record_restore_patience_ms(record, 0), 20 * 60 * 1000, 21 * 60 * 1000); /* unknown size */
     record->restore.snapshot_bytes = 1000 * 1000 * 1000;
     record->slots[0].has_left = true;
-    assert_int_equal(set_record_restore_patience_ms(record), 460 * 1000);
+    assert_int_equal(set_record_restore_patience_ms(record, 0), 460 * 1000);
     record->slots[1].has_left = true;
-    assert_int_equal(set_record_restore_patience_ms(record), 0);
+    assert_int_equal(set_record_restore_patience_ms(record, 0), 0);
     record->restore.member_count = 1; /* it had left before the request */
-    assert_int_equal(set_record_restore_patience_ms(record), 460 * 1000);
+    assert_int_equal(set_record_restore_patience_ms(record, 0), 460 * 1000);
     assert_true(set_record_note_stopped(record, "pod-1", 1));
-    assert_int_equal(set_record_restore_patience_ms(record), 60 * 1000);
+    assert_int_equal(set_record_restore_patience_ms(record, 0), 60 * 1000);
+    assert_int_equal(set_record_restore_patience_ms(record, 20000), 136 * 1000); /* etcd alone may take 90 s to stop */
 }
 
 static void a_stale_request_has_no_effect(void **state)

@@ -247,8 +247,10 @@ static void failures_are_retried_with_backoff(void **state)
 static void a_stalled_snapshot_is_aborted_after_ten_seconds(void **state)
 {
     (void)state;
-    assert_false(schedule_must_abort(9999));
-    assert_true(schedule_must_abort(10000));
+    assert_false(schedule_must_abort(9999, 0));
+    assert_true(schedule_must_abort(10000, 0));
+    assert_false(schedule_must_abort(47999, 20000)); /* an election may still be under way */
+    assert_true(schedule_must_abort(48000, 20000));
 }
 
 static void a_wait_ends_when_the_head_start_or_the_backoff_does(void **state)

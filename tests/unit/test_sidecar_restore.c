@@ -397,6 +397,12 @@ static void a_long_outage_names_the_command(void **state)
     fake_world_take(&sidecar, &task_restore);
     assert_non_null(strstr(sidecar.report.restore_advice,
                            "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));
+    scratch_write(scratch_path("%s/" ETCD_ELECTION_FILE, fake.settings.plan_dir), "10000", 5);
+    fake_world_take(&sidecar, &task_restore);
+    assert_string_equal(sidecar.report.restore_advice, ""); /* this may still be an election */
+    fake.jumped_ms += 90 * 1000;
+    fake_world_take(&sidecar, &task_restore);
+    assert_non_null(strstr(sidecar.report.restore_advice, "kubectl usher restore"));
     sidecar.iteration.own.has_quorum = true;
     fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");

@@ -2,13 +2,15 @@
 
 #include <string.h>
 
+#include "usher/core/cluster/etcd_timing.h"
+
 /* A trial may begin only after the kubelet's longest restart back-off of 5 minutes. The restore tool and etcd then read
  * the snapshot, which a slow network volume does at this rate. Agents of cf6b3d6 drop the size from the request. */
 enum { TRIAL_PATIENCE_MS = 6 * 60 * 1000, TRIAL_BYTES_PER_MS = 10 * 1000 };
 #define LARGEST_SNAPSHOT_BYTES (INT64_C(8) << 30)
-/* Covers a missed prompt (5 s), etcd's graceful stop (a leadership transfer and open requests, 7 s each), and a few
- * slow calls to the API server. Clients are not served meanwhile. */
-enum { STOP_PATIENCE_MS = 60 * 1000 };
+/* Covers a missed prompt (5 s) and a few slow calls to the API server. etcd's graceful stop comes on top: one request
+ * timeout for open requests, and one for a leadership transfer. Clients are not served meanwhile. */
+enum { STOP_PATIENCE_MS = 46 * 1000 };
 
 #define CLUSTER_PREFIX "cluster "
 
@@ -85,7 +87,7 @@ bool set_record_restore_stops(const struct set_record *record, const char *slot)
            (phase == RESTORE_PHASE_TRYING && strcmp(record->restore.slot, slot) == 0);
 }
 
-int64_t set_record_restore_patience_ms(const struct set_record *record)
+int64_t set_record_restore_patience_ms(const struct set_record *record, int64_t election_timeout_ms)
 {
     const struct restore_request *request = &record->restore;
     int64_t bytes = request->snapshot_bytes > 0 ? request->snapshot_bytes : LARGEST_SNAPSHOT_BYTES;
@@ -93,7 +95,7 @@ int64_t set_record_restore_patience_ms(const struct set_record *record)
     if (!set_record_restore_is_pending(record) || restore_request_joins(request))
         return INT64_MAX;
     if (request->state == REQUEST_PENDING)
-        return STOP_PATIENCE_MS;
+        return STOP_PATIENCE_MS + 2 * etcd_request_timeout_ms(election_timeout_ms);
     for (size_t i = 0; i < record->slot_count; i++)
         if (record->slots[i].has_left && strcmp(record->slots[i].name, request->slot) == 0 &&
             restore_request_find(request, request->slot) != NULL) /* it was a member when the request was made */

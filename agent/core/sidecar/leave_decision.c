@@ -238,23 +238,6 @@ static bool is_listed(const struct cluster_facts *facts)
     return cluster_has_member_list(facts) && member_list_find(&facts->view->list, facts->ours) != NULL;
 }
 
-/* etcd's default also serves as the minimum, since the agent's own polls take seconds. etcd refuses to start with a
- * timeout above the maximum. */
-int64_t election_timeout_or_default_ms(int64_t timeout_ms)
-{
-    enum { DEFAULT_MS = 1000, LONGEST_MS = 50 * 1000 };
-
-    return timeout_ms < DEFAULT_MS ? DEFAULT_MS : timeout_ms > LONGEST_MS ? LONGEST_MS : timeout_ms;
-}
-
-/* A round lasts up to two timeouts, and a split vote needs another. */
-int64_t election_over_ms(int64_t timeout_ms)
-{
-    enum { ROUNDS = 5 };
-
-    return election_timeout_or_default_ms(timeout_ms) * 2 * ROUNDS;
-}
-
 bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over)
 {
     return live != LIVE_UNKNOWN || is_deadline_over;

@@ -1,8 +1,10 @@
 #include "usher/core/sidecar/reached.h"
 
+#include "usher/core/cluster/etcd_timing.h"
 #include "usher/core/sidecar/quorum.h"
 
-/* etcd's dial times out after a second plus an election timeout, which should be ten round trips. */
+/* etcd's dial times out after a fixed second plus an election timeout; DIAL_MS adds a margin. A distant voter's
+ * election timeout may be longer than ours, since it should be ten round trips. */
 enum { DIAL_MS = 1500, ELECTION_ROUND_TRIPS = 10 };
 
 size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1) - 1; }
@@ -22,13 +24,14 @@ static struct reached_up follow(const struct reached_watch *watch, const struct 
 /* True if the voter's own connection has outlasted a handshake, or its gauge has outlasted any pending dial. */
 static bool reaches(const struct reached_facts *facts, const struct reached_voter *voter, const struct reached_up *up)
 {
-    int64_t hangs_ms = DIAL_MS + ELECTION_ROUND_TRIPS * up->response_ms, steady_ms = REACHED_STEADY_MS;
+    int64_t ours_ms = election_timeout_or_default_ms(facts->election_timeout_ms);
+    int64_t theirs_ms = ELECTION_ROUND_TRIPS * up->response_ms, steady_ms = REACHED_STEADY_MS;
     int64_t handshake_ms = facts->is_plain ? 1 : REACHED_STEADY_MS + up->response_ms;
 
     if (voter->held_ms >= handshake_ms)
         return true;
     if (facts->may_hang && !voter->is_here)
-        steady_ms = hangs_ms > REACHED_STEADY_SILENT_MS ? hangs_ms : REACHED_STEADY_SILENT_MS;
+        steady_ms = DIAL_MS + (theirs_ms > ours_ms ? theirs_ms : ours_ms);
     return facts->now_ms - up->since_ms >= steady_ms;
 }
 

@@ -2,9 +2,14 @@
 
 #include <string.h>
 
+#include "usher/core/cluster/etcd_timing.h"
 #include "usher/core/operate/snapshot_decision.h"
 
-enum { BLOCKED_MS = 10 * 1000, OBSTACLE_MS = 20 * 1000, DOUBLINGS_MAX = 16 };
+enum {
+    POLLS_MS = 3000,         /* one of our polls, and the pause before it */
+    OBSTACLE_MS = 20 * 1000, /* a login or a certificate rotation; an operator learns of a failure within a minute */
+    DOUBLINGS_MAX = 16,
+};
 
 static bool is_credible(const struct taken_snapshot *snapshot, int64_t every_ms, int64_t now_s)
 {
@@ -139,4 +144,7 @@ bool schedule_obstacle_is_failure(int64_t every_ms, int64_t lasted_ms, unsigned 
     return lasted_ms >= OBSTACLE_MS && (failures == 0 || since_failure_ms >= backoff_ms(every_ms, failures));
 }
 
-bool schedule_must_abort(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= BLOCKED_MS; }
+bool schedule_must_abort(int64_t since_quorum_read_ms, int64_t election_timeout_ms)
+{
+    return since_quorum_read_ms >= etcd_request_timeout_ms(election_timeout_ms) + POLLS_MS;
+}

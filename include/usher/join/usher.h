@@ -3,6 +3,7 @@
 
 #include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/join_decision.h"
+#include "usher/core/operate/advice_decision.h"
 #include "usher/core/operate/restore_join.h"
 #include "usher/core/sidecar/own_status.h"
 #include "usher/core/sidecar/peer_connectivity.h"
@@ -128,9 +129,9 @@ struct usher {
     struct {
         char text[RESTORE_ADVICE_BYTES];
         int64_t again_at_ms, list_at_ms;
-        int64_t missing_since_ms, missed_at_ms; /* when an agent's report of its volume was first and last missing */
-        struct taken_snapshot listed;           /* the newest snapshot that a listing of the backup location found */
-    } advice;                                   /* restore_advice.c */
+        struct report_wait wait;
+        struct taken_snapshot listed; /* the newest snapshot that a listing of the backup location found */
+    } advice;                         /* restore_advice.c */
     struct {
         char id[NONCE_BYTES]; /* of the pending request */
         size_t stopped;       /* members that had confirmed their stop at `since_ms` */

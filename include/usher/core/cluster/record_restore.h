@@ -26,8 +26,9 @@ bool set_record_restore_is_pending(const struct set_record *record);
 /* True if a pending request needs the etcd of this slot to be down. */
 bool set_record_restore_stops(const struct set_record *record, const char *slot);
 /* How long a pending request may go without progress (a new phase, or a confirmed stop) before any agent withdraws it.
- * 0 if its bootstrap member has left, and INT64_MAX if no request is pending or it waits for another site. */
-int64_t set_record_restore_patience_ms(const struct set_record *record);
+ * 0 if its bootstrap member has left, and INT64_MAX if no request is pending or it waits for another site.
+ * `election_timeout_ms` is that of the local etcd; 0 = unknown. */
+int64_t set_record_restore_patience_ms(const struct set_record *record, int64_t election_timeout_ms);
 /* STOPPING: names a slot that may hold data, was not declared lost, and has not confirmed its stop; NULL = none. */
 const char *set_record_restore_awaited(const struct set_record *record);
 /* True if this slot bootstraps, or has bootstrapped, `cluster` (0 = not known yet) under the nonce of a restore that

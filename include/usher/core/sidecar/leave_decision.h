@@ -6,6 +6,7 @@
 #pragma once
 
 #include "usher/core/cluster/api_facts.h"
+#include "usher/core/cluster/etcd_timing.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/cluster_facts.h"
@@ -89,13 +90,6 @@ struct leave_decision leave_decide_dead(const struct leave_facts *facts, struct 
 
 /* True if our leave ends a migration: the set has no listed member and wants no pods, and other voters remain. */
 bool leave_was_last_of_set(const struct cluster_facts *facts);
-
-/* Returns the election timeout from which waits are derived. `timeout_ms` is etcd's own; 0 = unknown. */
-int64_t election_timeout_or_default_ms(int64_t timeout_ms);
-
-/* Returns how long a loss of quorum may still be an election. `timeout_ms` is etcd's --election-timeout; 0 = unknown.
- */
-int64_t election_over_ms(int64_t timeout_ms);
 
 /* LEAVE_LIST_FRESH_MS covers a whole poll (POLL_MS in poll.c). Else no member could leave if all polls time out. */
 enum { LEAVE_LIST_FRESH_MS = 3000, LEADER_MOVES_MAX = 3 };

@@ -16,8 +16,6 @@
 enum {
     /* How long the gauge must stay set if a dial fails at once. Also covers a handshake that rejects a certificate. */
     REACHED_STEADY_MS = 250,
-    /* The minimum if a dial may hang. An election timeout should be ten round trips, or one second. */
-    REACHED_STEADY_SILENT_MS = 2500,
     REACHED_GAP_MS = 5000, /* a longer gap between two reads resets the watch */
     /* If the needed voters cannot be queried and none reports a failure, assume reachability after this time. */
     REACHED_UNASKED_MS = 10 * 1000,
@@ -33,8 +31,9 @@ struct reached_voter {
 
 struct reached_facts {
     struct member_id target;
-    bool may_hang; /* its address is not known to accept or refuse connections immediately */
-    bool is_plain; /* no TLS, so no certificate can be rejected after a connection is accepted */
+    bool may_hang;               /* its address is not known to accept or refuse connections immediately */
+    bool is_plain;               /* no TLS, so no certificate can be rejected after a connection is accepted */
+    int64_t election_timeout_ms; /* of the local etcd, which stands in for the voters'; 0 = unknown */
     size_t voter_count;
     struct reached_voter voters[MEMBERS_MAX]; /* all voters except the target, in every read */
     int64_t now_ms;

@@ -69,6 +69,7 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts);
  * not: a login or a certificate rotation takes a moment. */
 bool schedule_obstacle_is_failure(int64_t every_ms, int64_t lasted_ms, unsigned failures, int64_t since_failure_ms);
 
-/* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
- * defragmentation waits for all readers, and blocks all other requests meanwhile. */
-bool schedule_must_abort(int64_t since_quorum_read_ms);
+/* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for longer than
+ * its request timeout, which allows for an election. A defragmentation waits for all readers, and blocks all other
+ * requests meanwhile. `election_timeout_ms` is 0 if unknown. */
+bool schedule_must_abort(int64_t since_quorum_read_ms, int64_t election_timeout_ms);
