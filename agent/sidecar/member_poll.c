@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "usher/join/apply.h"
+#include "usher/join/observe.h"
 #include "usher/util/bounded_text.h"
 
 enum { ASK_MS = 1000 };
@@ -352,6 +353,7 @@ enum tri reached_evaluate(struct reached *reached, const struct iteration *itera
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
                      member_poll->took_ms > FAR_MS || /* connecting takes several round trips */
                      asks_another_set(iteration->usher, &facts);
+    facts.election_timeout_ms = observe_election_timeout_ms(iteration->usher);
     facts.is_plain = strncmp(reached->url, "http://", 7) == 0;
     verdict = reached_judge(&reached->watch, &facts);
     note_denied(reached, &facts);
