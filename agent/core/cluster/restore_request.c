@@ -52,7 +52,7 @@ bool restore_request_joins(const struct restore_request *request)
  */
 bool restore_request_kills(const struct restore_request *request, int64_t closed_for_ms)
 {
-    enum { COMMITTED_AFTER_MS = 400 };
+    enum { COMMITTED_AFTER_MS = 400 }; /* four times etcd's default --backend-batch-interval */
 
     return request->state == REQUEST_PENDING && request->accepts_newer_data && closed_for_ms >= COMMITTED_AFTER_MS;
 }

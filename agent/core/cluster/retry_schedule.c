@@ -7,7 +7,7 @@ enum retry_class retry_class_of(const struct etcd_answer *answer)
     switch (answer->refusal) {
     case REFUSAL_TOO_MANY_LEARNERS: return RETRY_LEARNER_LIMIT;
     case REFUSAL_UNHEALTHY_CLUSTER:
-    case REFUSAL_NOT_ENOUGH_STARTED: return RETRY_FIVE_SECONDS;
+    case REFUSAL_NOT_ENOUGH_STARTED: return RETRY_UNHEALTHY_CLUSTER;
     case REFUSAL_ID_EXISTS:
     case REFUSAL_MEMBER_NOT_FOUND: return RETRY_SAME_SECOND;
     case REFUSAL_PEER_URL_EXISTS:
@@ -37,6 +37,7 @@ enum retry_class retry_class_of(const struct etcd_answer *answer)
     return RETRY_GENERAL;
 }
 
+/* Our own poll intervals: the delays limit only the load. The exception is the second in etcd's member IDs. */
 static int64_t base_ms(enum retry_class class, unsigned attempts)
 {
     unsigned doublings = attempts < 4 ? attempts : 4;
@@ -44,7 +45,7 @@ static int64_t base_ms(enum retry_class class, unsigned attempts)
     switch (class) {
     case RETRY_READ_AGAIN: return 50LL << doublings; /* 50 to 800 ms */
     case RETRY_LEARNER_LIMIT: return 100;
-    case RETRY_FIVE_SECONDS: return 100;
+    case RETRY_UNHEALTHY_CLUSTER: return 100;
     case RETRY_SAME_SECOND: return 1000;
     case RETRY_GENERAL:
     case RETRY_UNKNOWN: break;

@@ -9,6 +9,7 @@
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/sidecar/quorum.h"
 
+/* Our own poll intervals. The bootstrap member's adds to the time in which no client is served. */
 enum { RESTORE_AGAIN_MS = 500, BOOTSTRAP_MEMBER_AGAIN_MS = 100 };
 
 static struct join_decision about_old_cluster(const struct join_facts *facts, struct join_decision decision)

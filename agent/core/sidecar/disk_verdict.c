@@ -1,6 +1,12 @@
 #include "usher/core/sidecar/disk_verdict.h"
 
-enum { SLOW_WINDOWS = 2, DEFAULT_ELECTION_MS = 1000, POLLS_MS = 3000, LONGEST_US = 1000 * 1000 * 1000 };
+#include "usher/core/cluster/etcd_timing.h"
+
+enum {
+    SLOW_WINDOWS = 2,
+    POLLS_MS = 3000,                 /* one of our polls, and the pause before it */
+    LONGEST_US = 1000 * 1000 * 1000, /* only keeps the arithmetic from overflowing */
+};
 
 /* Returns at least 1, since 0 means that there was no sample. */
 static int64_t average_us(struct latency_total from, struct latency_total to)
@@ -45,7 +51,7 @@ static void close_window(struct disk_watch *watch, const struct disk_facts *fact
 static bool is_stalled(const struct disk_watch *watch, const struct disk_facts *facts)
 {
     const struct disk_counters *now = &facts->counters;
-    int64_t election_ms = facts->election_timeout_ms > 0 ? facts->election_timeout_ms : DEFAULT_ELECTION_MS;
+    int64_t election_ms = election_timeout_or_default_ms(facts->election_timeout_ms);
 
     if (facts->without_quorum_ms < 2 * election_ms + POLLS_MS || !now->sees_leader || now->is_busy)
         return false;

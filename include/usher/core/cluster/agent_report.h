@@ -47,7 +47,11 @@ struct termination_report {
 
 /* A summary of the data on a member's volume, used to choose a volume after a quorum loss
  * (core/operate/rescue_decision.h). The agent publishes it in /status once its etcd has had no quorum for
- * LAST_DATA_AFTER_MS, so that an election does not count as a quorum loss. Zeroed = not reported. */
+ * LAST_DATA_AFTER_MS. Zeroed = not reported.
+ *
+ * That time is part of the protocol between agents, and must not follow the election timeout: readers of every release
+ * wait only this long for a report. A report during an election is harmless, since volumes of a quorum forbid a rescue.
+ */
 enum { LAST_DATA_AFTER_MS = 10 * 1000 };
 
 struct last_member {

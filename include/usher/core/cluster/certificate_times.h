@@ -11,6 +11,7 @@ struct certificate_times {
     bool is_untrusted; /* for a chain: it leads to none of the trusted CAs */
 };
 
+/* The time that an operator needs to renew a certificate. */
 enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };
 
 /* Returns the time by which the certificate should have been renewed: two weeks before it expires, or a tenth of its

@@ -59,6 +59,6 @@ uint64_t restore_request_highest_stopped(const struct restore_request *request);
 /* True if the set bootstraps no cluster of its own, and joins the one that another site restored. */
 bool restore_request_joins(const struct restore_request *request);
 /* True if an etcd that got SIGTERM for this request, and has refused clients for `closed_for_ms`, is to be killed. Its
- * shutdown waits up to 7 s for open requests, and as long for a leadership transfer to a member that is stopping too.
- */
+ * shutdown waits a request timeout for open requests, and as long for a leadership transfer to a member that is
+ * stopping too. */
 bool restore_request_kills(const struct restore_request *request, int64_t closed_for_ms);

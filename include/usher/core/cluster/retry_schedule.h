@@ -9,7 +9,7 @@ enum retry_class {
     RETRY_READ_AGAIN,  /* unknown outcome, or an error that calls for a new member list: retry quickly, then back off */
     RETRY_LEARNER_LIMIT, /* another learner is joining, and etcd allows one at a time */
     /* etcd requires every voter to have been connected for 5 s; requests are cheap, so poll often */
-    RETRY_FIVE_SECONDS,
+    RETRY_UNHEALTHY_CLUSTER,
     RETRY_SAME_SECOND, /* the member ID collides with one generated in the same second: wait for the next second */
     RETRY_GENERAL,     /* no leader, request not sent, or an unknown error */
 };

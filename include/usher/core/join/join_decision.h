@@ -120,19 +120,22 @@ struct join_decision bootstrap_decide(const struct join_facts *facts);
 /* Returns true if the set record and the settings allow this agent to claim the bootstrap. Queries no other agent. */
 bool bootstrap_may_claim(const struct join_facts *facts);
 
-/* JOIN_POLL_WINDOW_MS is how long J3 and J14 poll before they refuse. JOIN_AFTER_REMOVAL_MS delays an ADD after a
- * removal, because etcd derives member IDs from the time in seconds. JOIN_LEARNER_GONE_MS is how long an unstarted
- * learner may block others while nothing listens at its URL; its etcd image may have to be pulled. JOIN_MACHINE_GONE_MS
- * is how long a machine may take to restart. */
 enum {
+    /* How long J3 and J14 poll before they refuse. etcd notices a dead peer after its read timeout, 5 s by default, and
+     * our two reads of the peer metrics follow. */
     JOIN_POLL_WINDOW_MS = 10 * 1000,
-    JOIN_DIAL_WAIT_MS = 60 * 1000, /* a single voter dials the second one ten times a second */
+    /* A single voter dials the second one ten times a second. A dial that hangs ends within 51 s, at etcd's longest
+     * election timeout. */
+    JOIN_DIAL_WAIT_MS = 60 * 1000,
+    /* Delays an ADD after a removal, because etcd derives member IDs from the time in seconds. */
     JOIN_AFTER_REMOVAL_MS = 1100,
+    /* How long an unstarted learner may block others while nothing listens at its URL: the kubelet's longest restart
+     * back-off, or an image pull. */
     JOIN_LEARNER_GONE_MS = 5 * 60 * 1000,
-    JOIN_MACHINE_GONE_MS = 5 * 60 * 1000,
-    JOIN_AGAIN_SOON_MS = 250,
-    JOIN_TRIED_AGAIN_MS = 10, /* the next poll itself waits for the trial start to finish */
-    JOIN_AGAIN_MS = 1000
+    JOIN_MACHINE_GONE_MS = 5 * 60 * 1000, /* how long a machine may take to reboot */
+    JOIN_AGAIN_SOON_MS = 250,             /* our poll interval for a condition that passes by itself */
+    JOIN_TRIED_AGAIN_MS = 10,             /* the next poll itself waits for the trial start to finish */
+    JOIN_AGAIN_MS = 1000,                 /* our poll interval while an operator or another pod has to act */
 };
 
 /* When etcd fails to start: is its data the cause, and can the cluster do without the member? `facts` must include the

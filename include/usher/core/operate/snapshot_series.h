@@ -52,6 +52,8 @@ enum location_verdict {
 enum location_verdict snapshot_series_judge(const struct location_facts *facts, const struct snapshot_name *names,
                                             size_t count, size_t *out_at);
 
+/* The time that an operator has to notice a wrong restore. It must outlast restarts, so it is measured between the
+ * wall clocks of two members; their difference shortens or extends it. */
 enum { RETENTION_GRACE_S = 24 * 60 * 60, RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 
 struct snapshot_retention {

@@ -9,7 +9,8 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/quorum.h"
 
-/* A longer gap between two rounds restarts the timer, because the member may have been up in between. */
+/* A longer gap between two rounds restarts the timer, because the member may have been up in between. It depends
+ * on our own rounds, and covers three of the longest (ROUND_MOST_MS in dead.c). */
 enum { DEAD_GAP_MS = 100 * 1000 };
 
 /* State kept between rounds, for one member at a time. Zeroed = no member is tracked. */
@@ -90,7 +91,8 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
  * can declare an unresponsive machine permanently lost, and setting the flag does that. A member that returns anyway
  * finds itself removed, and follows its own --rejoin. */
 
-/* The minimum delay: a reboot or an image pull must not count as a dead member. */
+/* The minimum delay: a reboot or an image pull must not count as a dead member. An election does not count,
+ * because only a leader measures the time. */
 enum { JANITOR_MIN_MS = 60 * 1000 };
 
 struct janitor_facts {

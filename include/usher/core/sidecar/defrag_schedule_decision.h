@@ -6,8 +6,9 @@
 #include "usher/core/sidecar/cluster_facts.h"
 
 enum {
-    DAY_MINUTES = 24 * 60,
-    /* Minimum time as leader, so that a member that became leader during a run does not start another one. */
+    DAY_MINUTES = 24 * 60, /* in UTC */
+    /* Minimum time as leader, so that a member that became leader during a run does not start another one. It
+     * exceeds etcd's longest election timeout, which limits a leadership transfer. */
     DEFRAG_MIN_LEADER_MS = 60 * 1000,
     DEFRAG_INTERVAL_MS = 20 * 60 * 60 * 1000,  /* between runs, successful or not: at most one per night */
     DEFRAG_MIN_FREE_BYTES = 100 * 1000 * 1000, /* reclaimable in one database */
@@ -40,10 +41,12 @@ bool defrag_schedule_should_start(const struct defrag_schedule_facts *facts);
  * leader's sidecar decides again at every poll, because the leader changes during the recovery. */
 
 enum {
-    /* Minimum time between recoveries, successful or not, because each one pauses every member. */
+    /* Minimum time between recoveries, successful or not, because each one pauses every member. It depends on
+     * what clients tolerate, not on etcd. */
     NO_SPACE_AGAIN_MS = 60 * 60 * 1000,
-    DISARM_AGAIN_MS = 5 * 60 * 1000, /* between disarms, in case the alarm returns although the files are small */
-    NEARLY_FULL_PERCENT = 90,        /* of the quota: the alarm is disarmed only if every file is smaller */
+    /* Between disarms, in case the alarm returns although the files are small. It leaves an operator time to see it. */
+    DISARM_AGAIN_MS = 5 * 60 * 1000,
+    NEARLY_FULL_PERCENT = 90, /* of the quota: the alarm is disarmed only if every file is smaller */
 };
 
 struct no_space_facts {

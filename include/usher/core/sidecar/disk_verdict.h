@@ -39,13 +39,15 @@ struct disk_facts {
 };
 
 enum {
-    DISK_WINDOW_MS = 5000,        /* the least time between reads; a window also needs DISK_WINDOW_FSYNCS */
+    /* Our own poll interval: the least time between reads. A window also needs DISK_WINDOW_FSYNCS. */
+    DISK_WINDOW_MS = 5000,
     DISK_WINDOW_FSYNCS = 3,       /* so that one outlier is not an average */
     DISK_SLOW_FSYNC_US = 100000,  /* etcd's default heartbeat interval */
     DISK_SLOW_COMMIT_US = 250000, /* the threshold of etcd's own alert */
     DISK_NOTABLE_US = 20000,      /* a faster fsync is never slow, whatever the others take */
     DISK_FAR_SLOWER = 10,         /* a factor */
-    DISK_KEPT_MS = 5 * 60 * 1000, /* without writes nothing can be measured, and a verdict expires */
+    /* An operator's patience: without writes nothing can be measured, and a verdict expires. */
+    DISK_KEPT_MS = 5 * 60 * 1000,
 };
 
 /* Evaluates one read, and updates watch->report. Counters that were not read end a stall, and change nothing else. */

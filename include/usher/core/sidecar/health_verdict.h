@@ -9,13 +9,16 @@
 #include <stdint.h>
 
 enum {
-    HEALTH_LOOP_MS = 60 * 1000, /* /livez: maximum age of the last loop iteration */
-    /* /readyz: maximum age of the last linearizable read, so that a lost quorum shows within 3 s. */
+    /* /livez: maximum age of the last loop iteration. It exceeds the timeouts of our own calls in one iteration. */
+    HEALTH_LOOP_MS = 60 * 1000,
+    /* /readyz: maximum age of the last linearizable read, so that a lost quorum shows within 3 s. It covers two of our
+     * polls. It does not follow the election timeout, because clients are not served during an election either. */
     HEALTH_QUORUM_READ_MS = 2500,
-    /* Maximum age of the API's report of missing pods, and of the last connection to our port. An iteration is slow
-     * when no other member responds. */
+    /* Maximum age of the API's report of missing pods, and of the last connection to our port. It depends on our own
+     * iteration, which is slow when no other member responds. */
     HEALTH_PEERS_MS = 12 * 1000,
-    /* /etcd/livez: maximum age of the last accepted connection, while etcd should be running. */
+    /* /etcd/livez: maximum age of the last accepted connection, while etcd should be running. It depends on the
+     * kubelet's start of the container: etcd listens before it loads its data or holds an election. */
     HEALTH_ETCD_PORT_MS = 60 * 1000,
 };
 

@@ -21,7 +21,12 @@ enum leader_site_verdict {
     LEADER_SITE_TRANSFER,
 };
 
-enum { LEADER_SITE_STABLE_MS = 60 * 1000, LEADER_TRANSFER_PAUSE_MS = 10 * 60 * 1000 };
+enum {
+    /* Exceeds etcd's longest election timeout, after which Raft abandons the previous candidate's transfer. */
+    LEADER_SITE_STABLE_MS = 60 * 1000,
+    /* Between two transfers. It depends on what clients tolerate, since each one may fail a request. */
+    LEADER_TRANSFER_PAUSE_MS = 10 * 60 * 1000,
+};
 
 enum leader_site_verdict leader_site_decide(const struct leader_site_facts *facts);
 

@@ -7,6 +7,8 @@
 #include "usher/core/join/join_facts.h"
 #include "usher/core/sidecar/peer_metrics.h"
 
+/* Both depend on our own polls. A long --heartbeat-interval does not make a live member look silent: with two or more
+ * voters, each linearizable read makes the leader send a heartbeat, and every sidecar reads about once a second. */
 enum { CONNECTIVITY_APART_MS = 2000, CONNECTIVITY_STALE_MS = 6000 };
 
 /* The voters queried in one read, and their results. Zero it before peer_connectivity_choose(). The addresses point

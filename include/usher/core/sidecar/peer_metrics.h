@@ -19,6 +19,7 @@ struct peer_metrics {
     bool is_here;                       /* that address belongs to this machine */
 };
 
+/* Both depend on our own polls. A longer --heartbeat-interval only delays a promotion until the next heartbeat. */
 enum { TRAFFIC_FRESH_MS = 1000, TRAFFIC_GAP_MS = 5000 };
 
 /* Tracks the bytes that the Raft leader has received from a learner, over repeated reads. Zeroed = not read yet. */

@@ -18,11 +18,13 @@
 #include "usher/core/reasons/reason.h"
 
 enum {
+    /* The lag that clients of the new voter may see. It must exceed a round trip and one of our polls. */
     SYNC_WINDOW_MS = 1000,
     PROMOTE_EMPTY_DB_BYTES = 64 * 1024, /* etcd creates a database of up to this size before it receives anything */
-    PROMOTE_NEAR_MS = 50,               /* poll interval while nearly in sync */
-    PROMOTE_FAR_MS = 250,               /* poll interval while far behind */
+    PROMOTE_NEAR_MS = 50,               /* our poll interval while nearly in sync */
+    PROMOTE_FAR_MS = 250,               /* our poll interval while far behind */
     PROMOTE_NEAR_ENTRIES = 5000,        /* "nearly in sync": at most this many entries behind */
+    /* An operator's patience. A stall is only reported, with its duration, and changes no decision. */
     PROMOTE_STALLED_AFTER_MS = 30 * 1000,
 };
 

@@ -14,10 +14,12 @@
 #include "usher/core/cluster/member_list.h"
 
 enum {
-    /* How long the gauge must stay set if a dial fails at once. Also covers a handshake that rejects a certificate. */
+    /* How long the gauge must stay set if a dial fails at once: etcd dials again after a fixed 100 ms. Also covers a
+     * handshake that rejects a certificate. */
     REACHED_STEADY_MS = 250,
-    REACHED_GAP_MS = 5000, /* a longer gap between two reads resets the watch */
-    /* If the needed voters cannot be queried and none reports a failure, assume reachability after this time. */
+    REACHED_GAP_MS = 5000, /* a few of our polls; a longer gap between two reads resets the watch */
+    /* If the needed voters cannot be queried and none reports a failure, assume reachability after this time. It
+     * depends on our own polls, several of which must have failed. */
     REACHED_UNASKED_MS = 10 * 1000,
 };
 

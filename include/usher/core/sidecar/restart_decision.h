@@ -59,10 +59,13 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index);
 bool restart_awaits_replacement(const struct restart_facts *facts);
 
 enum {
-    /* A pod that replaces a removed voter adds its learner within this time, including a slow start. */
+    /* A pod that replaces a removed voter adds its learner within this time. It depends on the scheduler and
+     * the kubelet, and includes a slow start. */
     RESTART_REPLACEMENT_MS = 2 * 60 * 1000,
-    /* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
+    /* A pod that was released just before we saw it terminating has stopped its etcd within this time. It depends on
+     * the kubelet's signal: etcd then closes its client port before it waits for anything. */
     RESTART_MOMENT_MS = 2000,
-    /* A controller recreates a missing pod within this time. Only if our pod is orphaned, or all our pods terminate. */
+    /* The StatefulSet controller recreates a missing pod within this time. Applies only if our pod is orphaned, or all
+     * our pods terminate. */
     RESTART_GONE_MS = 10 * 1000,
 };

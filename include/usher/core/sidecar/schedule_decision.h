@@ -1,17 +1,21 @@
 /* Decides whether a scheduled snapshot is due, and which member takes it (--snapshot-every; docs/design.md, Snapshots).
  * Each sidecar decides alone, from the member list and the newest snapshot that it knows. No coordination is needed:
- * two simultaneous snapshots have different names, and do no harm. A wrong clock therefore causes an extra snapshot,
- * but never suppresses later ones. */
+ * two simultaneous snapshots have different names, and do no harm. A wrong clock therefore causes extra snapshots,
+ * or delays one by at most an interval. */
 #pragma once
 
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/sidecar/cluster_facts.h"
 
 enum {
-    SCHEDULE_PARTS = 8,                 /* each further member starts 1/8 of --snapshot-every later */
-    SCHEDULE_FIRST_PART_MS = 10 * 1000, /* but at most this much later if the cluster has no snapshot yet */
+    SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
+    /* But at most this much later if the cluster has no snapshot yet: a few of our polls, to see another's attempt. */
+    SCHEDULE_FIRST_PART_MS = 10 * 1000,
+    /* The shortest --snapshot-every: a snapshot's name has its time in seconds. */
     SCHEDULE_MIN_MS = 1000,
+    /* Our own poll interval while another member goes first. */
     SCHEDULE_POLL_MS = 60 * 1000,
+    /* The first back-off, for a brief outage of the backup location. */
     SCHEDULE_RETRY_MS = 15 * 1000,
 };
 
