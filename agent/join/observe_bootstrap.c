@@ -57,15 +57,6 @@ static size_t find_our_position(const struct usher *usher)
     return settings->endpoint_count;
 }
 
-/* Includes a bootstrap from a snapshot, which is downloaded only once everything else is known. */
-static bool would_bootstrap(const struct join_facts *facts)
-{
-    struct join_decision decision = join_decide(facts);
-
-    return decision.action == JOIN_BOOTSTRAP || decision.reason == REASON_SNAPSHOT_COMES ||
-           decision.reason == REASON_RESTORE_UNSAID;
-}
-
 /* Lists the endpoints before ours; none if our URL is not in --endpoints. */
 static size_t find_before_us(const struct usher *usher, const char *out_before_us[ENDPOINT_TEXTS_MAX])
 {
@@ -137,18 +128,17 @@ static void evaluate_other_agents(struct usher *usher, bool is_unclear, const ch
 void observe_bootstrap(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
-    bool is_unclear = facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM &&
-                      !bootstrap_peers_etcd_responded(&usher->view);
+    bool is_unclear = bootstrap_peers_ports_are_unclear(facts);
     const char *before_us[ENDPOINT_TEXTS_MAX];
     size_t count;
 
     if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) &&
-        !would_bootstrap(facts))
+        !bootstrap_peers_would_bootstrap(facts))
         return;
     count = find_before_us(usher, before_us);
     /* Also during a wait: another bootstrap candidate needs it. */
     usher->observed.is_first_endpoint = count == 0 ? TRI_YES : TRI_NO;
-    if (is_unclear || would_bootstrap(facts))
+    if (is_unclear || bootstrap_peers_would_bootstrap(facts))
         evaluate_other_agents(usher, is_unclear, before_us, count);
     else
         (void)register_as_reader(usher, &(struct record_readers){0});

@@ -231,8 +231,7 @@ static void observe_staged(struct usher *usher)
     describe_last_attempt(usher);
 }
 
-/* For the permit restore=, right before the record abandons the cluster. A lack of responses is no proof, but the API
- * keeps the pods of a partitioned node until they are known to have terminated. */
+/* For the permit restore=, right before the record abandons the cluster. */
 static bool others_may_run(const struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -244,7 +243,7 @@ static bool others_may_run(const struct usher *usher)
         if (strcmp(record->slots[i].name, usher->settings->join.slot_name) == 0)
             continue;
         world->kube.read_pod(world->self, record->slots[i].name, deadline, &pod, NULL);
-        if (pod.answer != API_NOT_FOUND && (pod.answer != API_FOUND || pod.is_deleted))
+        if (restore_pod_may_run(&pod))
             return true;
     }
     return false;

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/cluster/version.h"
+#include "usher/core/join/restore_objection.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/join/launcher_link.h"
 #include "usher/join/plan.h"
@@ -52,8 +52,8 @@ static void check_etcd(const struct usher *usher, const char *url, struct trial_
         watch->result = (struct restore_trial){
             .state = RESTORE_TRIAL_SERVED,
             .revision = status.revision,
-            .was_raised = usher->settings->restore_bump > 0 && usher->facts.restore_tool != RESTORE_TOOL_ETCDCTL &&
-                          etcd_has(version_parse(status.version), ETCD_BUMPS_REVISION),
+            .was_raised =
+                restore_raises_revision(usher->settings->restore_bump, usher->facts.restore_tool, status.version),
         };
     } else if (++watch->failed_checks >= CHECK_ATTEMPTS) {
         watch->result.state = RESTORE_TRIAL_FAILED;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/restore_objection.h"
 #include "usher/core/sidecar/member_owner.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
@@ -67,10 +68,9 @@ static bool is_scaled_away(const struct world *world, const char *slot)
     struct pod_facts pod = {0};
 
     world->kube.read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
-    if (pod.answer != API_NOT_FOUND)
-        return false;
-    world->kube.read_set(world->self, named.name, deadline_in_ms(API_READ_MS), &set, NULL);
-    return stateful_set_excludes(&set, stateful_set_ordinal(named.name, slot)) == TRI_YES;
+    if (pod.answer == API_NOT_FOUND)
+        world->kube.read_set(world->self, named.name, deadline_in_ms(API_READ_MS), &set, NULL);
+    return restore_slot_is_scaled_away(slot, &pod, &set);
 }
 
 /* A withdrawal would not help: the old cluster may lack a quorum without these members, which could not leave it. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "usher/core/join/join_decision.h"
 #include "usher/core/sidecar/member_owner.h"
 
 bool bootstrap_peers_etcd_responded(const struct cluster_view *view)
@@ -10,6 +11,20 @@ bool bootstrap_peers_etcd_responded(const struct cluster_view *view)
         if (cluster_id_is_known(view->endpoints[i].cluster) || view->endpoints[i].has_quorum)
             return true;
     return false;
+}
+
+bool bootstrap_peers_ports_are_unclear(const struct join_facts *facts)
+{
+    return facts->wal.state == WAL_NONE && facts->view->live == LIVE_NO_QUORUM &&
+           !bootstrap_peers_etcd_responded(facts->view);
+}
+
+bool bootstrap_peers_would_bootstrap(const struct join_facts *facts)
+{
+    struct join_decision decision = join_decide(facts);
+
+    return decision.action == JOIN_BOOTSTRAP || decision.reason == REASON_SNAPSHOT_COMES ||
+           decision.reason == REASON_RESTORE_UNSAID;
 }
 
 void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_agent agents[ENDPOINTS_MAX])

@@ -1,6 +1,7 @@
 #include "usher/core/join/restore_objection.h"
 
 #include "usher/core/cluster/version.h"
+#include "usher/core/sidecar/member_owner.h"
 
 enum { FIRST_MINOR_WITHOUT_ETCDCTL_RESTORE = 6 };
 
@@ -32,6 +33,24 @@ enum restore_objection restore_object_beyond_trial(const struct join_facts *fact
     if (facts->wal.is_denied || facts->volume.is_readable != TRI_YES || volume_is_foreign(facts))
         return OBJECTION_VOLUME;
     return OBJECTION_NONE;
+}
+
+bool restore_raises_revision(uint64_t configured_bump, enum restore_tool tool, const char *version)
+{
+    return configured_bump > 0 && tool != RESTORE_TOOL_ETCDCTL && etcd_has(version_parse(version), ETCD_BUMPS_REVISION);
+}
+
+bool restore_slot_is_scaled_away(const char *slot, const struct pod_facts *pod, const struct stateful_set_facts *set)
+{
+    const struct stateful_set_facts named = stateful_set_named(slot);
+
+    return pod->answer == API_NOT_FOUND &&
+           stateful_set_excludes(set, stateful_set_ordinal(named.name, slot)) == TRI_YES;
+}
+
+bool restore_pod_may_run(const struct pod_facts *pod)
+{
+    return pod->answer != API_NOT_FOUND && (pod->answer != API_FOUND || pod->is_deleted);
 }
 
 uint64_t restore_trial_expected_revision(const struct join_facts *facts)

@@ -23,6 +23,20 @@ bool health_peers_are_not_created(const struct stateful_set_facts *set, const ch
     return set->created < set->replicas && with_pod < quorum_size(remembered_voters);
 }
 
+enum reason health_held_for(const struct hold_facts *facts)
+{
+    /* Until etcd exits, client writes would go to data that will be archived. */
+    if (facts->is_replaced)
+        return REASON_ARCHIVE_REPLACED;
+    if (facts->is_stopping_for_restore)
+        return REASON_RESTORE_STOPPING;
+    if (facts->peer_url_problem != REASON_UNKNOWN)
+        return facts->peer_url_problem;
+    if (facts->may_have_inherited_alarms && facts->access == REASON_UNKNOWN)
+        return REASON_ALARMS_INHERITED;
+    return facts->is_reached && !facts->may_have_inherited_alarms ? REASON_UNKNOWN : facts->access;
+}
+
 static bool waits_for_its_controller(const struct health_facts *facts)
 {
     return facts->was_voter && facts->peers_are_not_created && !facts->is_learner &&

@@ -5,6 +5,9 @@
 #include "usher/core/join/join_facts.h"
 
 bool bootstrap_peers_etcd_responded(const struct cluster_view *view);
+/* True if our volume is empty, and something accepts connections although no etcd has responded. Only then may
+ * bootstrap_peers_trust_empty() be used. */
+bool bootstrap_peers_ports_are_unclear(const struct join_facts *facts);
 /* Marks an endpoint as refusing connections if its agent reports an empty volume, and updates view->live. This is for
  * ports that accept connections although no etcd has responded: the report proves that none runs behind them. */
 void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_agent agents[ENDPOINTS_MAX]);
@@ -23,3 +26,7 @@ bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, con
  * volumes only if `pods_report`. A pod that waits in its init container does not, so an administrator's explicit
  * request for a new cluster then overrides the check. */
 bool bootstrap_peers_checks_older_volumes(const struct join_facts *facts, bool pods_report);
+
+/* True if the other facts allow a bootstrap, so that the other agents must be asked. Includes a bootstrap from a
+ * snapshot, which is downloaded only once everything else is known. */
+bool bootstrap_peers_would_bootstrap(const struct join_facts *facts);

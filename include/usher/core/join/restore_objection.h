@@ -28,6 +28,16 @@ enum restore_objection restore_object_beyond_trial(const struct join_facts *fact
 /* The lowest revision with which the trial of the record's request passes. */
 uint64_t restore_trial_expected_revision(const struct join_facts *facts);
 
+/* True if a restore with this --restore-bump and tool raises the revision for an etcd of `version`. */
+bool restore_raises_revision(uint64_t configured_bump, enum restore_tool tool, const char *version);
+
+/* True if a restore need not wait for the stop of `slot`: its pod is gone, and the StatefulSet will not recreate it. */
+bool restore_slot_is_scaled_away(const char *slot, const struct pod_facts *pod, const struct stateful_set_facts *set);
+
+/* For the permit restore=: true if this pod's etcd may still run with the old settings. A lack of responses is no
+ * proof, but the API keeps the pods of a partitioned node until they are known to have terminated. */
+bool restore_pod_may_run(const struct pod_facts *pod);
+
 /* The free space that the restore needs on the data volume, besides the snapshot itself. */
 int64_t restore_needed_bytes(const struct join_facts *facts);
 

@@ -46,6 +46,20 @@ struct health_facts {
     int64_t peers_seen_missing_at_ms;
 };
 
+/* What may keep a member unready although it serves. */
+struct hold_facts {
+    bool is_replaced; /* a restore has replaced its cluster */
+    bool is_stopping_for_restore;
+    enum reason peer_url_problem; /* REASON_UNKNOWN = none, here and for `access` */
+    enum reason access;           /* why etcd rejects the agent */
+    bool may_have_inherited_alarms;
+    bool is_reached;
+};
+
+/* Returns health_facts.held_for. A member that was ready since the sidecar started stays ready if etcd rejects only the
+ * agent, because it still serves its clients. */
+enum reason health_held_for(const struct hold_facts *facts);
+
 struct health_verdict {
     bool is_live, is_ready, is_etcd_live, is_started;
     enum reason ready_reason; /* why the pod is not ready; otherwise REASON_READY */
