@@ -10,21 +10,16 @@ static bool is_stopping_for_restore(const struct sidecar *sidecar)
     return set_record_restore_stops(&sidecar->usher.record, sidecar->usher.settings->join.slot_name);
 }
 
-/* Returns what keeps the pod unready, or REASON_UNKNOWN. A member that was ready since the sidecar started stays ready
- * if etcd rejects only the agent, because it still serves its clients. */
 static enum reason held_for(const struct sidecar *sidecar)
 {
-    /* Until etcd exits, client writes would go to data that will be archived. */
-    if (set_record_replaced(&sidecar->usher.record, sidecar->iteration.cluster))
-        return REASON_ARCHIVE_REPLACED;
-    if (is_stopping_for_restore(sidecar))
-        return REASON_RESTORE_STOPPING;
-    if (sidecar->report.peer_url_problem != REASON_UNKNOWN)
-        return sidecar->report.peer_url_problem;
-    if (sidecar->report.may_have_inherited_alarms && sidecar->iteration.access == REASON_UNKNOWN)
-        return REASON_ALARMS_INHERITED;
-    return sidecar->report.is_reached && !sidecar->report.may_have_inherited_alarms ? REASON_UNKNOWN
-                                                                                    : sidecar->iteration.access;
+    return health_held_for(&(struct hold_facts){
+        .is_replaced = set_record_replaced(&sidecar->usher.record, sidecar->iteration.cluster),
+        .is_stopping_for_restore = is_stopping_for_restore(sidecar),
+        .peer_url_problem = sidecar->report.peer_url_problem,
+        .access = sidecar->iteration.access,
+        .may_have_inherited_alarms = sidecar->report.may_have_inherited_alarms,
+        .is_reached = sidecar->report.is_reached,
+    });
 }
 
 /* A local etcd that is down outranks problems of other members, so that the user reads its log first. */
