@@ -177,8 +177,8 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
 }
 
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
- * seen, and our etcd's connections to them, then stand in for the list. The result is only fit for a hold, never for a
- * membership change. The caller frees it; NULL = out of memory. */
+ * seen, and our etcd's connections to them, then stand in for the list. The result is not marked as reachable, so no
+ * membership change can rest on it. The caller frees it; NULL = out of memory. */
 static struct cluster_view *view_without_access(const struct iteration *iteration, struct quorum_health *out_health)
 {
     const struct usher *usher = iteration->usher;
@@ -188,7 +188,6 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
 
     if (view == NULL)
         return NULL;
-    view->live = LIVE_REACHABLE;
     view->cluster = iteration->cluster;
     for (size_t i = 0; i < usher->state_file.voter_count; i++) {
         struct member *member = &view->list.members[view->list.count++];
@@ -345,6 +344,7 @@ bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iter
     bool is_held;
 
     if (stand_in != NULL) {
+        restart.list_is_remembered = true;
         leave.cluster.view = stand_in;
         leave.cluster.leader = (struct member_id){0};
     }

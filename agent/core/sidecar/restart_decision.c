@@ -211,7 +211,7 @@ struct restart_decision restart_decide(const struct restart_facts *facts)
 {
     if (!stops_after_us(facts))
         return (struct restart_decision){0};
-    if (cluster_has_member_list(&facts->leave->cluster))
+    if (facts->list_is_remembered || cluster_has_member_list(&facts->leave->cluster))
         return decide_by_voters(facts);
     if (!facts->has_api || facts->without_quorum_ms < 0 ||
         facts->without_quorum_ms >= election_over_ms(facts->leave->election_timeout_ms))

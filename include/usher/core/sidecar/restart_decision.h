@@ -27,6 +27,9 @@ struct other_pod {
 struct restart_facts {
     const struct leave_facts *leave; /* the facts that led to LEAVE_STAY; its `health` is not read */
     struct quorum_health health;
+    /* etcd refuses the agent its member list, and the view holds the voters that were last seen. That is enough for a
+     * hold, which changes no membership. */
+    bool list_is_remembered;
     bool has_api;              /* a Kubernetes API is configured, even if it is unavailable now */
     bool set_wants_no_pods;    /* the whole StatefulSet is scaled to 0, being deleted, or gone */
     bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
