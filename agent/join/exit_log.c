@@ -21,13 +21,15 @@ static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
 {
     json_t *line = json_loads(text, 0, NULL);
     const char *error = text_of(line, "error"), *message = text_of(line, "msg");
-    bool is_line = message[0] != '\0';
+    bool is_line = message[0] != '\0', is_warning = strcmp(text_of(line, "level"), "warn") == 0;
 
     if (error[0] != '\0' &&
         strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
         snprintf(out, EXIT_LOG_BYTES, "%.700s", error);
     else if (is_line)
-        snprintf(out, EXIT_LOG_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
+        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s",
+                 is_warning ? "no error was logged; a warning, possibly unrelated: " : "", message,
+                 error[0] != '\0' ? ": " : "", error);
     json_decref(line);
     return is_line;
 }
@@ -81,21 +83,17 @@ static bool describe_kill(const char *status, char out[EXIT_LOG_BYTES])
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
 {
     char line[FILE_BYTES + 1], status[64], error[EXIT_LOG_BYTES] = "", code[48] = "";
-    bool is_warning = false;
 
     if (!plan_dir_read_text(settings, ETCD_EXIT_FILE, status, sizeof status))
         status[0] = '\0';
     if (describe_kill(status, out))
         return;
-    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line)) {
+    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line))
         exit_log_parse_line(line, error);
-        is_warning = strstr(line, "\"level\":\"warn\"") != NULL;
-    }
     if (number_after(status, ETCD_EXIT_CODE) > 0)
         snprintf(code, sizeof code, "exit code %ld%s", number_after(status, ETCD_EXIT_CODE),
                  error[0] != '\0' ? "; " : "");
-    snprintf(out, EXIT_LOG_BYTES, "%s%s%.660s", code,
-             is_warning ? "no error was logged; a warning, possibly unrelated: " : "", error);
+    snprintf(out, EXIT_LOG_BYTES, "%s%.710s", code, error);
 }
 
 void exit_log_clear(const struct settings *settings)

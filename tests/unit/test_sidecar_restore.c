@@ -236,6 +236,15 @@ static void a_failed_trial_is_withdrawn_with_etcds_error(void **state)
     assert_false(scratch_exists(scratch_path("%s/" RESTORE_TRIED, fake.settings.data_dir)));
 }
 
+static void a_warning_is_not_quoted_as_the_error_of_a_trial(void **state)
+{
+    (void)state;
+    request_trial();
+    launcher_reports("token-" ID "\nfails\netcd exited with code 1\n{\"level\":\"warn\",\"msg\":\"harmless\"}");
+    assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
+    assert_withdrawn("possibly unrelated: harmless");
+}
+
 static void a_failed_login_is_tried_three_times(void **state)
 {
     (void)state;
@@ -412,14 +421,23 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(etcd_is_stopped_only_once_it_is_held_back),     TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
-        TEST(the_staged_snapshot_is_handed_to_the_launcher), TEST(another_file_withdraws_the_request),
-        TEST(the_others_stop_only_after_the_trial),          TEST(a_failed_trial_is_withdrawn_with_etcds_error),
-        TEST(a_failed_login_is_tried_three_times),           TEST(a_low_revision_fails_the_trial),
-        TEST(etcd_3_4_need_not_raise_the_revision),          TEST(a_script_skips_the_start_of_etcd),
-        TEST(a_request_without_progress_is_withdrawn),       TEST(a_running_member_withdraws_a_trial_that_does_not_end),
-        TEST(etcd_is_killed_once_it_refuses_clients),        TEST(a_terminating_pod_confirms_its_stop),
-        TEST(a_member_that_was_scaled_away_is_not_awaited),  TEST(a_long_outage_names_the_command),
+        TEST(etcd_is_stopped_only_once_it_is_held_back),
+        TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
+        TEST(the_staged_snapshot_is_handed_to_the_launcher),
+        TEST(another_file_withdraws_the_request),
+        TEST(the_others_stop_only_after_the_trial),
+        TEST(a_failed_trial_is_withdrawn_with_etcds_error),
+        TEST(a_failed_login_is_tried_three_times),
+        TEST(a_low_revision_fails_the_trial),
+        TEST(etcd_3_4_need_not_raise_the_revision),
+        TEST(a_script_skips_the_start_of_etcd),
+        TEST(a_request_without_progress_is_withdrawn),
+        TEST(a_running_member_withdraws_a_trial_that_does_not_end),
+        TEST(etcd_is_killed_once_it_refuses_clients),
+        TEST(a_terminating_pod_confirms_its_stop),
+        TEST(a_warning_is_not_quoted_as_the_error_of_a_trial),
+        TEST(a_member_that_was_scaled_away_is_not_awaited),
+        TEST(a_long_outage_names_the_command),
     };
 
     return cmocka_run_group_tests_name("sidecar_restore", tests, NULL, NULL);

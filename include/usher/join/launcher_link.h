@@ -25,7 +25,8 @@ bool etcd_restart_request(const char *plan_dir);
  * messages; no decision depends on it. */
 enum { EXIT_LOG_BYTES = 768 };
 
-/* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. */
+/* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. A warning is
+ * marked as such: etcd reports some fatal errors at that level, but most warnings are harmless. */
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES]);
 /* Describes how the last etcd ended: the signal that killed it, or its exit code and error; "" if unknown. That is
  * captured only if the previous etcd never served. */
