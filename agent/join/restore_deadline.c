@@ -31,9 +31,10 @@ static void describe_wait(const struct set_record *record, int64_t waited_ms, ch
     else
         snprintf(out, RESTORE_WHY_BYTES, "for %lld s, %.253s has not %s", (long long)(waited_ms / 1000),
                  awaited != NULL ? awaited : record->restore.slot,
-                 is_trying         ? "finished the trial of the restored data"
-                 : awaited != NULL ? "confirmed that its etcd has stopped"
-                                   : "begun the restore: it is down, or a member of the old cluster still responds");
+                 is_trying ? "finished the trial of the restored data"
+                 : awaited != NULL
+                     ? "confirmed that its etcd has stopped"
+                     : "begun the restore: it may be down, or a member of the old cluster may still respond");
 }
 
 void restore_withdraw_if_overdue(struct usher *usher)

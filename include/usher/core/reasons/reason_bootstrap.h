@@ -6,7 +6,7 @@
       "no member responds, and this pod is not allowed to bootstrap a cluster",                                        \
       "start the existing members, or correct --endpoints. Only if no cluster has ever existed, choose the bootstrap " \
       "member with --bootstrap")                                                                                       \
-    X(202, BOOTSTRAP, "found", "J16", "no cluster exists yet: this member bootstraps it", NO_REMEDY)                   \
+    X(202, BOOTSTRAP, "found", "J16", "no existing cluster was found: this member bootstraps one", NO_REMEDY)          \
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                          \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                    \
       "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file "             \
@@ -50,10 +50,9 @@
       "allow this pod's Role to get pods and statefulsets. If the API server is down, wait for it: a cluster may be "  \
       "running that this pod cannot reach")                                                                            \
     X(217, SET_IS_READY, "set-is-ready", "J16",                                                                        \
-      "not bootstrapping: other pods are ready, so a cluster exists that this pod cannot reach",                       \
+      "not bootstrapping: a pod is or was ready, so a cluster may exist that is unreachable here",                     \
       "check the network between the pods, and --endpoints. The readiness probe must use the agent's /readyz")         \
-    X(218, TWO_CLUSTERS, "two-clusters", "J16",                                                                        \
-      "split brain: another cluster with a quorum is running, and both accept writes",                                 \
+    X(218, TWO_CLUSTERS, "two-clusters", "J16", "split brain: another cluster is running with a quorum of its own",    \
       "stop the clients of the site whose data you give up, take a snapshot of it, then run `kubectl usher restore "   \
       "--join` there (docs/disaster-recovery.md)")                                                                     \
     X(220, CLUSTER_REMEMBERED, "cluster-remembered", "J16",                                                            \
@@ -72,7 +71,7 @@
       "this member would bootstrap a second cluster if it lost its data while the others are down",                    \
       "now that the cluster exists, set --bootstrap=never (USHER_BOOTSTRAP) on this member")                           \
     X(223, BOOTSTRAP_FROM_SNAPSHOT, "found-from-snapshot", "J16",                                                      \
-      "no cluster exists yet: this member bootstraps it from a snapshot", NO_REMEDY)                                   \
+      "this member bootstraps a new cluster from a snapshot", NO_REMEDY)                                               \
     X(224, SNAPSHOT_COMES, "snapshot-comes", "J16", "fetching the snapshot to bootstrap the cluster from",             \
       NO_ACTION("nothing: it is restored when the transfer completes"))                                                \
     X(225, NO_SNAPSHOT, "no-snapshot", "J16",                                                                          \

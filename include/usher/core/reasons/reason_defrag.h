@@ -30,7 +30,7 @@
     X(941, SHRINK_NOT_FIT, "shrink-not-fit", "Orders",                                                                 \
       "cannot defragment safely while a member is unreachable or lagging",                                             \
       "start or repair that member, or remove it from the cluster")                                                    \
-    X(942, SHRINK_OPEN, "shrink-open", "Orders", "a member does not respond yet, and may still be defragmenting",      \
+    X(942, SHRINK_OPEN, "shrink-open", "Orders", "a member has not recovered yet, and may still be defragmenting",     \
       "wait until it responds, then run the command again; members that are already defragmented are skipped")         \
     X(943, SHRINK_FAILED, "shrink-failed", "Orders",                                                                   \
       "defragmentation of a member failed twice, so the remaining members were skipped",                               \

@@ -8,7 +8,7 @@
     X(101, ETCD_LIVES, "etcd-lives", "G1",                                                                             \
       "etcd is running on this data directory, so the agent leaves the data alone", NO_REMEDY)                         \
     X(102, ETCD_LIVES_UNPLANNED, "etcd-lives-unplanned", "G1",                                                         \
-      "an etcd that the agent did not start is using this data directory or client port",                              \
+      "a process that the agent did not start is using this data directory or client port",                            \
       "stop the etcd that is still running on this volume. If another member listens at --local-endpoint, set that "   \
       "flag to this member's own client URL")                                                                          \
     X(103, POD_WAS_REMOVED, "pod-was-removed", "G2",                                                                   \

@@ -29,7 +29,7 @@
       "run `etcd-usher verify` to find the member that differs. Replace it with an empty volume, then run `etcdctl "   \
       "alarm disarm` (docs/disaster-recovery.md)")                                                                     \
     X(611, UNREADY_UNREACHED, "unready-unreached", "HTTP",                                                             \
-      "too few voters have connected to this member's peer URL since its etcd started",                                \
+      "too few voters are known to have reached this member's peer URL since its etcd started",                        \
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error")  \
     X(612, UNREADY_DOWN, "unready-down", "HTTP", "nothing listens at the local etcd's client URL",                     \
       "start etcd, or check its log for why it stopped. If it serves at another address, set --local-endpoint to "     \

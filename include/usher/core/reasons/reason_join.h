@@ -17,7 +17,7 @@
     X(143, LIVE_TWIN, "live-twin", "J12", "this volume is empty, but another etcd is running as this pod's member",    \
       "give this pod or machine a unique name and peer URL, or stop the other etcd that uses them")                    \
     X(144, REPLACE_LOST, "replace-lost", "J13",                                                                        \
-      "this pod's member lost its data and is down: removing it and rejoining as a new member", NO_REMEDY)             \
+      "this pod's volume is empty: removing its previous member and rejoining as a new member", NO_REMEDY)             \
     X(145, LOST_UNPROVEN_WAIT, "lost-unproven-wait", "J14",                                                            \
       "this volume is empty: checking that this pod's previous member is really down",                                 \
       NO_ACTION("nothing: the agent keeps checking for 10 s"))                                                         \
@@ -81,7 +81,7 @@
     X(164, LEARNER_LEFT_BEHIND, "learner-left-behind", "J10",                                                          \
       "removing another pod's learner, which is down and blocks joins; that pod will join again", NO_REMEDY)           \
     X(166, LOST_ELSEWHERE_WAIT, "lost-elsewhere-wait", "J13",                                                          \
-      "a member with this name is down at a different address, and may only be restarting",                            \
+      "a member with this name at a different address does not respond, and may be restarting",                        \
       NO_ACTION(                                                                                                       \
           "nothing: after 5 minutes this machine replaces it. If that member is still in use, give this machine a "    \
           "different --name now"))                                                                                     \

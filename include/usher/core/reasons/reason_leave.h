@@ -12,7 +12,7 @@
     X(403, STAY_NOT_DELETED, "stay-not-deleted", "Leave",                                                              \
       "this member stays in the cluster: its pod is not known to be terminating", NO_REMEDY)                           \
     X(404, STAY_ETCD_RUNS, "stay-etcd-runs", "Leave",                                                                  \
-      "this member stays in the cluster: only the agent is stopping, and etcd is still running", NO_REMEDY)            \
+      "this member stays in the cluster: the agent is stopping, but etcd may still be running", NO_REMEDY)             \
     X(405, STAY_UNPROVEN, "stay-unproven", "Leave",                                                                    \
       "this member stays in the cluster and keeps its data: a scale-down could not be confirmed", NO_REMEDY)           \
     X(406, STAY_COMES_BACK, "stay-comes-back", "Leave",                                                                \
@@ -31,7 +31,7 @@
     X(412, LEAVE_REMOVE, "leave-remove", "Leave", "removing this member from the cluster", NO_REMEDY)                  \
     X(413, LEAVE_LEARNER, "leave-learner", "Leave", "removing this learner from the cluster", NO_REMEDY)               \
     X(415, LEAVE_LIST_OLD, "leave-list-old", "Quorum rule",                                                            \
-      "the member list is outdated: reading it again before removing this member", NO_REMEDY)                          \
+      "the member list may be outdated: reading it again before removing this member", NO_REMEDY)                      \
     X(414, LEFT, "left", "Leave", "this member has left the cluster", NO_REMEDY)                                       \
     X(416, STAY_NOT_TAKEN, "stay-not-taken", "Leave",                                                                  \
       "this member stays in the cluster: etcd did not accept its removal before the timeout",                          \
@@ -45,6 +45,6 @@
       "check the logs of the new pods at every site to see why they have not joined. This pod stops when its grace "   \
       "period ends")                                                                                                   \
     X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave",                                                              \
-      "a dead member that was also scaled down is removed first, to keep the quorum", NO_REMEDY)                       \
+      "an unresponsive member that was also scaled down is removed first, to keep the quorum", NO_REMEDY)              \
     X(421, LEAVE_TURN, "leave-turn", "Leave",                                                                          \
       "waiting for another member of this scale-down: etcd removes one member at a time", NO_REMEDY)

@@ -8,7 +8,7 @@
     X(982, MOVE_GROW, "move-grow", "Move", "scaling up the new side", NO_REMEDY)                                       \
     X(983, MOVE_JOINING, "move-joining", "Move", "the members of the new side are joining, one at a time", NO_REMEDY)  \
     X(984, MOVE_NOT_HEALTHY, "move-not-healthy", "Move",                                                               \
-      "the migration is waiting for an unreachable member; the old side is left unchanged",                            \
+      "the migration is waiting for an unhealthy member; the old side is left unchanged",                              \
       "check that pod's log. If its address has changed, `kubectl usher hosts` lists the DNS names that the other "    \
       "site needs. If it is permanently gone, remove it with `etcd-usher remove-member ID`")                           \
     X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", NO_REMEDY)               \

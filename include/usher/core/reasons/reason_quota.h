@@ -8,7 +8,7 @@
 #define USHER_REASONS_QUOTA(X)                                                                                         \
     X(903, ROOM_SHRINKS, "room-shrinks", "Room",                                                                       \
       "NOSPACE alarm (database space exceeded): defragmenting to reclaim free pages", NO_REMEDY)                       \
-    X(904, ROOM_MADE, "room-made", "Room", "etcd accepts writes again: the database is well below its quota",          \
+    X(904, ROOM_MADE, "room-made", "Room", "cleared the NOSPACE alarm: the database is well below its quota",          \
       NO_REMEDY)                                                                                                       \
     X(905, ROOM_IN_USE, "room-in-use", "Room",                                                                         \
       "NOSPACE alarm: etcd rejects writes, and defragmentation alone would free too little space",                     \

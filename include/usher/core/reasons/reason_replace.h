@@ -18,7 +18,7 @@
       "this member is the only voter: removing it would destroy the cluster",                                          \
       "add members first, or restore a snapshot")                                                                      \
     X(1505, REPLACEMENT_DEGRADED, "replacement-degraded", "Replacing a member",                                        \
-      "another member is down, lagging, missing or still joining",                                                     \
+      "another member is unhealthy, lagging, missing or still joining",                                                \
       "wait until all other members are healthy voters, or replace the one that is down first")                        \
     X(1506, REPLACEMENT_CHANGED, "replacement-changed", "Replacing a member",                                          \
       "the pod has a different member than the one that was confirmed",                                                \

@@ -27,7 +27,7 @@
       "run `etcdctl alarm disarm`: etcd does not clear the alarm when the quota is raised, space is freed or the "     \
       "member leaves")                                                                                                 \
     X(659, OTHER_CLUSTER_MEMBER, "other-cluster-member", "J16",                                                        \
-      "a member of another cluster is running; it has no quorum and accepts no writes",                                \
+      "a member of another cluster is running, and is not known to have a quorum",                                     \
       "do not start more of its members: with a quorum this becomes a split brain. Stop it, or let its site join "     \
       "this cluster (docs/disaster-recovery.md)")                                                                      \
     X(660, AUTH_DISABLED, "auth-disabled", "J15",                                                                      \

@@ -6,7 +6,7 @@
       "delaying this restart: stopping this member now would cost the quorum",                                         \
       "start the missing members. etcd keeps running until they are back or the grace period ends")                    \
     X(451, RESTART_TURN, "restart-turn", "Restart",                                                                    \
-      "delaying this restart: another pod is terminating, and stopping both would cost the quorum", NO_REMEDY)         \
+      "delaying this restart: another pod may be terminating; stopping both would cost the quorum", NO_REMEDY)         \
     X(452, RESTART_ELECTION, "restart-election", "Restart",                                                            \
       "delaying this restart: the quorum was just lost, possibly to an election", NO_REMEDY)                           \
     X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart",                                                      \
@@ -22,7 +22,7 @@
       "start the other voters. The previous URL still works, and the agent updates it when they form a quorum "        \
       "without this member")                                                                                           \
     X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                       \
-      "no quorum: this member's peer URL has changed, and the others still use the previous one",                      \
+      "no quorum: this member's peer URL has changed, and the others may use the previous one",                        \
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")   \
     X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
       "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)

@@ -108,5 +108,5 @@
       "no cluster to join: the other site has withdrawn, joins too, or did nothing for an hour",                       \
       "to try again, run `kubectl usher restore --join` only here. If the other site has no running cluster, then "    \
       "restore one there")                                                                                             \
-    X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",           \
+    X(255, RESTORE_ADVICE, "restore-advice", "Restore", "no quorum is reachable, and the cluster may need a restore",  \
       "start the missing members if you can: that loses no data. Otherwise run the command that the message names")

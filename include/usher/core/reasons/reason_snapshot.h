@@ -48,7 +48,8 @@
     X(965, VERIFY_ALARM, "verify-alarm", "Orders", "an alarm is active, and etcd rejects writes",                      \
       "for NOSPACE: compact and defragment (`etcd-usher defrag --keep=0`), then run `etcdctl alarm disarm`. For "      \
       "CORRUPT: run `etcdctl alarm disarm` only if all members have the same keys")                                    \
-    X(966, VERIFY_SILENT, "verify-silent", "Orders", "a voter does not respond, so its data could not be compared",    \
+    X(966, VERIFY_SILENT, "verify-silent", "Orders",                                                                   \
+      "a voter does not serve reads, so its data could not be compared",                                               \
       "start that voter, then run the command again")                                                                  \
     X(967, VERIFY_BEHIND, "verify-behind", "Orders",                                                                   \
       "a voter is lagging: it has not reached the revision at which the check began",                                  \
@@ -61,7 +62,7 @@
       "the keys were not compared: a hash is missing, or the members' compact revisions differ",                       \
       "run the command again after the next write; this happens when a compaction runs during the check")              \
     X(970, RESCUE_NEWEST, "rescue-newest", "Orders",                                                                   \
-      "the cluster has no quorum, and the named member's volume has the newest remaining data",                        \
+      "no quorum is reachable, and the named member's volume has the newest known data",                               \
       "to recover from the quorum loss, run `kubectl usher rescue`, which restores the cluster from that volume "      \
       "(docs/disaster-recovery.md). Without Kubernetes, see docs/without-kubernetes.md")                               \
     X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                           \

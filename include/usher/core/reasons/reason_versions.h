@@ -32,7 +32,7 @@
     X(194, DOWNGRADE_IS_ON, "downgrade-is-on", "J10", "cannot join while an etcd downgrade is in progress",            \
       "restart every member with the older version, which completes the downgrade. If a member is lost, it cannot "    \
       "complete: run `etcdctl downgrade cancel`, let this pod join, and enable the downgrade again")                   \
-    X(195, DATA_DAMAGED, "data-damaged", "H1", "this member's data is corrupt: etcd exits on every start",             \
+    X(195, DATA_DAMAGED, "data-damaged", "H1", "this member's data is corrupt, and etcd is not running",               \
       "grant the permit archive=ID (a one-time approval: docs/troubleshooting.md): the agent then archives the data, " \
       "and this pod rejoins and copies the data from the other members")                                               \
     X(196, DATA_DAMAGED_WAIT, "data-damaged-wait", "H1",                                                               \
@@ -40,9 +40,9 @@
       "start the other members; the data is left unchanged until then. If none is left, restore a snapshot "           \
       "(docs/backup-restore.md)")                                                                                      \
     X(197, ARCHIVE_DAMAGED, "archive-damaged", "H1",                                                                   \
-      "archiving this member's corrupt data and rejoining: the other members have a full copy", NO_REMEDY)             \
+      "archiving this member's corrupt data and rejoining: the other members have a quorum", NO_REMEDY)                \
     X(198, ETCD_NOT_UP, "etcd-not-up", "H1",                                                                           \
-      "etcd fails to start, although the agent found no corruption in its data",                                       \
+      "etcd is not running, although the agent found no corruption in its data",                                       \
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \
       "If the log says that tocommit is out of range, this volume has lost committed entries: grant the permit "       \
       "archive=ID to archive the data and rejoin (a one-time approval: docs/troubleshooting.md)")                      \
