@@ -11,6 +11,7 @@
 #include "../../agent/sidecar/member_poll.h"
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/core/join/trial_protocol.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -98,6 +99,15 @@ static void a_proof_lasts_until_the_member_or_its_url_changes(void **state)
     assert_int_equal(proof_ms(1), 250);
     members[1].peer_urls = members[0].peer_urls;
     assert_int_equal(ask(2), TRI_UNKNOWN);
+}
+
+static void a_dial_hangs_for_the_election_timeout(void **state)
+{
+    (void)state;
+    probes[0] = REACH_TIMEOUT;
+    assert_int_equal(proof_ms(1), 2500);
+    scratch_write(scratch_path("%s/" ETCD_ELECTION_FILE, fake.settings.plan_dir), "10000", 5);
+    assert_int_equal(proof_ms(1), -1);
 }
 
 static void nothing_is_queried_without_a_listed_url(void **state)
@@ -260,6 +270,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         TEST(a_proof_lasts_until_the_member_or_its_url_changes),
         TEST(nothing_is_queried_without_a_listed_url),
+        TEST(a_dial_hangs_for_the_election_timeout),
         TEST(a_single_voter_needs_no_proof_but_its_learner_does),
         TEST(a_round_without_voters_proves_nothing),
         TEST(the_proof_takes_longer_if_a_connection_attempt_may_hang),
