@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "status_display.h"
+#include "usher/core/reasons/reason.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/message.h"
 
@@ -216,6 +217,15 @@ static void own_name(const struct display *display, const json_t *status, char o
             display_name(display, i, out);
 }
 
+/* A reason of a newer agent is unknown here, so its remedy is printed. */
+static bool has_remedy(const char *name)
+{
+    for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++)
+        if (strcmp(reason_name(reason_at(i)), name) == 0)
+            return reason_has_remedy(reason_at(i));
+    return true;
+}
+
 static void print_pod(const struct display *display, const json_t *status, bool next_is_printed,
                       const struct summary_sink *sink)
 {
@@ -240,7 +250,7 @@ static void print_pod(const struct display *display, const json_t *status, bool 
     else if (json_is_object(json_object_get(status, "learner")))
         print_learner(json_object_get(status, "learner"), "", sink);
     else if (!is_ready && !next_is_printed && value_text(status, "ready_remedy")[0] != '\0' &&
-             strcmp(value_text(status, "ready_remedy"), "nothing") != 0)
+             has_remedy(value_text(status, "ready_reason")))
         summary_printf(sink, "next", TONE_STRONG, "%s", value_text(status, "ready_remedy"));
 }
 
