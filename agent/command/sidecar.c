@@ -1,9 +1,6 @@
 /* `etcd-usher sidecar`: connects the main loop, the server thread, the cluster poll and the leave requests. */
 #include <stdlib.h>
 #include <unistd.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 #include "usher/command/commands.h"
 #include "usher/disk/data_dir.h"
@@ -12,6 +9,7 @@
 #include "usher/serve/serve.h"
 #include "usher/sidecar/sidecar.h"
 #include "usher/status/publish.h"
+#include "usher/util/footprint.h"
 #include "usher/world/real_world.h"
 
 enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };
@@ -53,9 +51,7 @@ static void trim_heap(struct parts *parts)
     if (monotonic_ms() - parts->trimmed_at_ms < TRIM_EVERY_MS)
         return;
     parts->trimmed_at_ms = monotonic_ms();
-#ifdef __GLIBC__
-    (void)malloc_trim(0);
-#endif
+    footprint_trim_heap();
 }
 
 static void publish(void *self, const struct sidecar *sidecar)
@@ -160,5 +156,6 @@ static enum usher_exit run(const struct settings *settings, const char *name)
 
 enum usher_exit command_sidecar(int argc, char *argv[])
 {
+    footprint_tune_heap();
     return command_run(SETTINGS_FOR_SIDECAR, "sidecar", argc, argv, run);
 }
