@@ -2,6 +2,7 @@
  * healthy cluster of three members. */
 #pragma once
 
+#include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +11,7 @@
 
 #include "../../agent/core/operate/preflight_rows.h"
 #include "join_bench.h"
+#include "usher/operate/preflight.h"
 
 enum { MB = 1000 * 1000, SECOND = 1 /* the index of the member that most cases change */, FOUND_MAX = 3 };
 
@@ -124,14 +126,71 @@ static inline void assert_findings(const struct check_case *expected)
     assert_true(found == FOUND_MAX || expected->found[found] == NULL);
 }
 
+/* Returns the JSON report of the scene. */
+static inline json_t *json_report(void)
+{
+    static struct settings settings;
+    static struct preflight preflight;
+    struct bounded_text text = {.max_bytes = REPORT_BYTES};
+    json_t *report;
+
+    settings.join = join->settings;
+    settings.client_urls = *facts.client_urls;
+    preflight.admin.settings = preflight.admin.usher.settings = &settings;
+    preflight.admin.usher.view = *view;
+    preflight.admin.usher.facts = *join;
+    preflight.facts = facts;
+    preflight.finding_count = preflight_judge(&facts, preflight.findings);
+    assert_true(preflight_report_json(&preflight, &text));
+    report = json_loads(bounded_text_c(&text), 0, NULL);
+    bounded_text_done(&text);
+    assert_non_null(report);
+    return report;
+}
+
+/* Compares what scripts read with tests/unit/golden/preflight.txt, which has a line for each distinct finding. To
+ * write that file again, delete it, run these tests with USHER_UPDATE_GOLDEN=1, and sort it with `sort -u`. */
+static inline void assert_report_is_golden(const char *case_name)
+{
+    static char golden[64 * 1024] = "\n";
+    bool updates = getenv("USHER_UPDATE_GOLDEN") != NULL;
+    FILE *file = fopen("tests/unit/golden/preflight.txt", updates ? "a+e" : "re");
+    json_t *report = json_report(), *finding;
+    size_t i;
+
+    assert_non_null(file);
+    golden[1 + fread(golden + 1, 1, sizeof golden - 2, file)] = '\0';
+    json_array_foreach(report, i, finding) {
+        const char *name, *severity, *sentence, *seen, *fix, *paste;
+        char line[2048], *ids;
+        json_t *members;
+        int is_ignored;
+        assert_int_equal(json_unpack(finding, "{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:b !}", "name", &name, "severity",
+                                     &severity, "sentence", &sentence, "seen", &seen, "fix", &fix, "paste", &paste,
+                                     "members", &members, "ignored", &is_ignored),
+                         0);
+        ids = json_dumps(members, JSON_COMPACT);
+        snprintf(line, sizeof line, "\n%s %s %s `%s`\n", name, severity, ids, paste);
+        free(ids);
+        if (updates)
+            fputs(line + 1, file);
+        else if (strstr(golden, line) == NULL)
+            fail_msg("%s: not in the golden file:%s", case_name, line);
+    }
+    json_decref(report);
+    fclose(file);
+}
+
 static inline void run_case(void **state)
 {
     const struct check_case *expected = *state;
 
     expected->change();
     assert_findings(expected);
+    assert_report_is_golden(expected->name);
     facts.in_kubernetes = true;
     assert_findings(expected);
+    assert_report_is_golden(expected->name);
 }
 
 /* Fills `out` with one test for each case. */
