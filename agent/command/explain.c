@@ -50,17 +50,16 @@ static bool explain_reason(const char *word)
     return false;
 }
 
-/* A fix that needs observed values can be printed only by preflight itself. */
 static void print_check(const struct finding *check)
 {
-    int instruction_bytes = (int)strcspn(check->fix, "\n");
     struct message message;
 
     message_set(&message, "%s", check->sentence);
-    if (memchr(check->fix, '{', (size_t)instruction_bytes) != NULL || check->fix[instruction_bytes] != '\0')
-        message_next(&message, "run `etcd-usher preflight`, which prints the fix with this cluster's values");
-    else if (check->fix != preflight_no_fix)
-        message_next(&message, "%s", check->fix);
+    message_next(&message, "%s", check->fix != NULL ? check->fix : "");
+    if (check->paste != NULL)
+        message_next(&message, " `%s`", check->paste);
+    if (check->command != COMMAND_NONE) /* it needs observed values */
+        message_next(&message, " (`etcd-usher preflight` prints the command)");
     message_print(stdout, "preflight check: ", &message, "");
 }
 
@@ -71,7 +70,7 @@ static bool explain_name(const char *word)
     struct finding check;
 
     for (size_t i = 0; preflight_check_at(i, &check); i++)
-        if (check.sentence[0] != '\0' && strcmp(word, check.name) == 0) {
+        if (check.sentence != NULL && check.reason == REASON_UNKNOWN && strcmp(word, check.name) == 0) {
             print_check(&check);
             is_known = true;
         }

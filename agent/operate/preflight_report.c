@@ -1,62 +1,24 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "preflight_fields.h"
+#include "usher/operate/preflight.h"
 #include "usher/util/json_fields.h"
-#include "usher/util/terminal_text.h"
 
-/* The expanded texts of a finding: evidence, remedy, and the command to paste ("" = none). */
+/* The evidence, the remedy, and the command to paste; "" = none. */
 struct texts {
-    struct bounded_text seen, todo, line;
+    char seen[MESSAGE_BYTES], fix[MESSAGE_BYTES], paste[FINDING_TEXT_BYTES];
 };
 
-static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *placeholder,
-                                                          const char *text)
+static void describe(const struct preflight *preflight, const struct finding *finding, struct texts *out)
 {
-    while (placeholder->name != NULL && strncmp(text, placeholder->name, strlen(placeholder->name)) != 0)
-        placeholder++;
-    return placeholder->name != NULL ? placeholder : NULL;
-}
+    struct message message;
+    struct message_parts parts;
 
-void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
-                    struct bounded_text *out)
-{
-    while (*text != '\0') {
-        size_t plain = strcspn(text, "{");
-        const struct preflight_placeholder *placeholder = placeholder_at(preflight_member_placeholders, text + plain);
-        (void)bounded_text_add(out, text, plain);
-        text += plain;
-        if (placeholder == NULL)
-            placeholder = placeholder_at(preflight_limit_placeholders, text);
-        if (placeholder != NULL) {
-            struct writer to = {preflight, finding, out, for_shell, 0};
-            placeholder->write(&to);
-            text += strlen(placeholder->name);
-        } else if (*text != '\0') {
-            (void)bounded_text_add(out, text++, 1);
-        }
-    }
-}
-
-static void fill(const struct preflight *preflight, const struct finding *finding, struct texts *out)
-{
-    const struct bounded_text empty = {.max_bytes = FINDING_TEXT_BYTES};
-    const char *end = strchr(finding->fix, '\n');
-    char todo[FINDING_TEXT_BYTES];
-
-    *out = (struct texts){empty, empty, empty};
-    snprintf(todo, sizeof todo, "%.*s", (int)strcspn(finding->fix, "\n"), finding->fix);
-    preflight_fill(preflight, finding, finding->seen, false, &out->seen);
-    preflight_fill(preflight, finding, todo, false, &out->todo);
-    if (end != NULL)
-        preflight_fill(preflight, finding, end + 1, true, &out->line);
-}
-
-static void done(struct texts *texts)
-{
-    bounded_text_done(&texts->seen);
-    bounded_text_done(&texts->todo);
-    bounded_text_done(&texts->line);
+    preflight_describe(preflight, finding, &message);
+    parts = message_parts(&message);
+    snprintf(out->seen, sizeof out->seen, "%.*s", (int)parts.seen.bytes, parts.seen.at);
+    snprintf(out->fix, sizeof out->fix, "%.*s", (int)parts.next.bytes, parts.next.at);
+    preflight_command(preflight, finding, out->paste);
 }
 
 static const char *severity_name(enum severity severity)
@@ -82,17 +44,15 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
     for (size_t i = 0; i < preflight->finding_count; i++) {
         const struct finding *finding = &preflight->findings[i];
         struct texts texts;
-        fill(preflight, finding, &texts);
+        describe(preflight, finding, &texts);
         counts[finding->severity]++;
         (void)bounded_text_printf(out, "%s  %s (%s)\n", severity_name(finding->severity), finding->sentence,
                                   finding->name);
         add_line(out, "      ", finding->is_ignored ? "IGNORED by --ignore-checks: this check failed" : "");
-        add_line(out, "      ", bounded_text_c(&texts.seen));
-        if (finding->fix != preflight_no_fix)
-            add_line(out, "      ", bounded_text_c(&texts.todo));
-        add_line(out, "        ", bounded_text_c(&texts.line));
+        add_line(out, "      ", texts.seen);
+        add_line(out, "      ", texts.fix);
+        add_line(out, "        ", texts.paste);
         (void)bounded_text_add_c(out, "\n");
-        done(&texts);
     }
     if (counts[SEVERITY_STOP] > 0)
         (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)",
@@ -123,15 +83,14 @@ bool preflight_report_json(const struct preflight *preflight, struct bounded_tex
     for (size_t i = 0; i < preflight->finding_count; i++) {
         const struct finding *finding = &preflight->findings[i];
         struct texts texts;
-        fill(preflight, finding, &texts);
+        describe(preflight, finding, &texts);
         (void)json_array_append_new(findings,
                                     json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", finding->name,
                                               "severity", severity_name(finding->severity), "sentence",
-                                              finding->sentence, "seen", foreign_text(bounded_text_c(&texts.seen)),
-                                              "fix", foreign_text(bounded_text_c(&texts.todo)), "paste",
-                                              foreign_text(bounded_text_c(&texts.line)), "members",
-                                              members_of(preflight, finding), "ignored", finding->is_ignored));
-        done(&texts);
+                                              finding->sentence, "seen", foreign_text(texts.seen), "fix",
+                                              foreign_text(finding->fix != NULL ? texts.fix : "Nothing"), "paste",
+                                              foreign_text(texts.paste), "members", members_of(preflight, finding),
+                                              "ignored", finding->is_ignored));
     }
     text = json_dumps(findings, JSON_INDENT(2));
     is_done = text != NULL && json_array_size(findings) == preflight->finding_count && bounded_text_add_c(out, text) &&

@@ -99,7 +99,10 @@ static inline bool is_confirmation(const char *name)
 /* The fix for "other-chart" runs on the source, which is in Kubernetes even if we are not. */
 static inline void assert_fix_suits_platform(const struct finding *finding)
 {
-    const char *fix = finding->fix;
+    char fix[2048];
+
+    snprintf(fix, sizeof fix, "%s\n%s", finding->fix != NULL ? finding->fix : "",
+             finding->paste != NULL ? finding->paste : "");
     bool needs_kubernetes = strstr(fix, "kubectl") != NULL || strstr(fix, "\n--set ") != NULL ||
                             strstr(fix, "charts/") != NULL || strstr(fix, "container") != NULL;
     bool needs_machine = strstr(fix, "systemctl") != NULL || strstr(fix, "\nss ") != NULL;
@@ -121,7 +124,7 @@ static inline void assert_findings(const struct check_case *expected)
         assert_string_equal(findings[i].name, expected->found[found]);
         if (found++ == 0)
             assert_int_equal(findings[i].severity, expected->severity);
-        assert_true(findings[i].sentence[0] != '\0' && findings[i].seen[0] != '\0' && findings[i].fix[0] != '\0');
+        assert_true(findings[i].sentence[0] != '\0');
     }
     assert_true(found == FOUND_MAX || expected->found[found] == NULL);
 }
@@ -160,7 +163,7 @@ static inline void assert_report_is_golden(const char *case_name)
 
     assert_non_null(file);
     golden[1 + fread(golden + 1, 1, sizeof golden - 2, file)] = '\0';
-    json_array_foreach(report, i, finding) {
+    json_array_foreach (report, i, finding) {
         const char *name, *severity, *sentence, *seen, *fix, *paste;
         char line[2048], *ids;
         json_t *members;
@@ -206,12 +209,15 @@ static inline void assert_each_check_has_a_case(const struct preflight_table *ta
                                                 size_t count)
 {
     for (const struct preflight_row *row = table->rows; row < table->rows + table->count; row++) {
-        bool has_case = is_confirmation(row->name) || row->sentence[0] == '\0';
-        assert_true(strlen(row->sentence) < REASON_SENTENCE_BYTES);
+        const char *name = row->name != NULL ? row->name : reason_name(row->reason);
+        bool has_case = is_confirmation(name) || (row->sentence == NULL && row->reason == REASON_UNKNOWN);
+        assert_true(row->sentence == NULL || strlen(row->sentence) < REASON_SENTENCE_BYTES);
+        for (unsigned i = 0; row->name != NULL && reason_at(i) != REASON_UNKNOWN; i++)
+            assert_string_not_equal(row->name, reason_name(reason_at(i))); /* it would be a second wording */
         for (size_t i = 0; i < count; i++)
             for (size_t k = 0; k < FOUND_MAX && cases[i].found[k] != NULL; k++)
-                has_case |= strcmp(cases[i].found[k], row->name) == 0;
+                has_case |= strcmp(cases[i].found[k], name) == 0;
         if (!has_case)
-            fail_msg("%s", row->name);
+            fail_msg("%s", name);
     }
 }

@@ -132,9 +132,8 @@ static void every_preflight_check_is_explained(void **state)
     size_t count = 0;
 
     for (; preflight_check_at(count, &check); count++)
-        if (check.sentence[0] != '\0' &&
-            (run(command_explain, *state, check.name) != USHER_EXIT_DONE ||
-             strstr(stdout_text, check.sentence) == NULL || strchr(stdout_text, '{') != NULL))
+        if (check.sentence != NULL && (run(command_explain, *state, check.name) != USHER_EXIT_DONE ||
+                                       strstr(stdout_text, check.sentence) == NULL || strchr(stdout_text, '{') != NULL))
             fail_msg("%s: %s%s", check.name, stdout_text, stderr_text);
     assert_true(count >= 65);
     assert_int_equal(run(command_explain, *state, "not-known"), USHER_EXIT_DONE); /* the last row of --reach */

@@ -1,4 +1,4 @@
-/* How preflight reports its findings: every {placeholder} is expanded, suggested commands contain no shell
+/* How preflight reports its findings: suggested commands contain no shell
  * metacharacters, and a failed poll is reported as an error. */
 #include <jansson.h>
 #include <setjmp.h>
@@ -11,7 +11,6 @@
 
 #include <cmocka.h>
 
-#include "../../agent/core/operate/preflight_rows.h"
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/operate/preflight.h"
@@ -39,114 +38,83 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-static void fill(const char *text, bool for_shell, char *out, size_t out_bytes)
+static const char *pasted(enum preflight_command command)
 {
-    const struct finding finding = {.about = 7};
-    struct bounded_text filled;
+    static char line[FINDING_TEXT_BYTES];
 
-    bounded_text_init(&filled, out_bytes - 1);
-    preflight_fill(preflight, &finding, text, for_shell, &filled);
-    assert_false(filled.overflowed);
-    memcpy(out, bounded_text_c(&filled), filled.length_bytes + 1);
-    bounded_text_done(&filled);
+    preflight_command(preflight, &(struct finding){.about = 7, .command = command}, line);
+    return line;
 }
 
-/* Fails unless every {placeholder} in the text is expanded. */
-static void assert_placeholders_expand(const char *name, const char *text)
+static const char *seen(enum preflight_evidence evidence)
 {
-    for (text = strchr(text, '{'); text != NULL; text = strchr(text + 1, '{')) {
-        char placeholder[64], out[8192];
-        snprintf(placeholder, sizeof placeholder, "%.*s", (int)strcspn(text, "}") + 1, text);
-        fill(placeholder, false, out, sizeof out);
-        if (text[1] != '{' && strcmp(placeholder, out) == 0) /* Helm's list syntax also uses braces */
-            fail_msg("%s: %s", name, placeholder);
-    }
-}
+    static struct message message;
 
-static void every_placeholder_is_expanded(void **state)
-{
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
-                                                           &preflight_limit_rows};
-
-    (void)state;
-    for (size_t t = 0; t < 3; t++)
-        for (size_t i = 0; i < tables[t]->count; i++) {
-            assert_placeholders_expand(tables[t]->rows[i].name, tables[t]->rows[i].seen);
-            assert_placeholders_expand(tables[t]->rows[i].name, tables[t]->rows[i].fix);
-        }
-    assert_placeholders_expand("reach", "{urls}");
+    preflight_describe(preflight, &(struct finding){.about = 7, .sentence = "x", .seen = evidence}, &message);
+    return message_parts(&message).seen.at;
 }
 
 /* A member's URL is untrusted input: another client wrote it to the member list. */
 static void untrusted_urls_are_sanitized_for_the_shell(void **state)
 {
     struct member *member = &preflight->admin.usher.view.list.members[0];
-    char out[1024];
 
     (void)state;
     preflight->admin.usher.view.list.count = 1;
     member->peer_urls.count = 1;
     snprintf(member->peer_urls.url[0], URL_BYTES, "http://a$(reboot);`x`'|&\\\"\x1b:2380");
-    fill("{peer-urls}", true, out, sizeof out);
-    assert_string_equal(out, "http://a??reboot???x???????:2380");
-    fill("{peer-urls}", false, out, sizeof out);
-    assert_string_equal(out, member->peer_urls.url[0]);
+    assert_string_equal(pasted(COMMAND_REACH_MEMBERS), "etcd-usher preflight --reach=http://a??reboot???x???????:2380");
+    assert_string_equal(seen(SEEN_PEER_URLS), member->peer_urls.url[0]);
 }
 
 static void own_hosts_include_a_whole_ipv6_address(void **state)
 {
-    char out[1024];
-
     (void)state;
     fake.settings.join.peer_urls = (struct url_list){.count = 1, .url = {"https://[fd00::1]:2380"}};
     fake.settings.client_urls = (struct url_list){.count = 1, .url = {"https://etcd-0.etcd:2379"}};
-    fill("{own-hosts}", true, out, sizeof out);
-    assert_string_equal(out, "fd00::1,etcd-0.etcd");
+    assert_string_equal(pasted(COMMAND_DNS_NAMES), "--set 'tls.certManager.extraDnsNames={fd00::1,etcd-0.etcd}'");
 }
 
 /* The other members' flags are reported unchanged, but the suggested flags are adjusted to the round-trip time. */
 static void suggested_flags_follow_the_members_and_the_round_trip(void **state)
 {
     struct preflight_member *member = &preflight->facts.members[0];
-    char out[1024];
 
     (void)state;
     member->settings.flags.is_whole = true;
     snprintf(member->settings.flags.value[FLAG_ELECTION], FLAG_VALUE_BYTES, "500");
     member->settings.quota_bytes = 5;
     member->round_trip_ms = 20;
-    fill("{their-flags}", true, out, sizeof out);
-    assert_string_equal(out, "--quota-backend-bytes=5 --election-timeout=500");
+    assert_string_equal(pasted(COMMAND_FLAGS), "--quota-backend-bytes=5 --election-timeout=500");
     member->round_trip_ms = 120;
-    fill("{their-flags}", true, out, sizeof out);
-    assert_string_equal(out, "--quota-backend-bytes=5 --heartbeat-interval=120 --election-timeout=1200");
-    fill("{their-flags}", false, out, sizeof out);
-    assert_string_equal(out, "--quota-backend-bytes=5 --election-timeout=500");
+    assert_string_equal(pasted(COMMAND_FLAGS),
+                        "--quota-backend-bytes=5 --heartbeat-interval=120 --election-timeout=1200");
+    assert_string_equal(seen(SEEN_THEIR_FLAGS), "the members run with --quota-backend-bytes=5 --election-timeout=500");
     preflight->admin.usher.view.list.count = 2; /* our own member is listed, and its round-trip time is ignored */
     preflight->facts.members[1].round_trip_ms = 1;
     preflight->facts.ours = preflight->admin.usher.view.list.members[1].id;
     member->settings.round_trips.count = 1;
     member->settings.round_trips.of[0].to = preflight->facts.ours;
     member->settings.round_trips.of[0].round_trip_ms = 130;
-    fill("{round-trips}", false, out, sizeof out);
-    assert_null(strstr(out, " 1 ms"));
-    assert_non_null(strstr(out, "has a round-trip time of 120 ms"));
-    assert_non_null(strstr(out, "130 ms between them"));
+    assert_null(strstr(seen(SEEN_TIMING), " 1 ms"));
+    assert_non_null(strstr(seen(SEEN_TIMING), "has a round-trip time of 120 ms"));
+    assert_non_null(strstr(seen(SEEN_TIMING), "130 ms between them"));
 }
 
 static void findings_are_reported_as_text_and_json(void **state)
 {
     static const struct finding findings[] = {
-        {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1, false},
-        {SEVERITY_NOTE, "second", "good to know", "seen", preflight_no_fix, 0, false},
+        {SEVERITY_STOP, "first", .sentence = "it would fail", .seen = SEEN_OWN_PORT,
+         .fix = "Do this:", .command = COMMAND_TIMING, .about = 1},
+        {SEVERITY_NOTE, "second", .sentence = "good to know", .seen = SEEN_OWN_PORT},
     };
     static const char expected[] =
         "stop  it would fail (first)\n"
-        "      seen ?[2J 1000 ms, and the heartbeat interval is 100 ms\n"
+        "      seen ?[2J\n"
         "      Do this:\n"
-        "        --x=--heartbeat-interval=100 --election-timeout=1000\n\n"
+        "        --heartbeat-interval=100 --election-timeout=1000\n\n"
         "note  good to know (second)\n"
-        "      seen\n\n"
+        "      seen ?[2J\n\n"
         "To mend before the move: 1 (checks that block the migration); warnings: 0; notes: 1. Nothing was changed.\n";
     struct bounded_text text;
     const char *name = NULL, *paste = NULL, *member = NULL;
@@ -155,6 +123,7 @@ static void findings_are_reported_as_text_and_json(void **state)
     (void)state;
     memcpy(preflight->findings, findings, sizeof findings);
     preflight->finding_count = 2;
+    snprintf(preflight->own_port_text, PROBLEM_BYTES, "seen \x1b[2J");
     bounded_text_init(&text, REPORT_BYTES);
     preflight_report(preflight, &text);
     assert_string_equal(bounded_text_c(&text), expected);
@@ -166,7 +135,7 @@ static void findings_are_reported_as_text_and_json(void **state)
         json_unpack(json_array_get(root, 0), "{s:s, s:s, s:[s]}", "name", &name, "paste", &paste, "members", &member),
         0);
     assert_string_equal(name, "first");
-    assert_string_equal(paste, "--x=--heartbeat-interval=100 --election-timeout=1000");
+    assert_string_equal(paste, "--heartbeat-interval=100 --election-timeout=1000");
     assert_string_equal(member, "1");
     json_decref(root);
     bounded_text_done(&text);
@@ -249,7 +218,6 @@ static void our_flags_override_our_variables(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_placeholder_is_expanded, set_up, tear_down),
         cmocka_unit_test_setup_teardown(untrusted_urls_are_sanitized_for_the_shell, set_up, tear_down),
         cmocka_unit_test_setup_teardown(own_hosts_include_a_whole_ipv6_address, set_up, tear_down),
         cmocka_unit_test_setup_teardown(findings_are_reported_as_text_and_json, set_up, tear_down),

@@ -76,18 +76,16 @@ static void only_named_checks_are_ignored(void **state)
 
 static void quorum_versions_and_identity_are_mandatory(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_network_rows,
-                                                           &preflight_limit_rows};
+    struct finding check;
     static const char mandatory[] =
         "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
         "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken single-member-too-old";
 
     (void)state;
-    for (size_t t = 0; t < 3; t++)
-        for (const struct preflight_row *row = tables[t]->rows; row < tables[t]->rows + tables[t]->count; row++)
-            if (row->severity == SEVERITY_STOP &&
-                (strstr(mandatory, row->name) == NULL) != (preflight_first_not_ignorable(row->name) == NULL))
-                fail_msg("%s", row->name);
+    for (size_t i = 0; preflight_check_at(i, &check); i++)
+        if (check.severity == SEVERITY_STOP &&
+            (strstr(mandatory, check.name) == NULL) != (preflight_first_not_ignorable(check.name) == NULL))
+            fail_msg("%s", check.name);
 }
 
 static void a_later_stop_precedes_an_earlier_warning(void **state)
@@ -121,8 +119,8 @@ static void a_machine_gets_the_fix_of_the_same_check(void **state)
 {
     (void)state;
     fail_two_checks();
-    assert_non_null(strstr(reported("volume-too-small")->fix, "file system of {volume}"));
-    assert_non_null(strstr(reported("alarm-no-space")->fix, "{defrag-commands}"));
+    assert_int_equal(reported("volume-too-small")->command, COMMAND_NONE);
+    assert_int_equal(reported("alarm-no-space")->command, COMMAND_DEFRAGMENT);
 }
 
 static void the_last_finding_can_be_ignored(void **state)

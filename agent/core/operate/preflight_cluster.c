@@ -14,8 +14,9 @@ static bool no_member_responds(const struct preflight_facts *facts, struct findi
     const struct cluster_view *view = facts->join->view;
 
     if (cluster_view_has_unresolved_name(view))
-        finding->fix =
-            "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
+        preflight_replace_fix(
+            finding,
+            "check the host names for typos, also in their domain, and check that they resolve in this site's DNS");
     return (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM) && view->access == REASON_UNKNOWN &&
            !cluster_view_any_reachable(view);
 }
@@ -27,17 +28,9 @@ static bool has_no_quorum(const struct preflight_facts *facts)
     return view->live == LIVE_NO_QUORUM && view->access == REASON_UNKNOWN && cluster_view_any_reachable(view);
 }
 
-static bool use_reason(struct finding *finding, enum reason reason)
-{
-    finding->name = reason_name(reason);
-    finding->sentence = reason_sentence(reason);
-    finding->fix = reason_has_remedy(reason) ? reason_remedy(reason) : preflight_no_fix;
-    return reason != REASON_UNKNOWN;
-}
-
 static bool access_is_denied(const struct preflight_facts *facts, struct finding *finding)
 {
-    return use_reason(finding, facts->join->view->access);
+    return preflight_use_reason(finding, facts->join->view->access);
 }
 
 /* The objections to an empty volume that concern this pod's paths, state file and set record, or a restore. */
@@ -95,7 +88,7 @@ static bool init_would_not_join(const struct preflight_facts *facts, struct find
     return (decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT ||
             decision->action == JOIN_HOLD_REMOVED) &&
            is_ours && preflight_list(facts) != NULL && decision->reason != REASON_CLUSTERS_DISAGREE &&
-           use_reason(finding, decision->reason);
+           preflight_use_reason(finding, decision->reason);
 }
 
 static bool init_would_remove(const struct preflight_facts *facts, struct finding *finding)
@@ -164,8 +157,8 @@ static bool is_too_new(const struct preflight_facts *facts, struct finding *find
 
     member_versions(facts->join->view, &members);
     if (version_is_known(members.lowest) && !etcd_has(members.lowest, ETCD_HAS_LEARNERS))
-        finding->fix = "First upgrade members older than 3.3 to 3.3 in place, one at a time. To join a 3.3 cluster, "
-                       "run etcd 3.4 here (docs/from-old-etcd.md)";
+        preflight_replace_fix(finding, "first upgrade members older than 3.3 to 3.3 in place, one at a time. To join a "
+                                       "3.3 cluster, run etcd 3.4 here (docs/from-old-etcd.md)");
     return conflict(facts) == VERSION_TOO_NEW;
 }
 
@@ -178,10 +171,10 @@ static bool versions_are_compatible(const struct preflight_facts *facts)
     return conflict(facts) == VERSION_CONFLICT_NONE;
 }
 
-static bool single_voter_is_too_old(const struct preflight_facts *facts, struct finding *finding)
+static bool single_voter_is_too_old(const struct preflight_facts *facts)
 {
     return preflight_list(facts) != NULL && !member_id_is_known(facts->ours) &&
-           join_single_voter_is_too_old(facts->join) && use_reason(finding, REASON_SINGLE_MEMBER_TOO_OLD);
+           join_single_voter_is_too_old(facts->join);
 }
 
 static bool is_one_newer(const struct preflight_facts *facts)
@@ -325,104 +318,83 @@ static bool has_unknown_manager(const struct preflight_facts *facts, size_t memb
 }
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "no-cluster", WHEN(.custom = no_member_responds), "no etcd member responds at the given endpoints",
-     "{endpoints}",
-     "On the source, check that its members are running:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_STOP, "no-quorum", WHEN(.holds = has_no_quorum), "the cluster has no quorum, so it cannot add a member",
-     "{endpoints}",
-     "Start the voters that are down. To see which members respond:\netcdctl endpoint status --cluster "
-     "--write-out=table"},
-    {SEVERITY_STOP, "kept-out", WHEN(.custom = access_is_denied), "", "{endpoints}", ""},
-    {SEVERITY_STOP, "clusters-disagree", WHEN(.holds = clusters_disagree), "the endpoints belong to different clusters",
-     "{endpoints}", "List the endpoints of only one cluster:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_STOP, "version-too-new", WHEN(.custom = is_too_new),
-     "this pod's etcd is too new: the existing members would panic at every start",
-     "etcd {our-version} here, {their-versions} in the cluster: members may differ by at most one minor version",
-     "Run the cluster's version here, and upgrade all members after the migration:\n--set image.tag=v{their-version}"},
-    {SEVERITY_STOP, "version-needs-patch", WHEN(.holds = needs_patch),
-     "with these etcd versions, members would mistake voters for learners (etcd issue 19557)",
-     "etcd {our-version} here, {their-versions} in the cluster",
-     "First upgrade every 3.5 member to " ETCD_3_5 " or later"},
-    {SEVERITY_STOP, "version-too-old", WHEN(.holds = is_too_old),
-     "this pod's etcd would exit at startup: it is older than the cluster",
-     "etcd {our-version} here, {their-versions} in the cluster",
-     "Run the cluster's version here:\n--set image.tag=v{their-version}"},
-    {SEVERITY_STOP, "single-member-too-old", WHEN(.custom = single_voter_is_too_old), "",
-     "The members run {their-versions}", ""},
-    {SEVERITY_STOP, "v2-keys", WHEN(.holds = has_v2_keys),
-     "this pod's etcd would exit because the cluster has keys in the v2 store",
-     "etcd {our-version} here, {their-versions} in the cluster",
-     "Copy the v2 keys that you need to the v3 API, then delete all v2 keys (docs/from-old-etcd.md). Then remove "
-     "--enable-v2 from each 3.5 member, and restart it once with --snapshot-count=1 and once without"},
-    {SEVERITY_STOP, "downgrade-is-on", WHEN(.holds = downgrade_is_on),
-     "a new member cannot start while a cluster downgrade is in progress",
-     "The downgrade target is etcd {downgrade-to}",
-     "Finish the downgrade by running that version on every member, or cancel it:\netcdctl --endpoints={endpoint} "
-     "downgrade cancel"},
-    {SEVERITY_STOP, "alarm-no-space", WHEN(.holds = is_full),
-     "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)", "{alarms}",
-     "Compact (this discards the key history), defragment, and disarm the alarm:\n{defrag-commands}"},
-    {SEVERITY_STOP, "alarm-corrupt", WHEN(.holds = is_corrupt),
-     "a CORRUPT alarm is active: a new member might receive corrupt data", "{alarms}",
-     "Find the member whose hash differs, and replace it first:\netcdctl endpoint hashkv --cluster --write-out=table"},
-    {SEVERITY_STOP, "voter-away", WHEN(.holds = add_needs_all_voters, .any_member = is_unresponsive_voter),
-     "etcd refuses to add a member while a voter is unavailable", "No response from {members}",
-     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
-     "remove {id}"},
-    {SEVERITY_STOP, "learner-never-started", WHEN(.any_member = is_unstarted_learner),
-     "a learner that never started blocks new members: etcd allows one learner at a time", "{members}",
-     "Start that learner, or remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
-    {SEVERITY_STOP, "init-waits", WHEN(.custom = init_would_not_join), "", "{disk}", ""},
-    {SEVERITY_WARN, "would-replace", WHEN(.custom = init_would_remove),
-     "this pod would remove an existing member and join as its replacement", "{members}",
-     "If that is not intended, give this pod its own peer URL and set record"},
+    {SEVERITY_STOP, "no-cluster", WHEN(.custom = no_member_responds), SEEN_ENDPOINTS,
+     .sentence = "no etcd member responds at the given endpoints",
+     .fix = "on the source, check that its members are running:",
+     .paste = "etcdctl endpoint status --cluster --write-out=table"},
+    {SEVERITY_STOP, "no-quorum", WHEN(.holds = has_no_quorum), SEEN_ENDPOINTS,
+     .sentence = "the cluster has no quorum, so it cannot add a member",
+     .fix = "start the voters that are down. To see which members respond:",
+     .paste = "etcdctl endpoint status --cluster --write-out=table"},
+    {SEVERITY_STOP, "kept-out", WHEN(.custom = access_is_denied), SEEN_ENDPOINTS, .sentence = NULL},
+    {SEVERITY_STOP, NULL, WHEN(.holds = clusters_disagree), SEEN_ENDPOINTS, .reason = REASON_CLUSTERS_DISAGREE,
+     .command = COMMAND_ENDPOINTS},
+    {SEVERITY_STOP, NULL, WHEN(.custom = is_too_new), SEEN_VERSIONS, .reason = REASON_VERSION_TOO_NEW,
+     .command = COMMAND_IMAGE_TAG},
+    {SEVERITY_STOP, NULL, WHEN(.holds = needs_patch), SEEN_VERSIONS, .reason = REASON_VERSION_NEEDS_PATCH},
+    {SEVERITY_STOP, NULL, WHEN(.holds = is_too_old), SEEN_VERSIONS, .reason = REASON_VERSION_TOO_OLD,
+     .command = COMMAND_IMAGE_TAG},
+    {SEVERITY_STOP, NULL, WHEN(.holds = single_voter_is_too_old), SEEN_VERSIONS,
+     .reason = REASON_SINGLE_MEMBER_TOO_OLD},
+    {SEVERITY_STOP, NULL, WHEN(.holds = has_v2_keys), SEEN_VERSIONS, .reason = REASON_V2_KEYS},
+    {SEVERITY_STOP, NULL, WHEN(.holds = downgrade_is_on), SEEN_JOIN, .reason = REASON_DOWNGRADE_IS_ON,
+     .command = COMMAND_CANCEL_DOWNGRADE},
+    {SEVERITY_STOP, "alarm-no-space", WHEN(.holds = is_full), SEEN_ALARMS,
+     .sentence = "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)",
+     .fix = "compact (this discards the key history), defragment, and disarm the alarm:",
+     .command = COMMAND_DEFRAGMENT},
+    {SEVERITY_STOP, "alarm-corrupt", WHEN(.holds = is_corrupt), SEEN_ALARMS,
+     .sentence = "a CORRUPT alarm is active: a new member might receive corrupt data",
+     .fix = "find the member whose hash differs, and replace it first:",
+     .paste = "etcdctl endpoint hashkv --cluster --write-out=table"},
+    {SEVERITY_STOP, NULL, WHEN(.holds = add_needs_all_voters, .any_member = is_unresponsive_voter), SEEN_MEMBERS,
+     .reason = REASON_VOTER_AWAY, .command = COMMAND_REMOVE_MEMBER},
+    {SEVERITY_STOP, "learner-never-started", WHEN(.any_member = is_unstarted_learner), SEEN_MEMBERS,
+     .sentence = "a learner that never started blocks new members: etcd allows one learner at a time",
+     .fix = "start that learner, or remove it:", .command = COMMAND_REMOVE_MEMBER},
+    {SEVERITY_STOP, "init-waits", WHEN(.custom = init_would_not_join), SEEN_DATA_DIR, .sentence = NULL},
+    {SEVERITY_WARN, "would-replace", WHEN(.custom = init_would_remove), SEEN_MEMBERS,
+     .sentence = "this pod would remove an existing member and join as its replacement",
+     .fix = "if that is not intended, give this pod its own peer URL and set record"},
     {SEVERITY_WARN, "voter-spared", WHEN(.holds = add_is_accepted_anyway, .any_member = is_unresponsive_voter),
-     "a voter is unavailable, so the cluster tolerates fewer failures during the migration",
-     "No response from {members}",
-     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
-     "remove {id}"},
-    {SEVERITY_WARN, "learner-before-us", WHEN(.any_member = is_started_learner),
-     "new members must wait until an existing learner is promoted", "{members}. etcd allows one learner at a time",
-     "No action is needed if it catches up. To see its progress:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_WARN, "client-url-unreachable", WHEN(.any_member = is_closed_to_clients),
-     "the client URLs of some members are unreachable, so their status cannot be checked",
-     "{members}. Only their peer URLs are reachable from here",
-     "Allow connections from here to their client URLs: {client-urls}"},
+     SEEN_MEMBERS, .sentence = "a voter is unavailable, so the cluster tolerates fewer failures during the migration",
+     .fix = "start that member again. Only if it is permanently lost, remove it:", .command = COMMAND_REMOVE_MEMBER},
+    {SEVERITY_WARN, NULL, WHEN(.any_member = is_started_learner), SEEN_MEMBERS, .reason = REASON_LEARNER_BEFORE_US,
+     .paste = "etcdctl endpoint status --cluster --write-out=table"},
+    {SEVERITY_WARN, "client-url-unreachable", WHEN(.any_member = is_closed_to_clients), SEEN_MEMBERS,
+     .sentence = "the client URLs of some members are unreachable, so their status cannot be checked",
+     .fix = "allow connections from here to their client URLs"},
     {SEVERITY_WARN, "version-early", WHEN(.holds = versions_are_compatible, .any_member = needs_newer_patch),
-     "etcd's upgrade guide requires newer patch releases before this minor version joins", "{members}",
-     "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
-    {SEVERITY_WARN, "version-one-way", WHEN(.holds = is_one_newer),
-     "the migration cannot be rolled back after the last member with the older etcd has left",
-     "etcd {our-version} here, {their-versions} in the cluster: the cluster version then rises to the newer one",
-     "To keep a rollback possible, run the cluster's version here:\n--set image.tag=v{their-version}"},
-    {SEVERITY_WARN, "log-may-be-too-old", WHEN(.holds = log_may_be_too_old),
-     "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
-     "etcd {our-version} here, {their-versions} in the cluster, and too few writes so far for a Raft snapshot",
-     "Run etcd " ETCD_3_7 " or later here. Otherwise restart each existing member with --snapshot-count=1, write a "
-     "key, and restart it without that flag"},
-    {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad),
-     "an etcd version in use has a known bug that affects data or membership", "{known-bad}",
-     "Upgrade to a newer patch release of the same minor version before the migration"},
-    {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami),
-     "the source's Helm chart removes members that it does not manage",
-     "{members}: started by the bitnami chart's scripts",
-     "Add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:\n--set "
-     "preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
-    {SEVERITY_NOTE, "other-changers", WHEN(.any_member = has_unknown_manager),
-     "not checked: whether other automation on the source adds or removes members",
-     "No etcd-usher agent responds for {members}",
-     "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get "
-     "jobs,cronjobs"},
-    {SEVERITY_NOTE, "endpoint-vacant", WHEN(.holds = an_endpoint_is_vacant),
-     "some of the given endpoints have no member", "{vacant-endpoints}",
-     "No action is needed if a member will join there later. Otherwise correct --endpoints; this cluster is "
-     "at:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_NOTE, "version-not-told", WHEN(.holds = version_is_not_given),
-     "not checked: whether this pod's etcd version is compatible with the cluster", "The members run {their-versions}",
-     "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
-    {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), "two members will have the same name", "{members}",
-     "In commands, identify them by member ID or host"},
-    {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), "this pod is already a member", "{ours}",
-     preflight_no_fix},
+     SEEN_MEMBERS, .sentence = "etcd's upgrade guide requires newer patch releases before this minor version joins",
+     .fix = "first upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
+    {SEVERITY_WARN, "version-one-way", WHEN(.holds = is_one_newer), SEEN_VERSIONS,
+     .sentence = "the migration cannot be rolled back after the last member with the older etcd has left",
+     .fix = "to keep a rollback possible, run the cluster's version here:", .command = COMMAND_IMAGE_TAG},
+    {SEVERITY_WARN, "log-may-be-too-old", WHEN(.holds = log_may_be_too_old), SEEN_VERSIONS,
+     .sentence = "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
+     .fix = "run etcd " ETCD_3_7 " or later here. Otherwise restart each existing member with --snapshot-count=1, "
+                                 "write a key, and restart it without that flag"},
+    {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad), SEEN_KNOWN_BUGS,
+     .sentence = "an etcd version in use has a known bug that affects data or membership",
+     .fix = "upgrade to a newer patch release of the same minor version before the migration"},
+    {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami), SEEN_MEMBERS,
+     .sentence = "these members use bitnami's Helm chart, which removes members that it does not manage",
+     .fix = "add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:",
+     .paste = "--set preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
+    {SEVERITY_NOTE, "other-changers", WHEN(.any_member = has_unknown_manager), SEEN_MEMBERS,
+     .sentence = "not checked: whether other automation adds or removes these members, which have no agent",
+     .fix = "look for jobs, hooks and operators, and disable them until the migration is complete:",
+     .paste = "kubectl get jobs,cronjobs"},
+    {SEVERITY_NOTE, "endpoint-vacant", WHEN(.holds = an_endpoint_is_vacant), SEEN_VACANT_ENDPOINTS,
+     .sentence = "some of the given endpoints have no member",
+     .fix = "no action is needed if a member will join there later. Otherwise correct --endpoints; this cluster is at:",
+     .command = COMMAND_ENDPOINTS},
+    {SEVERITY_NOTE, "version-not-told", WHEN(.holds = version_is_not_given), SEEN_VERSIONS,
+     .sentence = "not checked: whether this pod's etcd version is compatible with the cluster",
+     .fix = "specify the etcd version that will run here:", .command = COMMAND_ETCD_VERSION},
+    {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), SEEN_MEMBERS,
+     .sentence = "two members will have the same name", .fix = "in commands, identify them by member ID or host"},
+    {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), SEEN_OUR_MEMBER,
+     .sentence = "this pod is already a member"},
 };
 const struct preflight_table preflight_cluster_rows = {sizeof rows / sizeof rows[0], rows};

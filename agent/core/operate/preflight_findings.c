@@ -10,26 +10,33 @@ static const struct preflight_table *const tables[] = {&preflight_cluster_rows, 
 
 /* Alternative fixes outside Kubernetes, where kubectl and chart values do not apply. */
 static const struct {
-    const char *name, *fix; /* `name` is that of the row */
+    const char *name, *fix, *paste;
 } machine_fixes[] = {
-    {"version-too-new", "Install etcd {their-version} here, and upgrade all members after the migration"},
-    {"version-too-old", "Install etcd {their-version} here"},
-    {"version-one-way", "To keep a rollback possible, install etcd {their-version} here"},
-    {"other-changers", "Look for timers, scripts and playbooks on the source, and disable them until the migration is "
-                       "complete:\nsystemctl list-timers"},
-    {"peer-url-taken", "Give this machine its own peer URL: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url"},
-    {"client-url-taken", "Give this machine its own client URL: ETCD_ADVERTISE_CLIENT_URLS, or --client-url"},
-    {"peer-port-taken", "Find the process that listens on the port, and stop it:\nss -ltnp"},
-    {"certificate-lacks-host", "Issue a certificate that includes the host of the advertised URL: {own-hosts}"},
-    {"volume-too-small", "Put the data directory on a file system of {volume} or more, or free up space"},
+    {"version-one-way", "to keep a rollback possible, install the cluster's etcd version here", NULL},
+    {"other-changers",
+     "look for timers, scripts and playbooks on the source, and disable them until the migration is complete:",
+     "systemctl list-timers"},
+    {"peer-url-taken", "give this machine its own peer URL: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url", NULL},
+    {"client-url-taken", "give this machine its own client URL: ETCD_ADVERTISE_CLIENT_URLS, or --client-url", NULL},
+    {"peer-port-taken", "find the process that listens on the port, and stop it:", "ss -ltnp"},
+    {"certificate-lacks-host", "issue a certificate that includes the host of the advertised URL", NULL},
 };
 
-static const char *fix_on_machines(const struct preflight_row *row)
+static struct finding finding_of(const struct preflight_row *row, bool in_kubernetes)
 {
-    for (size_t i = 0; i < sizeof machine_fixes / sizeof machine_fixes[0]; i++)
-        if (strcmp(machine_fixes[i].name, row->name) == 0)
-            return machine_fixes[i].fix;
-    return row->fix;
+    struct finding finding = {row->severity,   row->name,           .sentence = row->sentence, .seen = row->seen,
+                              .fix = row->fix, .paste = row->paste, .command = row->command};
+
+    if (row->reason != REASON_UNKNOWN)
+        (void)preflight_use_reason(&finding, row->reason);
+    if (!in_kubernetes && (row->command == COMMAND_IMAGE_TAG || row->command == COMMAND_VOLUME_SIZE))
+        finding.command = COMMAND_NONE;
+    for (size_t i = 0; !in_kubernetes && i < sizeof machine_fixes / sizeof machine_fixes[0]; i++)
+        if (strcmp(machine_fixes[i].name, finding.name) == 0) {
+            preflight_replace_fix(&finding, machine_fixes[i].fix);
+            finding.paste = machine_fixes[i].paste;
+        }
+    return finding;
 }
 
 static size_t add(const struct finding *finding, struct finding findings[FINDINGS_MAX], size_t count)
@@ -51,8 +58,8 @@ static bool applies(const struct preflight_condition *when, const struct preflig
         finding->about = preflight_matching_members(facts, when->any_member);
     for (unsigned i = 0; when->any_certificate != NULL && i < CERTIFICATES; i++)
         if (when->any_certificate(&facts->certificates[i]))
-            finding->about |= 1U << i;
-    if ((when->any_member != NULL || when->any_certificate != NULL) && finding->about == 0)
+            finding->files |= 1U << i;
+    if ((when->any_member != NULL || when->any_certificate != NULL) && (finding->about | finding->files) == 0)
         return false;
     return (when->holds == NULL || when->holds(facts)) && (when->custom == NULL || when->custom(facts, finding));
 }
@@ -64,9 +71,7 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++)
         for (size_t k = 0; k < tables[i]->count; k++) {
             const struct preflight_row *row = &tables[i]->rows[k];
-            struct finding finding = {row->severity, row->name, row->sentence, row->seen, row->fix, 0, false};
-            if (!facts->in_kubernetes)
-                finding.fix = fix_on_machines(row);
+            struct finding finding = finding_of(row, facts->in_kubernetes);
             if (applies(&row->when, facts, &finding))
                 count = add(&finding, out_findings, count);
         }
@@ -74,30 +79,39 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
 }
 
 /* --- `preflight --reach` ------------------------------------------------------------------------------------------ */
+#define LISTEN_THERE                                                                                                   \
+    .fix = "run this on that host, with its settings, and try again while it listens:",                                \
+    .paste = "etcd-usher preflight --listen-for=60s"
+
 static const struct {
-    enum severity severity;
-    const char *name;
     enum reach reach;
     enum port_result result; /* PORT_UNKNOWN matches any response */
-    const char *sentence, *fix;
+    struct finding finding;
 } reach_rows[] = {
-    {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "the host name does not resolve here",
-     "Add the name to the DNS of both the source and the target"},
-    {SEVERITY_STOP, "refused", REACH_REFUSED, PORT_UNKNOWN,
-     "connection refused: the host responds, but nothing listens on that port",
-     "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight "
-     "--listen-for=60s"},
-    {SEVERITY_STOP, "silent", REACH_TIMEOUT, PORT_UNKNOWN, "cannot connect: the address does not respond",
-     "Allow connections from here to that address and port (check firewalls and routes), or start that host"},
-    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_PREFLIGHT, "reachable: `etcd-usher preflight` responds at that URL",
-     preflight_no_fix},
-    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_ETCD, "reachable: etcd responds at that URL", preflight_no_fix},
-    {SEVERITY_WARN, "something-answers", REACH_ACCEPTS, PORT_UNKNOWN,
-     "an unidentified server responds: it may be a TLS port, a load balancer or a mesh proxy",
-     "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight "
-     "--listen-for=60s"},
-    {SEVERITY_NOTE, "not-known", REACH_UNKNOWN, PORT_UNKNOWN, "not checked: the DNS lookup got no response",
-     "Try again"},
+    {REACH_NO_NAME,
+     PORT_UNKNOWN,
+     {SEVERITY_STOP, "name-unknown", .sentence = "the host name does not resolve here",
+      .fix = "add the name to the DNS of both the source and the target"}},
+    {REACH_REFUSED,
+     PORT_UNKNOWN,
+     {SEVERITY_STOP, "refused", .sentence = "connection refused: the host responds, but nothing listens on that port",
+      LISTEN_THERE}},
+    {REACH_TIMEOUT,
+     PORT_UNKNOWN,
+     {SEVERITY_STOP, "silent", .sentence = "cannot connect: the address does not respond",
+      .fix = "allow connections from here to that address and port (check firewalls and routes), or start that host"}},
+    {REACH_ACCEPTS,
+     PORT_PREFLIGHT,
+     {SEVERITY_NOTE, "reached", .sentence = "reachable: `etcd-usher preflight` responds at that URL"}},
+    {REACH_ACCEPTS, PORT_ETCD, {SEVERITY_NOTE, "reached", .sentence = "reachable: etcd responds at that URL"}},
+    {REACH_ACCEPTS,
+     PORT_UNKNOWN,
+     {SEVERITY_WARN, "something-answers",
+      .sentence = "an unidentified server responds: it may be a TLS port, a load balancer or a mesh proxy",
+      LISTEN_THERE}},
+    {REACH_UNKNOWN,
+     PORT_UNKNOWN,
+     {SEVERITY_NOTE, "not-known", .sentence = "not checked: the DNS lookup got no response", .fix = "try again"}},
 };
 
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX])
@@ -106,8 +120,8 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
     bool is_reported[PREFLIGHT_URLS_MAX] = {false};
 
     for (size_t k = 0; k < row_count; k++) {
-        struct finding finding = {
-            reach_rows[k].severity, reach_rows[k].name, reach_rows[k].sentence, "{urls}", reach_rows[k].fix, 0, false};
+        struct finding finding = reach_rows[k].finding;
+        finding.seen = SEEN_REACH_URLS;
         for (size_t i = 0; i < facts->count; i++) {
             bool fits = facts->reach[i] == reach_rows[k].reach &&
                         (reach_rows[k].result == PORT_UNKNOWN || reach_rows[k].result == facts->result[i]);
@@ -126,21 +140,14 @@ bool preflight_check_at(size_t index, struct finding *out)
 {
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
         if (index < tables[i]->count) {
-            const struct preflight_row *row = &tables[i]->rows[index];
-            *out = (struct finding){row->severity, row->name, row->sentence, row->seen, row->fix, 0, false};
+            *out = finding_of(&tables[i]->rows[index], true);
             return true;
         }
         index -= tables[i]->count;
     }
     if (index >= sizeof reach_rows / sizeof reach_rows[0])
         return false;
-    *out = (struct finding){reach_rows[index].severity,
-                            reach_rows[index].name,
-                            reach_rows[index].sentence,
-                            "{urls}",
-                            reach_rows[index].fix,
-                            0,
-                            false};
+    *out = reach_rows[index].finding;
     return true;
 }
 

@@ -1,6 +1,20 @@
 #include "preflight_rows.h"
 
-const char preflight_no_fix[] = "Nothing";
+bool preflight_use_reason(struct finding *finding, enum reason reason)
+{
+    finding->reason = reason;
+    finding->name = reason_name(reason);
+    finding->sentence = reason_sentence(reason);
+    finding->fix = reason_has_remedy(reason) ? reason_remedy(reason) : NULL;
+    return reason != REASON_UNKNOWN;
+}
+
+void preflight_replace_fix(struct finding *finding, const char *fix)
+{
+    finding->fix = fix;
+    finding->paste = NULL;
+    finding->command = COMMAND_NONE;
+}
 
 const struct member_list *preflight_list(const struct preflight_facts *facts)
 {

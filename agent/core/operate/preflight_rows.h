@@ -23,9 +23,12 @@ struct preflight_condition {
 
 struct preflight_row {
     enum severity severity;
-    const char *name;
+    const char *name; /* NULL = that of `reason` */
     struct preflight_condition when;
-    const char *sentence, *seen, *fix;
+    enum preflight_evidence seen; /* from here on as in struct finding */
+    enum reason reason;
+    const char *sentence, *fix, *paste; /* without a sentence or a reason, `when.custom` supplies the reason */
+    enum preflight_command command;
 };
 
 struct preflight_table {
@@ -33,6 +36,11 @@ struct preflight_table {
     const struct preflight_row *rows;
 };
 extern const struct preflight_table preflight_cluster_rows, preflight_network_rows, preflight_limit_rows;
+
+/* Gives the finding the reason's name, sentence and remedy. Returns false for REASON_UNKNOWN. */
+bool preflight_use_reason(struct finding *finding, enum reason reason);
+/* Replaces the fix, and drops the command that belonged to it. */
+void preflight_replace_fix(struct finding *finding, const char *fix);
 
 /* Returns the linearizable member list, or NULL if there is none. */
 const struct member_list *preflight_list(const struct preflight_facts *facts);

@@ -28,9 +28,12 @@ void preflight_init(struct preflight *preflight, const struct settings *settings
  * invalid name in --ignore-checks; these three set err. */
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err);
 
-/* Appends `text` with its {placeholders} expanded. `for_shell` replaces shell metacharacters in untrusted values. */
-void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
-                    struct bounded_text *out);
+/* Builds the finding's message from its sentence, the observed values and its fix. */
+void preflight_describe(const struct preflight *preflight, const struct finding *finding, struct message *out);
+/* Writes the finding's line to paste, or "". Shell metacharacters in untrusted values are replaced by '?'. */
+void preflight_command(const struct preflight *preflight, const struct finding *finding, char out[FINDING_TEXT_BYTES]);
+/* Appends the members' largest quota, and the non-default flags of the first member that exposes its flags. */
+void preflight_add_their_flags(const struct preflight_facts *facts, bool with_timing, char out[FINDING_TEXT_BYTES]);
 
 /* Formats the findings, most severe first, with summary, evidence, remedy and a command to paste; in JSON, an array. */
 void preflight_report(const struct preflight *preflight, struct bounded_text *out);

@@ -25,19 +25,62 @@ enum severity {
     SEVERITY_STOP, /* the join or the migration would fail, or do harm */
 };
 
-struct finding {
-    enum severity severity;
-    const char *name;     /* stable, for scripts; equals the reason of a join that would wait for the same cause */
-    const char *sentence; /* the effect on the migration */
-    /* Templates in which {field} stands for an observed value (operate/preflight_fields.c). A fix is a short
-     * instruction, optionally followed by a newline and one line to paste. */
-    const char *seen, *fix;
-    uint32_t about;  /* bit i = member i of the list, or URL i of preflight_judge_reach() */
-    bool is_ignored; /* it would be SEVERITY_STOP, but the user named it in --ignore-checks */
+/* The observed values that a finding shows (operate/preflight_evidence.c). */
+enum preflight_evidence {
+    SEEN_MEMBERS = 0, /* those in `about` */
+    SEEN_JOIN,        /* what `init` shows for the finding's reason */
+    SEEN_ALARMS,
+    SEEN_CALLERS,
+    SEEN_CERTIFICATES,
+    SEEN_CLOCKS,
+    SEEN_DATA_DIR,
+    SEEN_ENDPOINTS,
+    SEEN_KNOWN_BUGS,
+    SEEN_OTHER_FLAGS,
+    SEEN_OUR_MEMBER,
+    SEEN_OWN_PORT,
+    SEEN_PEER_URLS,
+    SEEN_QUOTAS,
+    SEEN_REACH_URLS,
+    SEEN_SHARED_FLAGS,
+    SEEN_THEIR_FLAGS,
+    SEEN_TIMING,
+    SEEN_VACANT_ENDPOINTS,
+    SEEN_VERSIONS,
 };
 
-/* The `fix` of a finding that needs none. Compare it by address. */
-extern const char preflight_no_fix[];
+/* The commands to paste that contain observed values (operate/preflight_commands.c). */
+enum preflight_command {
+    COMMAND_NONE = 0,
+    COMMAND_CANCEL_DOWNGRADE,
+    COMMAND_DEFRAGMENT,
+    COMMAND_DNS_NAMES,
+    COMMAND_ENDPOINTS,
+    COMMAND_ETCD_FLAGS,
+    COMMAND_ETCD_VERSION,
+    COMMAND_FLAGS,
+    COMMAND_IMAGE_TAG,
+    COMMAND_QUOTA,
+    COMMAND_REACH_MEMBERS,
+    COMMAND_REACH_US,
+    COMMAND_REMOVE_MEMBER,
+    COMMAND_TIMING,
+    COMMAND_VOLUME_SIZE,
+};
+
+struct finding {
+    enum severity severity;
+    const char *name;   /* stable, for scripts */
+    enum reason reason; /* the source of the name, the sentence and the fix; REASON_UNKNOWN = only preflight has them */
+    const char *sentence; /* the effect on the migration */
+    enum preflight_evidence seen;
+    const char *fix;   /* NULL = none is needed */
+    const char *paste; /* a line to paste that is always the same; NULL = see `command` */
+    enum preflight_command command;
+    uint32_t about;  /* bit i = member i of the list, or URL i of preflight_judge_reach() */
+    uint32_t files;  /* bit i = certificate i, by enum certificate_use */
+    bool is_ignored; /* it would be SEVERITY_STOP, but the user named it in --ignore-checks */
+};
 
 /* Facts about a member in addition to the view, by index in the view's list. */
 struct preflight_member {
@@ -97,7 +140,7 @@ struct reach_facts {
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
 
 /* Describes check number `index` of all that preflight has, for `explain`. Several may share a name. Returns false past
- * the end. A check that reports a reason instead has an empty sentence. */
+ * the end. A check whose reason depends on the facts has no sentence. */
 bool preflight_check_at(size_t index, struct finding *out);
 
 /* --ignore-checks. `names` is a comma-separated list. Checks of the quorum, of versions and of the
@@ -107,7 +150,7 @@ const char *preflight_first_not_ignorable(const char *names);
 /* Turns the named findings from SEVERITY_STOP into SEVERITY_WARN. The worst stays first. */
 void preflight_ignore(const char *names, struct finding *findings, size_t count);
 
-/* Values that both the checks and their message templates need. */
+/* Values that both the checks and their evidence need. */
 int64_t preflight_quota(const struct preflight_facts *facts); /* of our etcd, in bytes; INT64_MAX = unlimited */
 /* Returns the longest round-trip time in ms, between two members or from here to one; 0 if none was measured. *out_from
  * and *out_to are the indexes of the two members, or equal if it was measured from here. */
