@@ -361,6 +361,7 @@ static void collect_facts(struct preflight *preflight)
         poll_all_endpoints(preflight, true);
     if (usher->view.live == LIVE_REACHABLE)
         poll_all_endpoints(preflight, false);
+    observe_health(usher, &preflight->facts.health);
     observe_member_versions(usher);
     observe_v2_keys(usher);
     find_local_member(preflight);

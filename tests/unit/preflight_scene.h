@@ -47,6 +47,7 @@ static inline int scene_set_up(void **state)
         view->endpoints[i].db_size_bytes = 100 * MB;
         view->endpoints[i].leader.value = BENCH_OURS + 1;
         join->reachability.members[i][0] = REACH_ACCEPTS;
+        facts.health.is_healthy[i] = true;
         facts.members[i] = (struct preflight_member){.peer = PORT_ETCD,
                                                      .round_trip_ms = 2,
                                                      .has_agent = true,

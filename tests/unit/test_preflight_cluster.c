@@ -105,12 +105,22 @@ static void known_bad_36(void)
 static void version_not_given(void) { we_run(""); }
 static void no_space_alarm(void) { view->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
 static void corrupt(void) { view->endpoints[0].is_corrupt = true; }
-static void client_port_closed(void) { view->endpoints[SECOND].member.value = 0; }
+static void voter_stalled(void) { facts.health.is_healthy[SECOND] = false; }
+static void client_port_closed(void)
+{
+    view->endpoints[SECOND].member.value = 0;
+    facts.health.is_healthy[SECOND] = false;
+}
 static void voter_down(void)
 {
     client_port_closed();
     second_facts->peer = PORT_NO_REPLY;
     join->reachability.members[SECOND][0] = REACH_REFUSED;
+}
+static void only_the_leader_reaches_a_voter(void)
+{
+    voter_down();
+    facts.health.is_healthy[SECOND] = true;
 }
 static void voter_down_among(unsigned voters, const char *version)
 {
@@ -119,6 +129,7 @@ static void voter_down_among(unsigned voters, const char *version)
         bench_endpoint(bench, BENCH_OURS + n, BENCH_CLUSTER, ENDPOINT_SERVING)->leader.value = BENCH_OURS + 1;
         join->reachability.members[n - 1][0] = REACH_ACCEPTS;
         facts.members[n - 1] = facts.members[0];
+        facts.health.is_healthy[n - 1] = true;
     }
     we_run(version);
     members_run(version);
@@ -197,6 +208,9 @@ static const struct check_case cases[] = {
     {"alarm NOSPACE", no_space_alarm, {"alarm-no-space"}, SEVERITY_STOP},
     {"alarm CORRUPT", corrupt, {"alarm-corrupt"}, SEVERITY_STOP},
     {"a voter is down", voter_down, {"voter-away"}, SEVERITY_STOP},
+    {"a voter responds, but is unhealthy", voter_stalled, {"voter-spared"}, SEVERITY_WARN},
+    {"a healthy voter is unreachable from here", only_the_leader_reaches_a_voter,
+     {"member-elsewhere", "client-url-unreachable"}, SEVERITY_STOP},
     {"one of four is down", one_of_four_down, {"voter-spared"}, SEVERITY_WARN},
     {"one of five is down", one_of_five_down, {"voter-spared", "version-known-bad"}, SEVERITY_WARN},
     {"one of five is down, and all are older", one_of_five_down_on_early_35,

@@ -169,6 +169,7 @@ static void a_silent_peer_port_suggests_a_proxy_only_if_a_running_member_accepts
     assert_null(reported("peer-port-silent"));
     join->reachability.members[SECOND][0] = REACH_ACCEPTS;
     view->endpoints[SECOND].member.value = 0;
+    facts.health.is_healthy[SECOND] = false;
     assert_null(reported("peer-port-silent"));
 }
 

@@ -259,15 +259,23 @@ static const struct member *member_at(const struct preflight_facts *facts, size_
     return &facts->join->view->list.members[member];
 }
 
-static bool is_unresponsive_voter(const struct preflight_facts *facts, size_t member)
-{
-    return !member_at(facts, member)->is_learner && !preflight_member_responds(facts, member) &&
-           !preflight_peer_url_responds(facts, member);
-}
-
 static bool is_closed_to_clients(const struct preflight_facts *facts, size_t member)
 {
-    return !preflight_member_responds(facts, member) && preflight_peer_url_responds(facts, member);
+    return !preflight_member_responds(facts, member) &&
+           (preflight_peer_url_responds(facts, member) || facts->health.is_healthy[member]);
+}
+
+/* If only its peer URL responds, and the leader could not be asked about it, its health is unknown. */
+static bool is_unhealthy_voter(const struct preflight_facts *facts, size_t member)
+{
+    return !member_at(facts, member)->is_learner && !facts->health.is_healthy[member] &&
+           !is_closed_to_clients(facts, member);
+}
+
+/* etcd requires only a peer connection to each voter, which an unhealthy one that still responds may have. */
+static bool is_unresponsive_voter(const struct preflight_facts *facts, size_t member)
+{
+    return is_unhealthy_voter(facts, member) && !preflight_member_responds(facts, member);
 }
 
 static bool is_unstarted_learner(const struct preflight_facts *facts, size_t member)
@@ -291,7 +299,7 @@ static bool add_is_accepted_anyway(const struct preflight_facts *facts)
         if (list->members[i].is_learner)
             continue;
         voters++;
-        available += is_unresponsive_voter(facts, i) ? 0 : 1;
+        available += is_unhealthy_voter(facts, i) ? 0 : 1;
         some_add_by_quorum |= preflight_member_responds(facts, i) &&
                               etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
     }
@@ -299,6 +307,11 @@ static bool add_is_accepted_anyway(const struct preflight_facts *facts)
 }
 
 static bool add_needs_all_voters(const struct preflight_facts *facts) { return !add_is_accepted_anyway(facts); }
+
+static bool no_voter_blocks_the_add(const struct preflight_facts *facts)
+{
+    return add_is_accepted_anyway(facts) || preflight_matching_members(facts, is_unresponsive_voter) == 0;
+}
 
 static bool has_our_name(const struct preflight_facts *facts, size_t member)
 {
@@ -356,9 +369,10 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "would-replace", WHEN(.custom = init_would_remove), SEEN_MEMBERS,
      .sentence = "this pod would remove an existing member and join as its replacement",
      .fix = "if that is not intended, give this pod its own peer URL and set record"},
-    {SEVERITY_WARN, "voter-spared", WHEN(.holds = add_is_accepted_anyway, .any_member = is_unresponsive_voter),
-     SEEN_MEMBERS, .sentence = "a voter is unavailable, so the cluster tolerates fewer failures during the migration",
-     .fix = "start that member again. Only if it is permanently lost, remove it:", .command = COMMAND_REMOVE_MEMBER},
+    {SEVERITY_WARN, "voter-spared", WHEN(.holds = no_voter_blocks_the_add, .any_member = is_unhealthy_voter),
+     SEEN_MEMBERS, .sentence = "a voter is unhealthy, so the cluster tolerates fewer failures during the migration",
+     .fix = "restore that member's health. Only if it is permanently lost, remove it:",
+     .command = COMMAND_REMOVE_MEMBER},
     {SEVERITY_WARN, NULL, WHEN(.any_member = is_started_learner), SEEN_MEMBERS, .reason = REASON_LEARNER_BEFORE_US,
      .paste = "etcdctl endpoint status --cluster --write-out=table"},
     {SEVERITY_WARN, "client-url-unreachable", WHEN(.any_member = is_closed_to_clients), SEEN_MEMBERS,
@@ -373,7 +387,7 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "log-may-be-too-old", WHEN(.holds = log_may_be_too_old), SEEN_VERSIONS,
      .sentence = "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
      .fix = "run etcd " ETCD_3_7 " or later here. Otherwise restart each existing member with --snapshot-count=1, "
-                                 "write a key, and restart it without that flag"},
+            "write a key, and restart it without that flag"},
     {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad), SEEN_KNOWN_BUGS,
      .sentence = "an etcd version in use has a known bug that affects data or membership",
      .fix = "upgrade to a newer patch release of the same minor version before the migration"},

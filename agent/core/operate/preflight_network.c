@@ -16,7 +16,11 @@ static bool has_no_name(const struct preflight_facts *facts, size_t member)
 /* A name that does not resolve is reported by another row. */
 static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
 {
-    return join_member_is_elsewhere(facts->join, member) && !has_no_name(facts, member);
+    bool is_healthy_but_unreachable = facts->health.is_healthy[member] &&
+                                      !join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&
+                                      !join_member_url_has_reach(facts->join, member, REACH_UNKNOWN);
+
+    return (join_member_is_elsewhere(facts->join, member) || is_healthy_but_unreachable) && !has_no_name(facts, member);
 }
 
 static bool is_unclear(const struct preflight_facts *facts, size_t member)
@@ -27,7 +31,8 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
 /* Without our peer certificate, a missing response may mean that the member rejected our handshake. */
 static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_member_responds(facts, member) && join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&
+    return (preflight_member_responds(facts, member) || facts->health.is_healthy[member]) &&
+           join_member_url_has_reach(facts->join, member, REACH_ACCEPTS) &&
            facts->members[member].peer == PORT_NO_REPLY &&
            facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }

@@ -10,6 +10,7 @@
 #include "usher/core/cluster/member_settings.h"
 #include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/join_decision.h"
+#include "usher/core/sidecar/quorum.h"
 
 enum {
     FINDINGS_MAX = 64,
@@ -120,6 +121,7 @@ struct preflight_facts {
     const char (*given)[URL_BYTES]; /* --endpoints as written, without the addresses that a dns: name expands to */
     bool in_kubernetes;             /* selects the fixes that are advised */
     struct member_id ours;          /* this pod's member, if it is already listed; otherwise 0 */
+    struct quorum_health health;    /* the verdict that the join and the admin commands use */
     struct preflight_member members[MEMBERS_MAX];
     struct etcd_flags flags; /* of the etcd that will run here */
     struct certificate_facts certificates[CERTIFICATES];
