@@ -55,12 +55,10 @@ static void add_bug(const char *version, const struct known_bug *bug, struct mes
         message_seen(out, "%s%s", out->seen_bytes > 0 ? ". " : "", text);
 }
 
-static void add_known_bugs(const struct join_facts *join, uint32_t about, struct message *out)
+static void add_known_bugs(const char *version, struct message *out)
 {
-    for (size_t i = 0; i < join->view->list.count; i++)
-        if ((about >> i & 1U) != 0)
-            add_bug(join->view->list.members[i].version, known_bad_etcd(join->view->list.members[i].version), out);
-    add_bug(join->etcd_version, known_bad_etcd(join->etcd_version), out);
+    add_bug(version, known_bad_etcd(version), out);
+    add_bug(version, known_defrag_bug_etcd(version), out);
 }
 
 static void add_alarms(const struct admin_command *admin, struct message *out)
@@ -163,6 +161,8 @@ static void add_member(const struct preflight *preflight, enum preflight_evidenc
 
     if (seen == SEEN_MEMBERS)
         message_seen(out, "%s%s", comma(out), admin_describe_member(&preflight->admin, member->id, text));
+    if (seen == SEEN_KNOWN_BUGS)
+        add_known_bugs(member->version, out);
     if (seen == SEEN_TIMING)
         message_seen(out, "; the timeouts are not on the command line of %s", member->name);
     if (seen == SEEN_CLOCKS)
@@ -198,7 +198,7 @@ static void add_evidence(const struct preflight *preflight, const struct finding
     case SEEN_CERTIFICATES: add_certificates(facts, finding->files, out); break;
     case SEEN_DATA_DIR: add_data_dir(usher, out); break;
     case SEEN_ENDPOINTS: add_endpoints(&usher->view, out); break;
-    case SEEN_KNOWN_BUGS: add_known_bugs(facts->join, finding->about, out); break;
+    case SEEN_KNOWN_BUGS: add_known_bugs(facts->join->etcd_version, out); break;
     case SEEN_OUR_MEMBER: (void)admin_describe_member(&preflight->admin, facts->ours, text); break;
     case SEEN_OWN_PORT: message_seen(out, "%s", preflight->own_port_text); break;
     case SEEN_TIMING: add_timing(facts, out); break;

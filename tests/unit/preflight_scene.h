@@ -39,11 +39,11 @@ static inline int scene_set_up(void **state)
                                      .own_port = OWN_PORT_LEADS_HERE,
                                      .caller_count = 1,
                                      .decision = {.action = JOIN_ADD, .reason = REASON_ADD_LEARNER}};
-    bench_set(join->etcd_version, VERSION_BYTES, "3.7.4");
+    bench_set(join->etcd_version, VERSION_BYTES, "3.7.5");
     join->free_bytes = INT64_C(8000) * MB;
     join->reachability.ours[0] = REACH_REFUSED; /* nothing listens there yet */
     for (size_t i = 0; i < view->list.count; i++) {
-        bench_set(view->list.members[i].version, VERSION_BYTES, "3.7.4");
+        bench_set(view->list.members[i].version, VERSION_BYTES, "3.7.5");
         view->endpoints[i].db_size_bytes = 100 * MB;
         view->endpoints[i].leader.value = BENCH_OURS + 1;
         join->reachability.members[i][0] = REACH_ACCEPTS;

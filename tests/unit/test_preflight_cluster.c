@@ -50,22 +50,22 @@ static void remembered_cluster(void)
     two_clusters();
     view->endpoints[3].is_remembered = true;
 }
-static void two_minors_ahead(void) { members_run("3.5.36"); }
-static void older_than_all(void) { we_run("3.6.17"); }
+static void two_minors_ahead(void) { members_run("3.5.37"); }
+static void older_than_all(void) { we_run("3.6.18"); }
 static void next_to_early_35(void)
 {
-    we_run("3.6.17");
+    we_run("3.6.18");
     members_run("3.5.25");
 }
 static void next_to_late_35(void)
 {
-    we_run("3.6.17");
-    members_run("3.5.36");
+    we_run("3.6.18");
+    members_run("3.5.37");
 }
 static void next_to_early_36(void) { members_run("3.6.10"); }
 static void next_to_late_36(void)
 {
-    members_run("3.6.17");
+    members_run("3.6.18");
     for (size_t i = 0; i < view->endpoint_count; i++)
         view->endpoints[i].raft_index = 10001;
 }
@@ -88,7 +88,7 @@ static void single_old_voter(void)
 }
 static void added_while_oldest_responded(void)
 {
-    we_run("3.6.17");
+    we_run("3.6.18");
     second->version[0] = '\0';
     second->was_asked_version = true;
     facts.ours = join->volume.join_record.member = view->list.members[2].id;
@@ -98,10 +98,11 @@ static void in_a_downgrade(void) { bench_set(join->downgrade_to, VERSION_BYTES, 
 static void with_v2_keys(void) { join->has_v2_keys = TRI_YES; }
 static void known_bad_36(void)
 {
-    we_run("3.6.17");
-    members_run("3.6.17");
+    we_run("3.6.18");
+    members_run("3.6.18");
     bench_set(second->version, VERSION_BYTES, "3.6.3");
 }
+static void defrag_bug(void) { bench_set(second->version, VERSION_BYTES, "3.7.4"); }
 static void version_not_given(void) { we_run(""); }
 static void no_space_alarm(void) { view->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
 static void corrupt(void) { view->endpoints[0].is_corrupt = true; }
@@ -135,7 +136,7 @@ static void voter_down_among(unsigned voters, const char *version)
     members_run(version);
     voter_down();
 }
-static void one_of_four_down(void) { voter_down_among(4, "3.7.4"); }
+static void one_of_four_down(void) { voter_down_among(4, "3.7.5"); }
 static void one_of_five_down(void) { voter_down_among(5, "3.6.11"); }
 static void one_of_five_down_on_early_35(void) { voter_down_among(5, "3.5.29"); }
 static void learner(void) { second->is_learner = true; }
@@ -192,18 +193,21 @@ static const struct check_case cases[] = {
     {"two minors ahead", two_minors_ahead, {"version-too-new"}, SEVERITY_STOP},
     {"older than all", older_than_all, {"version-too-old"}, SEVERITY_STOP},
     {"3.6 beside 3.5.25", next_to_early_35, {"version-needs-patch", "version-known-bad"}, SEVERITY_STOP},
-    {"3.6 beside 3.5.36", next_to_late_35, {"version-one-way"}, SEVERITY_WARN},
+    {"3.6 beside 3.5.37", next_to_late_35, {"version-one-way"}, SEVERITY_WARN},
     {"3.7 beside 3.6.10", next_to_early_36, {"version-early", "version-one-way", "version-known-bad"}, SEVERITY_WARN},
     {"3.7 beside 3.6", next_to_late_36, {"version-one-way"}, SEVERITY_WARN},
-    {"3.7 beside 3.6 with few writes", few_writes, {"version-one-way", "log-may-be-too-old"}, SEVERITY_WARN},
+    {"3.7 beside 3.6 with few writes", few_writes,
+     {"version-one-way", "log-may-be-too-old", "version-known-bad"}, SEVERITY_WARN},
     {"a 3.7 member has already replayed the log", few_writes_already_replayed,
      {"version-one-way", "version-known-bad"}, SEVERITY_WARN},
-    {"the only voter runs 3.3", single_old_voter, {"single-member-too-old", "version-one-way"}, SEVERITY_STOP},
+    {"the only voter runs 3.3", single_old_voter,
+     {"single-member-too-old", "version-one-way", "version-known-bad"}, SEVERITY_STOP},
     {"already added, and a member's version is missing", added_while_oldest_responded,
      {"already-member"}, SEVERITY_NOTE},
     {"a downgrade is in progress", in_a_downgrade, {"downgrade-is-on"}, SEVERITY_STOP},
     {"keys of the v2 API", with_v2_keys, {"v2-keys"}, SEVERITY_STOP},
     {"a version with a known bug", known_bad_36, {"version-known-bad"}, SEVERITY_WARN},
+    {"a version with a defragmentation bug", defrag_bug, {"version-known-bad"}, SEVERITY_WARN},
     {"our version is not given", version_not_given, {"version-not-told"}, SEVERITY_NOTE},
     {"alarm NOSPACE", no_space_alarm, {"alarm-no-space"}, SEVERITY_STOP},
     {"alarm CORRUPT", corrupt, {"alarm-corrupt"}, SEVERITY_STOP},
@@ -329,10 +333,10 @@ static void only_37_joining_36_may_replay_too_old_a_log(void **state)
     static const struct {
         const char *ours, *theirs;
         bool is_reported;
-    } rows[] = {{"3.7.3", "3.6.17", true},
-                {"3.7.4", "3.6.17", false},
-                {"3.7.3", "3.5.36", false},
-                {"3.6.17", "3.6.17", false},
+    } rows[] = {{"3.7.3", "3.6.18", true},
+                {"3.7.4", "3.6.18", false},
+                {"3.7.3", "3.5.37", false},
+                {"3.6.18", "3.6.18", false},
                 {"3.7.3", "", false}};
 
     (void)state;

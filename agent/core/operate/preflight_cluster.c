@@ -210,15 +210,21 @@ static bool log_may_be_too_old(const struct preflight_facts *facts)
            !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
 }
 
+/* The bugs that the sidecar logs as warnings. A migration also defragments. */
+static bool has_known_bug(const char *version)
+{
+    return known_bad_etcd(version) != NULL || known_defrag_bug_etcd(version) != NULL;
+}
+
 static bool has_known_fault(const struct preflight_facts *facts, size_t member)
 {
-    return known_bad_etcd(facts->join->view->list.members[member].version) != NULL;
+    return has_known_bug(facts->join->view->list.members[member].version);
 }
 
 static bool is_known_bad(const struct preflight_facts *facts, struct finding *finding)
 {
     finding->about = preflight_matching_members(facts, has_known_fault);
-    return finding->about != 0 || known_bad_etcd(facts->join->etcd_version) != NULL;
+    return finding->about != 0 || has_known_bug(facts->join->etcd_version);
 }
 
 static bool downgrade_is_on(const struct preflight_facts *facts)
@@ -390,7 +396,7 @@ static const struct preflight_row rows[] = {
             "write a key, and restart it without that flag"},
     {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad), SEEN_KNOWN_BUGS,
      .sentence = "an etcd version in use has a known bug that affects data or membership",
-     .fix = "upgrade to a newer patch release of the same minor version before the migration"},
+     .fix = "upgrade to a release that fixes the bug before the migration"},
     {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami), SEEN_MEMBERS,
      .sentence = "these members use bitnami's Helm chart, which removes members that it does not manage",
      .fix = "add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:",
