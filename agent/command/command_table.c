@@ -25,9 +25,10 @@ const struct command command_table[] = {
     {.name = "preflight",
      .group = inspect,
      .summary = "check whether this pod can join, or a migration can start",
-     .description = "Check everything that would prevent this pod from joining the cluster, or a migration to its "
-                    "site: quorum, versions, DNS, network, certificates, disk space and etcd's flags. Takes the "
-                    "settings of `init`, and changes nothing. Exits with 3 if a check fails.",
+     .description =
+         "Check everything that would prevent this pod from joining the cluster, or a migration to its "
+         "site: quorum, versions, DNS, network, certificates, disk space, fsync latency and etcd's flags. Takes the "
+         "settings of `init`, and changes nothing. Exits with 3 if a check fails.",
      .usage = "[FLAGS]",
      .examples = "# Check a join to an existing cluster\n"
                  "etcd-usher preflight --endpoints=http://10.0.0.1:2379\n"

@@ -2,11 +2,13 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/disk/volume_probe.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/util/certificate.h"
@@ -350,9 +352,32 @@ static bool is_on_another_volume(const struct world *world)
     return pod.answer == API_NOT_FOUND;
 }
 
-static void collect_facts(struct preflight *preflight)
+static void measure_volumes(struct preflight *preflight, bool is_helper_pod, struct deadline end)
+{
+    const struct settings *settings = preflight->admin.settings;
+    const char *directories[VOLUMES] = {settings->data_dir, settings->wal_dir};
+
+    for (size_t i = 0; i < VOLUMES && !admin_is_interrupted(&preflight->admin) && !deadline_is_over(end); i++) {
+        struct volume_latency *volume = &preflight->facts.volumes[i];
+        char path[SETTING_TEXT_BYTES];
+        if (directories[i][0] == '\0')
+            continue;
+        snprintf(path, sizeof path, "%s", directories[i]);
+        /* etcd creates its WAL directory, on the file system of the parent. */
+        snprintf(preflight->directories[i], SETTING_TEXT_BYTES, "%s",
+                 i == VOLUME_WAL && access(path, F_OK) != 0 && errno == ENOENT ? dirname(path) : path);
+        if (is_helper_pod)
+            snprintf(volume->problem, sizeof volume->problem, "this helper pod does not have the member's volume");
+        else
+            *volume = volume_measure_latency(preflight->directories[i],
+                                             deadline_earlier(end, deadline_in_ms(VOLUME_MEASURE_MS)));
+    }
+}
+
+static void collect_facts(struct preflight *preflight, struct deadline end)
 {
     struct usher *usher = &preflight->admin.usher;
+    bool is_helper_pod = is_on_another_volume(usher->world);
 
     read_local_flags(preflight);
     observe_join(usher);
@@ -365,7 +390,7 @@ static void collect_facts(struct preflight *preflight)
     observe_member_versions(usher);
     observe_v2_keys(usher);
     find_local_member(preflight);
-    if (is_on_another_volume(usher->world))
+    if (is_helper_pod)
         usher->facts.free_bytes = -1;
     usher->facts.reachability = (struct reachability_facts){0};
     observe_reach(usher, deadline_in_ms(REQUEST_MS));
@@ -375,6 +400,7 @@ static void collect_facts(struct preflight *preflight)
     query_members(preflight);
     find_agents(preflight);
     read_certificates(preflight);
+    measure_volumes(preflight, is_helper_pod, end);
     listen_on_peer_port(preflight);
 }
 
@@ -420,7 +446,7 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         try_urls(preflight);
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
     } else {
-        collect_facts(preflight);
+        collect_facts(preflight, end);
         if (admin_is_interrupted(&preflight->admin) || deadline_is_over(end)) {
             usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;

@@ -122,6 +122,22 @@ static void add_certificates(const struct preflight_facts *facts, uint32_t files
     }
 }
 
+static void add_volumes(const struct preflight *preflight, uint32_t files, struct message *out)
+{
+    for (unsigned i = 0; i < VOLUMES; i++) {
+        const struct volume_latency *volume = &preflight->facts.volumes[i];
+        if ((files >> i & 1U) == 0)
+            continue;
+        message_seen(out, "%s%s: %s", out->seen_bytes > 0 ? "; " : "", preflight->directories[i], volume->problem);
+        if (volume->syncs > 0)
+            message_seen(out, "fdatasync took %.1f ms at the 99th percentile and %.1f ms on average, in %u appends",
+                         (double)volume->p99_us / 1000, (double)volume->average_us / 1000, volume->syncs);
+        if (volume->unfinished_ms > 0)
+            message_seen(out, "%sa disk operation had not returned after %" PRId64 " ms",
+                         volume->syncs > 0 ? ", and then " : "", volume->unfinished_ms);
+    }
+}
+
 /* `bytes` < 0 = unknown. */
 static void add_size(const char *before, int64_t bytes, struct message *out)
 {
@@ -204,6 +220,7 @@ static void add_evidence(const struct preflight *preflight, const struct finding
     case SEEN_TIMING: add_timing(facts, out); break;
     case SEEN_VACANT_ENDPOINTS: add_vacant_endpoints(facts, out); break;
     case SEEN_VERSIONS: add_versions(facts->join, out); break;
+    case SEEN_VOLUMES: add_volumes(preflight, finding->files, out); break;
     case SEEN_JOIN:
         wait_details_describe(
             usher,

@@ -187,6 +187,7 @@ static void free_space_is_unknown_in_a_helper_pod(void **state)
     fake.own_pod.answer = API_NOT_FOUND;
     (void)preflight_run(preflight, &err);
     assert_true(has_finding("free-space-unknown"));
+    assert_non_null(strstr(preflight->facts.volumes[VOLUME_DATA].problem, "helper pod"));
 }
 
 /* A flag overrides its environment variable. Defaults are assumed only if the complete command line is known. */

@@ -7,6 +7,19 @@ static void set_flag(struct etcd_flags *flags, enum etcd_flag flag, const char *
 }
 static void small_volume(void) { join->free_bytes = 110 * MB; }
 static void no_volume(void) { join->free_bytes = -1; }
+static void fsync_at_limit(void) { facts.volumes[VOLUME_DATA] = (struct volume_latency){200, 900, .p99_us = 10000}; }
+static void wal_fsync_above_limit(void)
+{
+    fsync_at_limit();
+    facts.volumes[VOLUME_WAL] = (struct volume_latency){200, 900, .p99_us = 10001};
+}
+static void slow_fsync(void) { facts.volumes[VOLUME_DATA] = (struct volume_latency){20, 100000, .p99_us = 100000}; }
+static void stalled_fsync(void)
+{
+    fsync_at_limit();
+    facts.volumes[VOLUME_DATA].unfinished_ms = 3000;
+}
+static void read_only(void) { facts.volumes[VOLUME_DATA] = (struct volume_latency){.problem = "read-only"}; }
 static void small_quota(void) { set_flag(&facts.flags, FLAG_QUOTA, "100000000"); }
 static void small_quota_during_alarm(void)
 {
@@ -100,6 +113,11 @@ static void very_far_with_their_defaults(void)
 static const struct check_case cases[] = {
     {"a volume with space only for the WAL", small_volume, {"volume-too-small"}, SEVERITY_STOP},
     {"no volume here", no_volume, {"free-space-unknown"}, SEVERITY_NOTE},
+    {"fsync at etcd's limit", fsync_at_limit, {"fsync-within-limit"}, SEVERITY_NOTE},
+    {"a slower WAL volume", wal_fsync_above_limit, {"fsync-above-limit", "fsync-within-limit"}, SEVERITY_WARN},
+    {"a disk that the sidecar would report", slow_fsync, {"disk-slow"}, SEVERITY_WARN},
+    {"a disk that stalls after fast syncs", stalled_fsync, {"disk-slow"}, SEVERITY_WARN},
+    {"a read-only volume", read_only, {"fsync-not-measured"}, SEVERITY_NOTE},
     {"a quota as large as the database", small_quota, {"quota-below-database"}, SEVERITY_STOP},
     {"a small quota during a NOSPACE alarm", small_quota_during_alarm,
      {"alarm-no-space", "quota-below-theirs"}, SEVERITY_STOP},

@@ -59,7 +59,11 @@ static bool applies(const struct preflight_condition *when, const struct preflig
     for (unsigned i = 0; when->any_certificate != NULL && i < CERTIFICATES; i++)
         if (when->any_certificate(&facts->certificates[i]))
             finding->files |= 1U << i;
-    if ((when->any_member != NULL || when->any_certificate != NULL) && (finding->about | finding->files) == 0)
+    for (unsigned i = 0; when->any_volume != NULL && i < VOLUMES; i++)
+        if (when->any_volume(&facts->volumes[i]))
+            finding->files |= 1U << i;
+    if ((when->any_member != NULL || when->any_certificate != NULL || when->any_volume != NULL) &&
+        (finding->about | finding->files) == 0)
         return false;
     return (when->holds == NULL || when->holds(facts)) && (when->custom == NULL || when->custom(facts, finding));
 }

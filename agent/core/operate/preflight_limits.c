@@ -1,5 +1,6 @@
 /* Preflight checks of disk space, quota and timing, and of the flags that all members should share. */
 #include "preflight_rows.h"
+#include "usher/core/sidecar/disk_verdict.h"
 
 enum { PERCENT_FULL = 80, ROUND_TRIPS_PER_ELECTION = 10, HEARTBEATS_PER_ROUND_TRIP = 2, LONGEST_ELECTION_MS = 50000 };
 
@@ -17,6 +18,24 @@ static bool volume_is_too_small(const struct preflight_facts *facts)
 }
 
 static bool free_space_is_unknown(const struct preflight_facts *facts) { return facts->join->free_bytes < 0; }
+
+/* The sidecar would report such a disk as slow or stalled. */
+static bool is_slow(const struct volume_latency *volume)
+{
+    return volume->unfinished_ms > 0 || volume->average_us >= DISK_SLOW_FSYNC_US;
+}
+
+static bool exceeds_latency_limit(const struct volume_latency *volume)
+{
+    return !is_slow(volume) && volume->p99_us > VOLUME_P99_LIMIT_US;
+}
+
+static bool meets_latency_limit(const struct volume_latency *volume)
+{
+    return volume->syncs > 0 && !is_slow(volume) && !exceeds_latency_limit(volume);
+}
+
+static bool has_problem(const struct volume_latency *volume) { return volume->problem[0] != '\0'; }
 
 /* Downgrades a finding to a warning if it rests on a default that our etcd may not use. */
 static void warn_if_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
@@ -260,6 +279,16 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "flags-differ", WHEN(.any_member = has_other_flags), SEEN_OTHER_FLAGS,
      .sentence = "etcd's flags differ, so its behavior would depend on which member serves a request",
      .fix = "start etcd here with the same flags as the other members:", .command = COMMAND_FLAGS},
+    {SEVERITY_WARN, NULL, WHEN(.any_volume = is_slow), SEEN_VOLUMES, .reason = REASON_DISK_SLOW},
+    {SEVERITY_WARN, "fsync-above-limit", WHEN(.any_volume = exceeds_latency_limit), SEEN_VOLUMES,
+     .sentence = "the volume's fsync latency exceeds etcd's limit of 10 ms for the 99th percentile",
+     .fix = "use a faster volume, or check what else uses the disk. A burst of other writes can cause this too, so "
+            "measure again"},
+    {SEVERITY_NOTE, "fsync-within-limit", WHEN(.any_volume = meets_latency_limit), SEEN_VOLUMES,
+     .sentence = "the volume's fsync latency is within etcd's limit of 10 ms for the 99th percentile"},
+    {SEVERITY_NOTE, "fsync-not-measured", WHEN(.any_volume = has_problem), SEEN_VOLUMES,
+     .sentence = "not measured: the fsync latency of this pod's volume",
+     .fix = "run this command where etcd's volume is mounted, is writable and has free space"},
     {SEVERITY_NOTE, "free-space-unknown", WHEN(.holds = free_space_is_unknown), SEEN_DATA_DIR,
      .sentence = "not checked: whether the database fits on this pod's volume",
      .fix = "run this command where the data directory is, or specify it:", .paste = "--data-dir=DIR"},

@@ -10,7 +10,8 @@ typedef bool preflight_predicate(const struct preflight_facts *facts, size_t mem
 struct preflight_condition {
     bool (*holds)(const struct preflight_facts *facts);
     preflight_predicate *any_member; /* a member other than ours matches; `about` gets a bit for each that does */
-    bool (*any_certificate)(const struct certificate_facts *certificate); /* likewise, by enum certificate_use */
+    bool (*any_certificate)(const struct certificate_facts *certificate); /* likewise for `files` */
+    bool (*any_volume)(const struct volume_latency *volume);              /* likewise, by enum volume_use */
     /* May also set `about`, and override the severity or the texts. */
     bool (*custom)(const struct preflight_facts *facts, struct finding *finding);
 };

@@ -14,6 +14,7 @@ struct preflight {
     struct reach_facts reach; /* for --reach */
     /* The response that our listener sends; the one that was received instead. */
     char greeting[PROBLEM_BYTES], own_port_text[PROBLEM_BYTES];
+    char directories[VOLUMES][SETTING_TEXT_BYTES]; /* where the latency was measured */
     char callers[CALLERS_MAX][RESOLVED_ADDRESS_BYTES];
     size_t finding_count;
     struct finding findings[FINDINGS_MAX];

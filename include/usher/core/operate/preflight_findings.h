@@ -10,6 +10,7 @@
 #include "usher/core/cluster/member_settings.h"
 #include "usher/core/cluster/probe_result.h"
 #include "usher/core/join/join_decision.h"
+#include "usher/core/operate/volume_latency.h"
 #include "usher/core/sidecar/quorum.h"
 
 enum {
@@ -48,6 +49,7 @@ enum preflight_evidence {
     SEEN_TIMING,
     SEEN_VACANT_ENDPOINTS,
     SEEN_VERSIONS,
+    SEEN_VOLUMES,
 };
 
 /* The commands to paste that contain observed values (operate/preflight_commands.c). */
@@ -79,7 +81,7 @@ struct finding {
     const char *paste; /* a line to paste that is always the same; NULL = see `command` */
     enum preflight_command command;
     uint32_t about;  /* bit i = member i of the list, or URL i of preflight_judge_reach() */
-    uint32_t files;  /* bit i = certificate i, by enum certificate_use */
+    uint32_t files;  /* bit i = certificate i by enum certificate_use, or volume i by enum volume_use */
     bool is_ignored; /* it would be SEVERITY_STOP, but the user named it in --ignore-checks */
 };
 
@@ -113,6 +115,8 @@ struct certificate_facts {
     struct certificate_times times;
 };
 
+enum volume_use { VOLUME_DATA = 0, VOLUME_WAL, VOLUMES }; /* VOLUME_WAL stays zeroed without --wal-dir */
+
 struct preflight_facts {
     const struct join_facts *join; /* as for `init`, except that every member was queried and probed */
     struct join_decision decision; /* what `init` would do now */
@@ -125,6 +129,7 @@ struct preflight_facts {
     struct preflight_member members[MEMBERS_MAX];
     struct etcd_flags flags; /* of the etcd that will run here */
     struct certificate_facts certificates[CERTIFICATES];
+    struct volume_latency volumes[VOLUMES];
     enum own_port own_port;
     bool waits_for_callers; /* the other site was asked to connect */
     size_t caller_count;    /* callers that connected while we listened on the peer port */
