@@ -62,7 +62,8 @@ const struct command command_table[] = {
      .group = inspect,
      .summary = "explain a reason from a log line, event or metric",
      .description =
-         "Print what a reason means and what to do about it. REASON is its name or number, or the name of a preflight "
+         "Print what a reason means and what to do about it. REASON is its name or number, or the name of an event or "
+         "a preflight "
          "check. Given FILE, the facts.json "
          "of a pod's plan directory (- for standard input), print the join decision that follows from those facts.",
      .usage = "REASON\n"

@@ -1,5 +1,5 @@
 /* `etcd-usher explain FILE` prints the join decision and its reason for saved facts, without side effects. `explain
- * REASON` describes one reason or preflight check, and `explain --reasons` prints the table of all. */
+ * REASON` describes one reason, event or preflight check, and `explain --reasons` prints the table of all. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +50,70 @@ static bool explain_reason(const char *word)
     return false;
 }
 
+/* Kubernetes events. One that has several causes gets a sentence instead of a reason's name. */
+static const struct {
+    const char *name, *reason, *sentence;
+} events[] = {
+    {"AccessRefused", .sentence = "the agent cannot access a running etcd with its credentials or TLS settings"},
+    {"AlarmCleared", .reason = "alarm-cleared"},
+    {"AuthDisabled", .reason = "auth-disabled"},
+    {"AuthEnabled", .sentence = "the agent has enabled etcd's authentication"},
+    {"CertificateEnds", .reason = "certificate-ends"},
+    {"DatabaseFull", .sentence = "a NOSPACE alarm persists, so etcd rejects writes"},
+    {"DatabaseNearQuota", .reason = "room-near-quota"},
+    {"DeadMemberRemoved", .reason = "janitor-remove"},
+    {"DiskSlow", .reason = "disk-slow"},
+    {"DiskStalled", .reason = "disk-stalled"},
+    {"EtcdDoesNotComeUp", .sentence = "etcd fails to start in this pod"},
+    {"FlagsDiffer", .sentence = "this member's etcd flags differ from those of an existing member"},
+    {"ForeignRecord", .reason = "foreign-record"},
+    {"GhostRemoved", .reason = "ghost-remove"},
+    {"GhostUnproven", .sentence = "a member is down, and is not removed because it may belong to another StatefulSet"},
+    {"JoinRefused", .sentence = "the agent refuses to start or join this member until an administrator acts"},
+    {"LeaderMoved", .sentence = "the agent has transferred the leadership to another member"},
+    {"LearnerAdded", .reason = "add-learner"},
+    {"LearnerBlocks", .sentence = "a learner that never started blocks new members from joining"},
+    {"LearnerStalled", .sentence = "this learner makes no progress towards its promotion"},
+    {"LeaveHeld", .sentence = "this pod is terminating, and its member cannot leave the cluster yet"},
+    {"Left", .reason = "left"},
+    {"OtherClusterMember", .reason = "other-cluster-member"},
+    {"PeerCertificateUntrusted", .reason = "peer-certificate-untrusted"},
+    {"PeerUrlCorrected", .reason = "url-corrected"},
+    {"PeerUrlStale", .sentence = "this member's peer URL in the member list differs from the configured one"},
+    {"Promoted", .reason = "promote"},
+    {"RestartHeld", .reason = "restart-quorum"},
+    {"RestartHoldExpired", .sentence = "the grace period ended while the restart was delayed, so etcd stopped"},
+    {"RestoreComplete", .reason = "restore-complete"},
+    {"RestoreRequested", .sentence = "a restore was requested, so all members stop"},
+    {"RestoreStarted", .reason = "restore-begins"},
+    {"RestoreWithdrawn", .reason = "restore-withdrawn"},
+    {"RoomMade", .reason = "room-made"},
+    {"ShrinkFailed", .sentence = "an automatic defragmentation failed"},
+    {"SnapshotFailed", .reason = "schedule-failed"},
+    {"SnapshotLocationShared", .reason = "snapshot-shared-location"},
+    {"StaleDataArchived", .sentence = "the agent has archived this member's old data on its volume"},
+    {"Stayed", .sentence = "this member stays in the cluster, and keeps its data"},
+    {"TwoClusters", .reason = "two-clusters"},
+    {"VoterAdded", .reason = "add-voter"},
+};
+
+static bool explain_event(const char *word)
+{
+    struct message message;
+
+    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
+        if (strcmp(word, events[i].name) != 0)
+            continue;
+        if (events[i].reason != NULL)
+            return explain_reason(events[i].reason);
+        message_set(&message, "%s", events[i].sentence);
+        message_next(&message, "read the event's message, or the agent's log at that time");
+        message_print(stdout, "event: ", &message, "");
+        return true;
+    }
+    return false;
+}
+
 static void print_check(const struct finding *check)
 {
     struct message message;
@@ -66,7 +130,7 @@ static void print_check(const struct finding *check)
 /* A name may belong to a reason and to checks. */
 static bool explain_name(const char *word)
 {
-    bool is_known = explain_reason(word);
+    bool is_known = explain_reason(word) || explain_event(word);
     struct finding check;
 
     for (size_t i = 0; preflight_check_at(i, &check); i++)

@@ -1,0 +1,27 @@
+"""`etcd-usher explain` knows every reason, event and finding. tests/unit/test_command.c covers preflight's tables."""
+import re
+import subprocess
+from pathlib import Path
+
+from bed.bed import USHER
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def text_of(pattern):
+    return "\n".join(path.read_text() for path in ROOT.glob(pattern))
+
+
+def event_names():
+    calls = re.findall(r"usher_(?:event|event_text|warn)\([^;]*;|\.event = [^,]*", text_of("agent/**/*.c"))
+    return {name for call in calls for name in re.findall(r'"([A-Z][A-Za-z]+)"', call)}
+
+
+def test_every_printed_name_is_explained(tmp_path):
+    reasons = re.findall(r'X\(\d+, \w+,[\s\\]*"([\w-]+)"', text_of("include/usher/core/reasons/*.h"))
+    plugin_findings = re.findall(r"\bfinding ([a-z-]+) (?:note|warn|stop|\"\$severity)", text_of("plugin/src/*.sh"))
+    events = event_names()
+    assert len(reasons) > 300 and len(events) > 35 and plugin_findings
+    unknown = [name for name in [*reasons, *events, *plugin_findings]
+               if subprocess.run([USHER, "explain", name], cwd=tmp_path, capture_output=True).returncode != 0]
+    assert not unknown
