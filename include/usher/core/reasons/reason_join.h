@@ -54,7 +54,8 @@
       "check --peer-url for a typo. On Kubernetes, the headless Service needs publishNotReadyAddresses: true")         \
     X(157, NAME_UNKNOWN, "name-unknown", "J10",                                                                        \
       "cannot join: the host name in another member's peer URL does not resolve from here",                            \
-      "check that member's pod, its Service and DNS. If the member is permanently gone, remove it by its ID")          \
+      "check that member's pod, its Service and DNS. If it is at another site, add its name to this site's DNS. If "   \
+      "the member is permanently gone, remove it by its ID")                                                           \
     X(158, MEMBER_ELSEWHERE, "member-elsewhere", "J10",                                                                \
       "cannot join: a running member is unreachable at its registered peer URL",                                       \
       NO_ACTION("nothing if its address has just changed: its agent updates the member list. Otherwise make that URL " \
