@@ -69,12 +69,6 @@ static void publish(void *self, const struct sidecar *sidecar)
     trim_heap(parts);
 }
 
-static void on_status(void *self, const char *address, const struct etcd_status *status_or_null)
-{
-    struct parts *parts = self;
-    publish_note_status(&parts->status, address, status_or_null, monotonic_ms());
-}
-
 static bool take_poke(void *self)
 {
     struct parts *parts = self;
@@ -111,8 +105,6 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     if (!cluster_poll_start(settings, parts->board, &parts->poller, err))
         return false;
-    parts->real.on_status = on_status;
-    parts->real.on_status_self = parts;
     parts->real.never_fetches = !settings->with_init;
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))

@@ -42,28 +42,22 @@ static unsigned long mapped_agent_port(const char *member_url, const struct sett
 struct agent_reply {
     size_t index;
     const json_t *status; /* NULL unless the response is a 200 with valid JSON */
-    /* The agent reports the ID of the member that was queried. Another agent may listen on a mapped port. */
-    bool is_from_member;
     const struct http_reply *http;
 };
 
-struct agent_query {
+struct host_query {
     void (*on_reply)(void *out, const struct agent_reply *reply); /* called for each port of each agent */
     void *out;
-    bool rereads;                           /* the agent reads its volume again */
-    const struct member_list *list_or_null; /* by index; sets is_from_member */
+    bool rereads; /* the agent reads its volume again */
 };
 
 static void on_http_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *http)
 {
-    const struct agent_query *query = self;
+    const struct host_query *query = self;
     json_t *status = etcd_reply_json(http, 0);
     struct agent_reply reply = {.index = (size_t)(uintptr_t)tag, .status = status, .http = http};
-    uint64_t id = status_id(status, "member_id");
 
     (void)batch;
-    reply.is_from_member =
-        query->list_or_null != NULL && id != 0 && id == query->list_or_null->members[reply.index].id.value;
     query->on_reply(query->out, &reply);
     json_decref(status);
 }
@@ -71,11 +65,11 @@ static void on_http_reply(void *self, struct http_batch *batch, void *tag, const
 /* Tries three ports: this agent's port, which other agents normally use too; the default port, in case --listen is
  * being changed one machine at a time; and the port that a container port mapping would give. */
 static void request_status(struct http_batch *batch, const char *member_url, const struct settings *settings,
-                           bool rereads, size_t index)
+                           bool rereads, void *tag)
 {
     const unsigned long ports[] = {url_port(settings->listen), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
     char url[HTTP_URL_BYTES];
-    const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = (void *)(uintptr_t)index};
+    const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = tag};
 
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++)
         if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url)) {
@@ -86,75 +80,21 @@ static void request_status(struct http_batch *batch, const char *member_url, con
 
 /* Queries the agent on the host of each URL, in parallel. Returns false if memory is too short to start. */
 static bool query_agents(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
-                         struct agent_query query)
+                         struct host_query query)
 {
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, on_http_reply, &query, &batch, NULL))
         return false;
     for (size_t i = 0; i < count; i++)
-        request_status(batch, urls[i], client->settings, query.rereads, i);
+        request_status(batch, urls[i], client->settings, query.rereads, (void *)(uintptr_t)i);
     (void)http_batch_run(batch, false);
     return true;
 }
 
-static void query_member_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
-                                struct agent_query query)
+void etcd_agent_request(const struct etcd_client *client, struct http_batch *batch, const char *member_url, void *tag)
 {
-    const char *urls[MEMBERS_MAX] = {NULL};
-
-    for (size_t i = 0; i < list->count; i++) {
-        const struct member *member = &list->members[i];
-        const struct url_list *own = member_is_started(member) ? &member->client_urls : &member->peer_urls;
-        urls[i] = own->count > 0 ? own->url[0] : "";
-    }
-    query.list_or_null = list;
-    (void)query_agents(client, urls, list->count, deadline, query);
-}
-
-static void on_member_reply(void *out, const struct agent_reply *reply)
-{
-    bool *has_agent = out;
-    has_agent[reply->index] |= reply->is_from_member;
-}
-
-void etcd_agents(void *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX])
-{
-    memset(out_has, 0, MEMBERS_MAX * sizeof *out_has);
-    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_member_reply, .out = out_has});
-}
-
-static void on_snapshot_reply(void *out, const struct agent_reply *reply)
-{
-    struct reported_snapshot *report = (struct reported_snapshot *)out + reply->index;
-    const json_t *snapshots = json_object_get(reply->status, "snapshots");
-
-    if (taken_snapshot_read(json_object_get(snapshots, "last"), &report->last))
-        report->last.cluster.value = status_id(reply->status, "cluster_id");
-    report->is_taking |= json_is_true(json_object_get(snapshots, "is_taking"));
-}
-
-void etcd_agents_snapshots(void *client, const struct member_list *list, struct deadline deadline,
-                           struct reported_snapshot out[MEMBERS_MAX])
-{
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
-    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_snapshot_reply, .out = out});
-}
-
-static void on_free_space_reply(void *out, const struct agent_reply *reply)
-{
-    int64_t *free_bytes = out;
-    const json_t *bytes = json_object_get(reply->status, "volume_free_bytes");
-
-    if (reply->is_from_member && json_is_integer(bytes))
-        free_bytes[reply->index] = json_integer_value(bytes);
-}
-
-void etcd_agents_free_space(void *client, const struct member_list *list, struct deadline deadline,
-                            int64_t out_bytes[MEMBERS_MAX])
-{
-    query_member_agents(client, list, deadline,
-                        (struct agent_query){.on_reply = on_free_space_reply, .out = out_bytes});
+    request_status(batch, member_url, client->settings, false, tag);
 }
 
 /* Returns 0 for a value that is missing or absurd. */
@@ -165,7 +105,7 @@ static int64_t microseconds_of(const json_t *object, const char *key)
     return seconds > 0 && seconds < INT16_MAX ? (int64_t)(seconds * 1e6 + 0.5) : 0;
 }
 
-struct disk_report etcd_agent_disk(const json_t *status)
+static struct disk_report parse_disk(const json_t *status)
 {
     static const enum disk_state states[] = {DISK_OK, DISK_SLOW, DISK_STALLED};
     const json_t *disk = json_object_get(status, "disk");
@@ -180,26 +120,69 @@ struct disk_report etcd_agent_disk(const json_t *status)
     return report;
 }
 
-static void on_termination_reply(void *out, const struct agent_reply *reply)
+/* Returns -1 if the field is missing or out of range. */
+static double number_of(const json_t *object, const char *key)
 {
-    struct termination_report *report = (struct termination_report *)out + reply->index;
-    const json_t *leave = json_object_get(reply->status, "leave");
-
-    if (!reply->is_from_member)
-        return;
-    report->responded = true;
-    report->end.is_terminating = json_is_true(json_object_get(leave, "pod_is_ending"));
-    (void)json_read_text(leave, "set_uid", report->end.set_uid, sizeof report->end.set_uid);
-    report->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
-    report->wants_to_lead = json_is_true(json_object_get(reply->status, "wants_to_lead"));
-    report->disk = etcd_agent_disk(reply->status);
+    const json_t *value = json_object_get(object, key);
+    double number = json_is_number(value) ? json_number_value(value) : -1;
+    return number >= 0 && number < (double)INT32_MAX * 1000 ? number : -1;
 }
 
-void etcd_agents_terminations(void *client, const struct member_list *list, struct deadline deadline,
-                              struct termination_report out[MEMBERS_MAX])
+static void parse_learner(const json_t *learner, struct learner_report *out)
 {
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
-    query_member_agents(client, list, deadline, (struct agent_query){.on_reply = on_termination_reply, .out = out});
+    double percent = number_of(learner, "percent"), entries = number_of(learner, "entries_to_go"),
+           left = number_of(learner, "seconds_to_go"), idle = number_of(learner, "seconds_without_progress"),
+           bytes = number_of(learner, "bytes_to_go");
+
+    *out = (struct learner_report){.is_known = json_is_object(learner), .left_ms = -1, .learner_since_ms = -1};
+    out->is_measured = percent >= 0 && percent <= 100 && entries >= 0;
+    if (out->is_measured) {
+        out->fraction = percent / 100;
+        out->entries_to_go = (uint64_t)entries;
+        out->bytes_to_go = bytes >= 0 ? (int64_t)bytes : 0;
+    }
+    if (left >= 0)
+        out->left_ms = (int64_t)(left * 1000);
+    if (idle >= 0)
+        out->idle_ms = (int64_t)(idle * 1000);
+    if (json_is_boolean(json_object_get(learner, "is_by_bytes")))
+        out->is_by_bytes = json_is_true(json_object_get(learner, "is_by_bytes")) ? TRI_YES : TRI_NO;
+    out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
+}
+
+static void parse_report(const json_t *status, struct agent_report *out)
+{
+    const json_t *leave = json_object_get(status, "leave"), *free_bytes = json_object_get(status, "volume_free_bytes");
+    double connections = number_of(json_object_get(status, "clients"), "connections");
+
+    out->responded = true;
+    out->cluster.value = status_id(status, "cluster_id");
+    out->end.is_terminating = json_is_true(json_object_get(leave, "pod_is_ending"));
+    (void)json_read_text(leave, "set_uid", out->end.set_uid, sizeof out->end.set_uid);
+    out->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
+    out->wants_to_lead = json_is_true(json_object_get(status, "wants_to_lead"));
+    out->disk = parse_disk(status);
+    parse_learner(json_object_get(status, "learner"), &out->learner);
+    out->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
+    out->has_free_bytes = json_is_integer(free_bytes);
+    out->free_bytes = json_integer_value(free_bytes);
+    out->has_connections = connections >= 0;
+    out->connections = out->has_connections ? (uint64_t)connections : 0;
+}
+
+/* Another member's agent may listen on one of the ports that were tried. */
+void etcd_agent_take_reply(const struct agent_query *query, const struct http_reply *reply)
+{
+    struct agent_report *out = query->report;
+    json_t *status = etcd_reply_json(reply, 0);
+    const json_t *snapshots = json_object_get(status, "snapshots");
+
+    if (taken_snapshot_read(json_object_get(snapshots, "last"), &out->last_snapshot))
+        out->last_snapshot.cluster.value = status_id(status, "cluster_id");
+    out->is_taking_snapshot |= json_is_true(json_object_get(snapshots, "is_taking"));
+    if (member_id_equals((struct member_id){status_id(status, "member_id")}, query->member))
+        parse_report(status, out);
+    json_decref(status);
 }
 
 /* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
@@ -247,7 +230,7 @@ static void on_neighbour_reply(void *out, const struct agent_reply *reply)
 void etcd_neighbours(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct peer_agent *out_neighbours)
 {
-    const struct agent_query query = {.on_reply = on_neighbour_reply, .out = out_neighbours};
+    const struct host_query query = {.on_reply = on_neighbour_reply, .out = out_neighbours};
 
     for (size_t i = 0; i < count; i++)
         out_neighbours[i] = (struct peer_agent){.state = PEER_AGENT_ABSENT};
@@ -299,7 +282,7 @@ void etcd_identify_agent(void *client, const char *client_url, struct cluster_id
 
     *out = (struct agent_identity){0};
     (void)query_agents(client, &client_url, 1, deadline,
-                       (struct agent_query){.on_reply = on_identity_reply, .out = &query});
+                       (struct host_query){.on_reply = on_identity_reply, .out = &query});
 }
 
 static void parse_last_data(const json_t *reported, struct last_data *out)
@@ -406,6 +389,6 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
 void etcd_agents_volumes(void *client, const char *const *client_urls, size_t count, struct deadline deadline,
                          struct volume_report *out)
 {
-    const struct agent_query query = {.on_reply = on_volume_reply, .out = out, .rereads = true};
+    const struct host_query query = {.on_reply = on_volume_reply, .out = out, .rereads = true};
     (void)query_agents(client, client_urls, count, deadline, query);
 }

@@ -194,24 +194,25 @@ static bool read_link(const char *line, struct member_id *out_id, bool *out_is_u
     return end != value + 1 && *end == '\0' && connections >= 0; /* not NaN */
 }
 
-bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out)
+bool etcd_wire_read_links(const char *text, size_t bytes, struct peer_links *out)
 {
     static const char name[] = "\netcd_network_active_peers{";
     const char *end = text + bytes, *at = text;
-    struct etcd_links links = {.count = 0};
+    struct peer_links links = {.is_known = true};
 
     if (!etcd_wire_counts_peers(text, bytes))
         return false;
     while ((at = memmem(at, (size_t)(end - at), name, sizeof name - 1)) != NULL) {
         const char *newline = memchr(at + 1, '\n', (size_t)(end - at) - 1);
         char line[256];
+        bool is_up = false;
         if (newline == NULL || newline - at > (ptrdiff_t)sizeof line || links.count == MEMBERS_MAX)
             return false;
         snprintf(line, sizeof line, "%.*s", (int)(newline - at) - 1, at + 1);
         at = newline;
-        if (!read_link(line, &links.of[links.count].id, &links.of[links.count].is_up))
+        if (!read_link(line, &links.connected[links.count], &is_up))
             return false;
-        links.count++;
+        links.count += is_up ? 1 : 0;
     }
     *out = links;
     return true;

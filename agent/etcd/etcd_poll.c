@@ -182,15 +182,13 @@ static void read_learner_metrics(const struct poll_state *poll)
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &poll->view->endpoints[i];
-        const char *address = endpoint->address;
-        struct etcd_status status;
-        bool is_known = false;
+        struct member_query query = {.address = endpoint->address, .source = STATUS_FROM_REQUEST};
         if (endpoint->state != ENDPOINT_LEARNER || member_id_is_known(endpoint->member) ||
             poll->probes[i].access == REASON_UNKNOWN)
             continue;
-        etcd_client_statuses(poll->client, &address, 1, by, &status, &is_known);
-        if (is_known)
-            poll_record_status(endpoint, &status);
+        etcd_client_ask(poll->client, &query, 1, by);
+        if (query.responded == TRI_YES)
+            poll_record_status(endpoint, &query.status);
     }
 }
 

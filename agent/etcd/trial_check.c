@@ -18,13 +18,14 @@ static bool call(struct etcd_client *client, const char *url, const char *path, 
 static bool check(struct etcd_client *client, const char *url, struct deadline deadline, struct etcd_status *out,
                   struct usher_error *err)
 {
-    bool is_known = false;
+    struct member_query query = {.address = url, .source = STATUS_FROM_REQUEST};
 
     if (!call(client, url, "/v3/auth/role/list", "{}", deadline, err))
         return usher_error_wrap(err, "the agent cannot log in to the restored data as an administrator");
-    etcd_client_statuses(client, &url, 1, deadline, out, &is_known);
-    if (!is_known)
+    etcd_client_ask(client, &query, 1, deadline);
+    if (query.responded != TRI_YES)
         return usher_error_set(err, "etcd did not report the status of the restored data");
+    *out = query.status;
     return out->downgrade_to[0] == '\0' ||
            call(client, url, "/v3/maintenance/downgrade", "{\"action\":\"CANCEL\"}", deadline, err) ||
            usher_error_wrap(err, "cannot cancel the downgrade that is enabled in the snapshot");

@@ -9,7 +9,7 @@ static void find_addresses(struct connectivity_sample *asked, const struct world
                            const struct cluster_view *view)
 {
     bool wanted[MEMBERS_MAX] = {false};
-    struct member_answers answers;
+    struct survey survey;
 
     for (size_t i = 0; i < asked->count; i++) {
         const struct member *voter = member_list_find(&view->list, asked->voters[i]);
@@ -18,11 +18,11 @@ static void find_addresses(struct connectivity_sample *asked, const struct world
         if (is_wanted)
             wanted[voter - view->list.members] = true;
     }
-    ask_members(world, view, wanted, deadline_in_ms(FIND_MS), &answers);
+    survey_members(world, view, wanted, deadline_in_ms(FIND_MS), &survey);
     for (size_t i = 0; i < asked->count; i++) {
         size_t at = (size_t)(member_list_find(&view->list, asked->voters[i]) - view->list.members);
-        if (answers.address[at] != NULL)
-            asked->addresses[i] = answers.address[at];
+        if (survey.of[at].address != NULL)
+            asked->addresses[i] = survey.of[at].address;
     }
 }
 
@@ -36,7 +36,7 @@ enum peer_connectivity connectivity_watch_read(struct connectivity_watch *watch,
     if (asked != NULL && view->live == LIVE_REACHABLE) {
         peer_connectivity_choose(asked, view, target);
         find_addresses(asked, world, view);
-        world->etcd.read_peer_metrics(world->self, asked->addresses, asked->count, target, deadline, asked->readings);
+        survey_peer_metrics(world, asked->addresses, asked->count, target, deadline, asked->readings);
         verdict =
             peer_connectivity_judge(watch, asked, member_list_voter_count(&view->list), target, world_now_ms(world));
     }

@@ -130,7 +130,7 @@ void observe_sync(struct usher *usher)
 {
     const struct member_list *list = &usher->view.list;
     struct join_facts *facts = &usher->facts;
-    struct member_answers answers;
+    struct survey survey;
     bool wanted[MEMBERS_MAX] = {false};
     uint64_t most = 0;
 
@@ -138,14 +138,14 @@ void observe_sync(struct usher *usher)
         return;
     for (size_t i = 0; i < list->count; i++)
         wanted[i] = !list->members[i].is_learner;
-    ask_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &answers);
+    survey_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &survey);
     for (size_t i = 0; i < list->count; i++)
-        if (answers.address[i] != NULL && answers.status[i].raft_applied_index > most)
-            most = answers.status[i].raft_applied_index;
+        if (survey.of[i].address != NULL && survey.of[i].status.raft_applied_index > most)
+            most = survey.of[i].status.raft_applied_index;
     facts->sync_is_asked = true;
     facts->voters_in_sync = 0;
     for (size_t i = 0; i < list->count; i++)
-        if (answers.address[i] != NULL && member_id_is_known(answers.status[i].leader) &&
-            answers.status[i].raft_applied_index + FEW_ENTRIES >= most)
+        if (survey.of[i].address != NULL && member_id_is_known(survey.of[i].status.leader) &&
+            survey.of[i].status.raft_applied_index + FEW_ENTRIES >= most)
             facts->voters_in_sync++;
 }

@@ -136,7 +136,7 @@ static bool is_connected_to_voter(const struct usher *usher, const char *address
 
     if (cluster_view_leader(&usher->view) != NULL)
         return false;
-    reading = observe_peer_metrics(usher, address, id);
+    reading = survey_peer(usher->world, address, id);
     return reading.was_read && reading.shows_connected;
 }
 
@@ -159,7 +159,7 @@ static bool add_unresponsive_voters(const struct usher *usher, const char *addre
     bool is_unresponsive[MEMBERS_MAX] = {false}, reaches_all_running = true;
     size_t count = 0;
 
-    observe_health(usher, &health);
+    survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &health);
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || health.is_healthy[i])
             continue;
@@ -194,7 +194,7 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
         struct peer_metrics reading;
         if (list->members[i].is_learner || &list->members[i] == asked)
             continue;
-        reading = observe_peer_metrics(usher, address, list->members[i].id);
+        reading = survey_peer(usher->world, address, list->members[i].id);
         if (!reading.was_read || reading.shows_connected)
             continue;
         message_seen(out, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "", member_text(usher, asked, one),

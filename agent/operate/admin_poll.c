@@ -128,8 +128,7 @@ void admin_poll(struct admin_command *admin)
     admin->facts.view = view;
     admin->facts.record = &admin->usher.record;
     admin->facts.peer_urls = &admin->settings->join.peer_urls;
-    quorum_health_from_view(view, &admin->facts.health);
-    observe_peer_traffic(&admin->usher, &admin->facts.health);
+    survey_health(admin->world, view, POLL_WAITED_FOR_ALL, &admin->facts.health);
     if (view->live == LIVE_REACHABLE) {
         admin->facts.cluster = view->cluster;
         admin->facts.ours = own_member(admin);
@@ -146,10 +145,7 @@ bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline 
 
 bool admin_read_status(const struct admin_command *admin, const char *address, struct etcd_status *out)
 {
-    bool is_known = false;
-
-    admin->world->etcd.read_statuses(admin->world->self, &address, 1, deadline_in_ms(STATUS_MS), out, &is_known);
-    return is_known;
+    return survey_status(admin->world, address, deadline_in_ms(STATUS_MS), out);
 }
 
 /* --- Dead members --- */

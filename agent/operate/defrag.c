@@ -5,6 +5,7 @@
 
 #include "maintenance_lock.h"
 #include "usher/core/operate/defrag_decision.h"
+#include "usher/join/survey.h"
 
 /* Allows a slow disk to read, write and sync the data in use. A slower run may still succeed (SHRINK_OPEN). */
 enum { SLOW_BYTES_PER_MS = 4 * 1000, MIN_TIMEOUT_MS = 60 * 1000 };
@@ -20,11 +21,12 @@ struct run {
 static void observe(struct admin_command *admin)
 {
     struct run *run = admin->state;
+    const struct member_list *list = &admin->usher.view.list;
+    struct agent_report agents[MEMBERS_MAX];
 
+    survey_agents(admin->world, list, deadline_in_ms(FREE_SPACE_MS), agents);
     for (size_t i = 0; i < MEMBERS_MAX; i++)
-        run->free_bytes[i] = -1;
-    admin->world->agents.read_free_space(admin->world->self, &admin->usher.view.list, deadline_in_ms(FREE_SPACE_MS),
-                                         run->free_bytes);
+        run->free_bytes[i] = i < list->count && agents[i].has_free_bytes ? agents[i].free_bytes : -1;
 }
 
 static struct defrag_facts facts_of(const struct admin_command *admin)

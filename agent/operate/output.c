@@ -103,8 +103,8 @@ static size_t print_disconnected_voters(const struct admin_command *admin, const
 
     memset(asked, 0, sizeof *asked);
     peer_connectivity_choose(asked, view, to->id);
-    admin->world->etcd.read_peer_metrics(admin->world->self, asked->addresses, asked->count, to->id,
-                                         deadline_in_ms(PEER_METRICS_READ_MS), asked->readings);
+    survey_peer_metrics(admin->world, asked->addresses, asked->count, to->id, deadline_in_ms(PEER_METRICS_READ_MS),
+                        asked->readings);
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;

@@ -279,13 +279,13 @@ static void measure_round_trips(struct preflight *preflight, struct queried quer
 static void find_agents(struct preflight *preflight)
 {
     const struct usher *usher = &preflight->admin.usher;
-    bool has[MEMBERS_MAX] = {false};
+    struct agent_report agents[MEMBERS_MAX];
 
     if (usher->view.live != LIVE_REACHABLE)
         return;
-    usher->world->agents.find(usher->world->self, &usher->view.list, deadline_in_ms(REQUEST_MS), has);
+    survey_agents(usher->world, &usher->view.list, deadline_in_ms(REQUEST_MS), agents);
     for (size_t i = 0; i < usher->view.list.count; i++)
-        preflight->facts.members[i].has_agent = has[i];
+        preflight->facts.members[i].has_agent = agents[i].responded;
 }
 
 static void query_members(struct preflight *preflight)
@@ -386,7 +386,7 @@ static void collect_facts(struct preflight *preflight, struct deadline end)
         poll_all_endpoints(preflight, true);
     if (usher->view.live == LIVE_REACHABLE)
         poll_all_endpoints(preflight, false);
-    observe_health(usher, &preflight->facts.health);
+    survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &preflight->facts.health);
     observe_member_versions(usher);
     observe_v2_keys(usher);
     find_local_member(preflight);

@@ -87,6 +87,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
         .ours = admin->facts.ours,
         .by_site = settings->other_side};
     bool is_selected[MEMBERS_MAX] = {false}, is_unresponsive[MEMBERS_MAX] = {false};
+    struct agent_report agents[MEMBERS_MAX];
 
     observe_record(&admin->usher);
     for (size_t i = 0; i < list->count; i++) {
@@ -96,9 +97,11 @@ static bool check(struct admin_command *admin, struct usher_error *err)
         is_unresponsive[i] = is_selected[i] && is_ours &&
                              cluster_view_find_endpoint(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
-    admin->world->agents.find(admin->world->self, list, deadline_in_ms(AGENTS_MS), facts.has_agent);
-    for (size_t i = 0; i < list->count; i++)
+    survey_agents(admin->world, list, deadline_in_ms(AGENTS_MS), agents);
+    for (size_t i = 0; i < list->count; i++) {
+        facts.has_agent[i] = agents[i].responded;
         is_unresponsive[i] &= !facts.has_agent[i];
+    }
     admin_find_dead(admin, is_unresponsive, facts.is_dead);
     if (!check_objections(admin, &facts, is_selected, err) || (facts.by_site && !is_confirmed(admin, is_selected, err)))
         return false;

@@ -24,7 +24,7 @@ static void observe_volume(struct admin_command *admin)
     const struct world *world = admin->world;
     const struct member_list *list = &admin->usher.view.list;
     const struct member *member = replace_member_of(&admin->facts, admin->settings->operands[0]);
-    int64_t free_bytes[MEMBERS_MAX];
+    struct agent_report agents[MEMBERS_MAX];
     struct pod_facts pod = {0};
 
     run->free_bytes = -1;
@@ -33,10 +33,9 @@ static void observe_volume(struct admin_command *admin)
         return;
     world->kube.read_pod(world->self, admin->settings->operands[0], deadline_in_ms(SET_READ_MS), &pod, NULL);
     run->keeps_volume = pod.data_volume != VOLUME_EPHEMERAL;
-    for (size_t i = 0; i < MEMBERS_MAX; i++)
-        free_bytes[i] = -1;
-    world->agents.read_free_space(world->self, list, deadline_in_ms(FREE_SPACE_MS), free_bytes);
-    run->free_bytes = free_bytes[member - list->members];
+    survey_agents(world, list, deadline_in_ms(FREE_SPACE_MS), agents);
+    if (agents[member - list->members].has_free_bytes)
+        run->free_bytes = agents[member - list->members].free_bytes;
 }
 
 /* The set record is read after the member list, so it is at least as new. */

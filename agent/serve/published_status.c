@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "usher/core/cluster/known_bad.h"
-#include "usher/util/deadline.h"
+#include "usher/io/etcd_api.h"
 
 struct status_board {
     pthread_mutex_t lock;
@@ -45,6 +45,30 @@ void published_status_add_warning(struct published_status *published, const stru
         message_copy_line(warning, published->warnings[published->warning_count++], PUBLISHED_WARNING_BYTES);
 }
 
+enum member_health published_member_health(const struct published_member *member)
+{
+    struct member_signs signs = member->signs;
+
+    signs.is_stalled = member->disk.state == DISK_STALLED;
+    return member_health_judge(&signs);
+}
+
+void published_member_take(struct published_member *member, struct member_signs signs,
+                           const struct etcd_status *status_or_null, int64_t at_ms)
+{
+    if (member_health_judge(&signs) == MEMBER_HEALTH_UNKNOWN)
+        return;
+    member->signs = signs;
+    member->received_at_ms = at_ms;
+    if (status_or_null == NULL)
+        return;
+    memcpy(member->version, status_or_null->version, sizeof member->version);
+    member->db_size_bytes = status_or_null->db_size_bytes;
+    member->db_in_use_bytes = status_or_null->db_in_use_bytes;
+    member->raft_index = status_or_null->raft_index;
+    member->raft_applied_index = status_or_null->raft_applied_index;
+}
+
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,
                                     size_t *out_healthy_voters)
 {
@@ -53,7 +77,7 @@ void published_status_count_members(const struct published_status *published, si
         const struct published_member *member = &published->members[i];
         *out_learners += member->is_learner;
         *out_voters += !member->is_learner;
-        *out_healthy_voters += !member->is_learner && member->is_healthy == TRI_YES;
+        *out_healthy_voters += !member->is_learner && published_member_health(member) == MEMBER_HEALTHY;
     }
 }
 
@@ -123,8 +147,7 @@ static size_t index_of(const struct published_status *published, struct member_i
 static void merge_member(const struct published_member *polled, struct published_member *row)
 {
     if (polled->received_at_ms > row->received_at_ms) {
-        row->is_healthy = polled->is_healthy;
-        row->has_no_quorum = polled->has_no_quorum;
+        row->signs = polled->signs;
         memcpy(row->version, polled->version, sizeof row->version);
         row->db_size_bytes = polled->db_size_bytes;
         row->db_in_use_bytes = polled->db_in_use_bytes;
@@ -182,22 +205,11 @@ static void warn_of_version(struct published_status *out, size_t first, const st
     published_status_add_warning(out, &warning);
 }
 
-/* A stalled etcd still answers status requests, and reports the leader that it last knew. */
-static void discount_stalled(struct published_status *out)
-{
-    for (size_t i = 0; i < out->member_count; i++)
-        if (out->members[i].disk.state == DISK_STALLED) {
-            out->members[i].is_healthy = TRI_NO;
-            out->members[i].has_no_quorum = out->members[i].is_leader = false;
-        }
-}
-
 uint64_t status_board_read(struct status_board *board, struct published_status *out_published)
 {
     (void)pthread_mutex_lock(&board->lock);
     copy_status(out_published, &board->value);
     add_round(&board->round, out_published, monotonic_ms());
-    discount_stalled(out_published);
     for (size_t i = 0; i < out_published->member_count; i++) /* all versions are known only after the merge */
         warn_of_version(out_published, i, known_bad_etcd(out_published->members[i].version));
     for (size_t i = 0; i < out_published->member_count; i++) /* last, as the first to be dropped */

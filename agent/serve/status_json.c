@@ -125,7 +125,7 @@ static void put_decisions(json_t **root, const struct published_status *publishe
     put(root, "waiting", waiting);
 }
 
-static json_t *learner_object(const struct published_learner *learner)
+static json_t *learner_object(const struct learner_report *learner)
 {
     bool is_measured = learner->is_measured;
     if (!learner->is_known)
@@ -189,6 +189,7 @@ static void put_reported(json_t **object, const struct published_status *publish
 static json_t *member_object(const struct published_status *published, const struct published_member *member,
                              int64_t now_ms)
 {
+    enum member_health health = published_member_health(member);
     json_t *object = json_object(), *alarms = json_array();
     if (member->is_corrupt)
         append(&alarms, json_string("CORRUPT"));
@@ -198,9 +199,10 @@ static json_t *member_object(const struct published_status *published, const str
     put(&object, "name", text_or_null(member->name));
     put(&object, "role", json_string(member->is_learner ? "learner" : "voter"));
     put(&object, "is_started", json_boolean(member->is_started));
-    put(&object, "is_leader", json_boolean(member->is_leader));
-    put(&object, "is_healthy", tri_or_null(member->is_healthy));
-    put(&object, "has_no_quorum", json_boolean(member->has_no_quorum));
+    put(&object, "is_leader", json_boolean(member->is_leader && health != MEMBER_STALLED));
+    put(&object, "is_healthy", health == MEMBER_HEALTH_UNKNOWN ? json_null() : json_boolean(health == MEMBER_HEALTHY));
+    put(&object, "has_no_quorum", json_boolean(health == MEMBER_WITHOUT_QUORUM));
+    put(&object, "is_behind", json_boolean(health == MEMBER_BEHIND));
     put(&object, "is_asked_by_grpc", json_boolean(member->is_asked_by_grpc));
     put(&object, "version", text_or_null(member->version));
     put(&object, "db_size_bytes", count_if(member->db_size_bytes >= 0, (uint64_t)member->db_size_bytes));

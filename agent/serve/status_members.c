@@ -59,6 +59,8 @@ static struct cell state_of(const json_t *member)
         return (struct cell){"not checked", TONE_FAINT};
     if (value_is_true(member, "has_no_quorum"))
         return (struct cell){"no quorum", TONE_WARNING}; /* it is running, so it needs no restart */
+    if (value_is_true(member, "is_behind"))
+        return (struct cell){"behind", TONE_BAD};
     return (struct cell){"no answer", TONE_BAD};
 }
 

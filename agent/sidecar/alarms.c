@@ -70,17 +70,19 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
     const struct world *world = iteration->usher->world;
     const char *addresses[ASKED_MAX];
     size_t count = choose_addresses(iteration, list, addresses);
-    struct etcd_status statuses[ASKED_MAX];
+    struct member_query queries[ASKED_MAX];
     struct member_settings *flags = calloc(ASKED_MAX, sizeof *flags);
-    bool known[ASKED_MAX] = {false}, is_below = flags != NULL && count > 0 && iteration_is_listed(iteration);
+    bool is_below = flags != NULL && count > 0 && iteration_is_listed(iteration);
 
+    for (size_t i = 0; i < count; i++)
+        queries[i] = (struct member_query){.address = addresses[i], .source = STATUS_FROM_REQUEST};
     if (is_below) {
-        world->etcd.read_statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
+        world->etcd.ask(world->self, queries, count, deadline_in_ms(CALL_MS));
         world->etcd.read_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), flags);
     }
     for (size_t i = 0; i < count && is_below; i++)
-        is_below = known[i] && statuses[i].db_size_bytes > 0 && flags[i].quota_bytes > 0 &&
-                   !quota_usage_reaches(statuses[i].db_size_bytes, flags[i].quota_bytes, NEARLY_FULL_PERCENT);
+        is_below = queries[i].responded == TRI_YES && queries[i].status.db_size_bytes > 0 && flags[i].quota_bytes > 0 &&
+                   !quota_usage_reaches(queries[i].status.db_size_bytes, flags[i].quota_bytes, NEARLY_FULL_PERCENT);
     free(flags);
     return is_below;
 }

@@ -56,7 +56,7 @@ static bool dead_find_down(const struct iteration *iteration, bool only_ours, bo
         .record = &iteration->usher->record, .set = &set, .peer_urls = &iteration->usher->settings->join.peer_urls};
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
-    struct member_answers answers;
+    struct survey survey;
     bool some_down = false;
 
     for (size_t i = 0; i < list->count; i++) {
@@ -64,9 +64,9 @@ static bool dead_find_down(const struct iteration *iteration, bool only_ours, bo
         out_is_down[i] = !member_id_equals(member->id, iteration->id) &&
                          (!only_ours || member_owner_may_be_our_set(&owners, member));
     }
-    ask_members(usher->world, &usher->view, out_is_down, deadline_in_ms(STATUS_MS), &answers);
+    survey_members(usher->world, &usher->view, out_is_down, deadline_in_ms(STATUS_MS), &survey);
     for (size_t i = 0; i < list->count; i++) {
-        out_is_down[i] &= answers.address[i] == NULL;
+        out_is_down[i] &= survey.of[i].address == NULL;
         some_down |= out_is_down[i];
     }
     return some_down;
@@ -276,7 +276,7 @@ static struct dead_decision check_ghost(void *own, const struct iteration *itera
     if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
         return dead_forget(&memory->removal.watch);
     if (connectivity == CONNECTIVITY_DISCONNECTED)
-        observe_health(usher, &facts.dead.health);
+        survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.dead.health);
     decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
     if (!memory->is_suspect)
         return decision;
@@ -338,10 +338,10 @@ static void check_peer_traffic(struct janitor_memory *memory, const struct itera
     memory->traffic = (struct traffic_counters){.raft_term = iteration->own.raft_term};
     for (size_t i = 0; i < list->count; i++) {
         struct member_id id = list->members[i].id;
-        struct peer_metrics reading = {0};
+        struct peer_metrics reading;
         if (!is_down[i])
             continue;
-        world->etcd.read_peer_metrics(world->self, &own, 1, id, deadline_in_ms(PEER_METRICS_READ_MS), &reading);
+        reading = survey_peer(world, own, id);
         is_down[i] = peer_metrics_had_no_traffic(&before, iteration->own.raft_term, id, &reading);
         peer_metrics_store(&memory->traffic, id, &reading);
     }
@@ -366,7 +366,7 @@ static struct dead_decision check_janitor(void *own, const struct iteration *ite
     snprintf(memory->removal.name, NAME_BYTES, "%s",
              member == NULL || member->name[0] == '\0' ? "no name" : member->name);
     if (connectivity == CONNECTIVITY_DISCONNECTED)
-        observe_health(usher, &facts.dead.health);
+        survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.dead.health);
     return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
 }
 

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "usher/core/sidecar/defrag_schedule_decision.h"
+#include "usher/join/survey.h"
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
@@ -122,14 +123,14 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
 static bool snapshot_is_in_progress(const struct usher *usher)
 {
     const struct world *world = usher->world;
-    struct reported_snapshot reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
     bool is_taking = false;
 
     if (usher->settings->snapshot_every_ms == 0)
         return false;
-    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reports);
+    survey_agents(world, &usher->view.list, deadline_in_ms(ASK_MS), reports);
     for (size_t i = 0; i < usher->view.list.count; i++)
-        is_taking |= reports[i].is_taking;
+        is_taking |= reports[i].is_taking_snapshot;
     return is_taking;
 }
 

@@ -37,13 +37,14 @@ static struct disk_counters read_counters(const struct iteration *iteration)
     return member_id_equals(counters.member, iteration->id) ? counters : (struct disk_counters){0};
 }
 
-static void read_reports(const struct iteration *iteration, struct termination_report out[MEMBERS_MAX])
+static void read_reports(const struct iteration *iteration, struct agent_report out[MEMBERS_MAX])
 {
     const struct world *world = iteration->usher->world;
+    const struct member_list *list = &iteration->usher->view.list;
 
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
-    if (iteration_has_member_list(iteration) && iteration->usher->view.list.count > 1)
-        world->agents.read_terminations(world->self, &iteration->usher->view.list, deadline_in_ms(READ_MS), out);
+    memset(out, 0, list->count * sizeof *out);
+    if (iteration_has_member_list(iteration) && list->count > 1)
+        survey_agents(world, list, deadline_in_ms(READ_MS), out);
 }
 
 static void describe_slow(struct message *message, const struct disk_report *disk, int64_t others_us)
@@ -124,7 +125,7 @@ static bool knows_a_problem(const struct member_disks *disks)
 static void survey_others(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct member_list *list = &iteration->usher->view.list;
-    struct termination_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
 
     if ((now_ms >= memory->survey_until_ms && !knows_a_problem(&memory->others)) ||
         !iteration_is_due(iteration, &memory->survey_at_ms, SURVEY_EVERY_MS))
@@ -161,7 +162,7 @@ static void pass_leadership(struct memory *memory, const struct iteration *itera
 {
     struct usher *usher = iteration->usher;
     const struct disk_report ours = own_report(memory, now_ms);
-    struct termination_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
     struct cluster_facts seen;
     struct etcd_answer answer = {0};
     struct member_id target;
@@ -173,7 +174,6 @@ static void pass_leadership(struct memory *memory, const struct iteration *itera
     seen = iteration_poll_all(iteration);
     if (iteration_now_ms(iteration) - now_ms >= READ_MS) /* a member is silent, although its agent is not */
         memory->try_at_ms = now_ms + SURVEY_AFTER_WRITE_MS;
-    observe_health(usher, &seen.health);
     read_reports(iteration, reports);
     target = leader_disk_choose(&(struct leader_site_facts){.seen = &seen, .reports = reports}, &ours,
                                 usher->settings->wants_to_lead);
@@ -222,7 +222,7 @@ void disk_warn_before_promotion(const struct iteration *iteration)
 {
     const struct disk_counters counters = read_counters(iteration);
     const struct disk_report disk = disk_judge_since_start(&counters, 0);
-    struct termination_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
     struct message message;
     int64_t others_us;
 

@@ -35,11 +35,10 @@ static enum leader_site_verdict decide(const struct memory *memory, const struct
 {
     struct usher *usher = iteration->usher;
     struct cluster_facts seen = iteration_poll_all(iteration);
-    struct termination_report reports[MEMBERS_MAX] = {{.responded = false}};
+    struct agent_report reports[MEMBERS_MAX];
     struct leader_site_facts facts = {.seen = &seen, .reports = reports, .leader_stable_ms = now_ms - memory->since_ms};
 
-    observe_health(usher, &seen.health);
-    usher->world->agents.read_terminations(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), reports);
+    survey_agents(usher->world, &usher->view.list, deadline_in_ms(ASK_MS), reports);
     return leader_site_decide(&facts);
 }
 

@@ -308,7 +308,7 @@ static void decide_and_act(struct leaving *leaving, const struct iteration *iter
     refresh_record(leaving, iteration);
     fill_facts(leaving, iteration, &facts);
     if (needs_health(&facts))
-        observe_health(iteration->usher, &facts.cluster.health);
+        survey_health(iteration->usher->world, &iteration->usher->view, POLL_ENDED_EARLY, &facts.cluster.health);
     leaving->last = leave_decide(&facts);
     leaving_remove_dead_first(leaving, iteration, &facts);
     if (leaving->last.action != LEAVE_STAY)

@@ -16,17 +16,22 @@ const char *member_poll_address_of(const struct iteration *iteration, struct mem
 
 void member_poll_begin(struct member_poll *member_poll, struct member_id about, const char *address)
 {
-    *member_poll = (struct member_poll){.about = about, .count = 1, .addresses = {address}};
+    member_poll->about = about;
+    member_poll->took_ms = 0;
+    member_poll->count = 1;
+    member_poll->queries[0] = (struct member_query){.address = address, .source = STATUS_FROM_REQUEST};
+    member_poll->reads_metrics = false;
+    member_poll->voter_count = 0;
 }
 
 size_t member_poll_add(struct member_poll *member_poll, const char *address)
 {
     for (size_t i = 0; i < member_poll->count; i++)
-        if (member_poll->addresses[i] != NULL && url_equals(member_poll->addresses[i], address))
+        if (member_poll->queries[i].address != NULL && url_equals(member_poll->queries[i].address, address))
             return i;
     if (member_poll->count == MEMBER_POLL_MAX)
         return 0;
-    member_poll->addresses[member_poll->count] = address;
+    member_poll->queries[member_poll->count] = (struct member_query){.address = address, .source = STATUS_FROM_REQUEST};
     return member_poll->count++;
 }
 
@@ -55,23 +60,20 @@ void member_poll_run(struct member_poll *member_poll, const struct iteration *it
     const struct world *world = iteration->usher->world;
     int64_t began_ms = iteration_now_ms(iteration);
 
-    if (member_poll->addresses[0] == NULL)
+    if (member_poll->queries[0].address == NULL)
         return;
-    if (member_poll->reads_metrics)
-        world->etcd.read_statuses_and_metrics(world->self, member_poll->addresses, member_poll->count,
-                                              member_poll->about, deadline_in_ms(ASK_MS), member_poll->statuses,
-                                              member_poll->known, member_poll->metrics);
-    else
-        world->etcd.read_statuses(world->self, member_poll->addresses, member_poll->count, deadline_in_ms(ASK_MS),
-                                  member_poll->statuses, member_poll->known);
+    for (size_t i = 1; i < member_poll->count && member_poll->reads_metrics; i++)
+        member_poll->queries[i].about = member_poll->about;
+    world->etcd.ask(world->self, member_poll->queries, member_poll->count, deadline_in_ms(ASK_MS));
     member_poll->took_ms = iteration_now_ms(iteration) - began_ms;
 }
 
 size_t member_poll_find(const struct member_poll *member_poll, const struct iteration *iteration, struct member_id id)
 {
     for (size_t i = 1; i < member_poll->count; i++)
-        if (member_poll->known[i] && member_id_equals(member_poll->statuses[i].member, id) &&
-            !cluster_id_differs(member_poll->statuses[i].cluster, iteration->cluster))
+        if (member_poll->queries[i].responded == TRI_YES &&
+            member_id_equals(member_poll->queries[i].status.member, id) &&
+            !cluster_id_differs(member_poll->queries[i].status.cluster, iteration->cluster))
             return i;
     return 0;
 }
@@ -112,8 +114,7 @@ static void await_committed_entries(const struct iteration *iteration, struct me
     while (is_just_behind(facts) && deadline_left_ms(until) > 0 &&
            !world->clock.wait(world->self, deadline_earlier(until, deadline_in_ms(POLL_AGAIN_MS)))) {
         struct etcd_status status = {0};
-        bool is_known = false;
-        world->etcd.read_statuses(world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
+        bool is_known = survey_status(world, address, deadline_in_ms(STATUS_MS), &status);
         take_learner(iteration, learner, &status, is_known, facts);
     }
 }
@@ -181,13 +182,15 @@ void progress_read(const struct iteration *iteration, struct leader_watch *watch
     source = is_voter ? NULL : commit_index_source(iteration, watch, member_poll->about, facts->leader_read_at_ms);
     at = source != NULL ? member_poll_add(member_poll, source) : 0;
     member_poll_run(member_poll, iteration);
-    take_learner(iteration, member_poll->about, &member_poll->statuses[0], member_poll->known[0], facts);
+    take_learner(iteration, member_poll->about, &member_poll->queries[0].status,
+                 member_poll->queries[0].responded == TRI_YES, facts);
     if (is_voter)
         return;
     leader = member_poll_find(member_poll, iteration, leader_of(iteration, facts));
     at = leader > 0 ? leader : at;
-    take_leader(iteration, watch, &member_poll->statuses[at], at > 0 && member_poll->known[at], facts);
-    await_committed_entries(iteration, member_poll->about, member_poll->addresses[0], facts);
+    take_leader(iteration, watch, &member_poll->queries[at].status,
+                at > 0 && member_poll->queries[at].responded == TRI_YES, facts);
+    await_committed_entries(iteration, member_poll->about, member_poll->queries[0].address, facts);
 }
 
 /* An idle cluster has nothing to apply. Listing the alarms appends a Raft entry without changing anything. */
@@ -214,7 +217,7 @@ enum tri progress_leader_has_traffic(const struct iteration *iteration, struct l
     enum tri has_traffic;
 
     if (!uses_substitute(watch, leader))
-        reading = at > 0 ? member_poll->metrics[at] : (struct peer_metrics){0};
+        reading = at > 0 ? member_poll->queries[at].metrics : (struct peer_metrics){0};
     has_traffic =
         peer_metrics_judge_traffic(&watch->traffic, leader, member_poll->about, &reading, iteration_now_ms(iteration));
     if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
@@ -245,7 +248,8 @@ enum { REACH_MS = 1000, FAR_MS = 100 };
 static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
     for (size_t i = 1; i < at; i++)
-        if (memcmp(member_poll->metrics[i].address, member_poll->metrics[at].address, TCP_ADDRESS_BYTES) == 0)
+        if (memcmp(member_poll->queries[i].metrics.address, member_poll->queries[at].metrics.address,
+                   TCP_ADDRESS_BYTES) == 0)
             return true;
     return false;
 }
@@ -265,7 +269,7 @@ static void note_callers(struct reached *reached, const struct iteration *iterat
 static void take_voter(const struct reached *reached, const struct iteration *iteration,
                        const struct member_poll *member_poll, size_t at, struct reached_voter *out)
 {
-    const struct peer_metrics *metrics = &member_poll->metrics[at];
+    const struct peer_metrics *metrics = &member_poll->queries[at].metrics;
     bool is_ours = member_id_equals(member_poll->about, iteration->id);
 
     out->is_up = !metrics->was_read ? TRI_UNKNOWN : metrics->shows_connected ? TRI_YES : TRI_NO;

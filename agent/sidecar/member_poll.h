@@ -12,13 +12,10 @@ enum { MEMBER_POLL_MAX = MEMBERS_MAX + 2 };
 
 struct member_poll {
     struct member_id about;
-    bool reads_metrics;
     int64_t took_ms;
-    size_t count; /* number of addresses; the first is the member itself */
-    const char *addresses[MEMBER_POLL_MAX];
-    bool known[MEMBER_POLL_MAX];
-    struct etcd_status statuses[MEMBER_POLL_MAX];
-    struct peer_metrics metrics[MEMBER_POLL_MAX]; /* about the member */
+    size_t count; /* number of queries; the first goes to the member itself */
+    struct member_query queries[MEMBER_POLL_MAX];
+    bool reads_metrics;
     size_t voter_count; /* all voters except the member, including those without a known address */
     struct member_id voters[MEMBERS_MAX];
 };

@@ -3,6 +3,7 @@
 #include "usher/disk/data_dir.h"
 #include "usher/disk/data_health.h"
 #include "usher/join/launcher_link.h"
+#include "usher/join/survey.h"
 #include "usher/sidecar/task.h"
 
 enum { ANSWER_MS = 200, WATCH_MS = 2000 };
@@ -18,10 +19,8 @@ static bool is_still_unresponsive(const struct iteration *iteration)
     const char *own = iteration->usher->settings->local_endpoint;
     struct deadline deadline = deadline_in_ms(ANSWER_MS);
     struct etcd_status status;
-    bool has_answered = false;
 
-    world->etcd.read_statuses(world->self, &own, 1, deadline, &status, &has_answered);
-    return !has_answered && deadline_left_ms(deadline) <= 0;
+    return !survey_status(world, own, deadline, &status) && deadline_left_ms(deadline) <= 0;
 }
 
 /* A small database arrives within moments, so the first iteration waits for it. Later iterations check once. */

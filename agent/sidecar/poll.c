@@ -356,6 +356,6 @@ struct cluster_facts iteration_poll_all(const struct iteration *iteration)
     sidecar_poll(iteration->sidecar);
     iteration->sidecar->poll.waits_for_all = false;
     cluster.leader = iteration->own.leader;
-    quorum_health_from_view(&usher->view, &cluster.health);
+    survey_health(usher->world, &usher->view, POLL_WAITED_FOR_ALL, &cluster.health);
     return cluster;
 }

@@ -7,6 +7,7 @@
 #include "member_poll.h"
 #include "usher/disk/data_dir.h"
 #include "usher/join/launcher_link.h"
+#include "usher/join/survey.h"
 #include "usher/sidecar/task.h"
 
 enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
@@ -143,7 +144,7 @@ static bool wait_until_voter(const struct iteration *iteration)
     bool is_known = false;
 
     do
-        world->etcd.read_statuses(world->self, &own, 1, until, &status, &is_known);
+        is_known = survey_status(world, own, until, &status);
     while ((!is_known || status.is_learner) && deadline_left_ms(until) > 0 &&
            !world->clock.wait(world->self, deadline_in_ms(APPLIED_SOON_MS)));
     return is_known && !status.is_learner;

@@ -73,11 +73,11 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
                        const struct member_list *list)
 {
     const struct world *world = iteration->usher->world;
-    struct termination_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
 
     if (!other_pods_include_other_sites(iteration, list))
         return;
-    world->agents.read_terminations(world->self, list, deadline_in_ms(AGENTS_MS), reports);
+    survey_agents(world, list, deadline_in_ms(AGENTS_MS), reports);
     for (size_t i = 0; i < list->count; i++) {
         struct known_pod *known = reports[i].responded && is_unrecorded(iteration, &list->members[i])
                                       ? entry_of(others, list->members[i].id)
@@ -182,8 +182,7 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
 static struct cluster_view *view_without_access(const struct iteration *iteration, struct quorum_health *out_health)
 {
     const struct usher *usher = iteration->usher;
-    const char *address = usher->settings->local_endpoint;
-    struct deadline deadline = deadline_in_ms(PEER_METRICS_READ_MS);
+    struct agent_report agents[MEMBERS_MAX];
     struct cluster_view *view = calloc(1, sizeof *view);
 
     if (view == NULL)
@@ -191,15 +190,20 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
     view->cluster = iteration->cluster;
     for (size_t i = 0; i < usher->state_file.voter_count; i++) {
         struct member *member = &view->list.members[view->list.count++];
-        struct peer_metrics reading = {.was_read = true, .shows_connected = true};
         member->id = usher->state_file.voters[i];
         member->peer_urls.count = usher->state_file.voter_urls[i][0] != '\0' ? 1 : 0;
         memcpy(member->peer_urls.url[0], usher->state_file.voter_urls[i], URL_BYTES);
-        if (!member_id_equals(member->id, iteration->id)) {
-            reading = (struct peer_metrics){0};
-            usher->world->etcd.read_peer_metrics(usher->world->self, &address, 1, member->id, deadline, &reading);
+    }
+    survey_agents(usher->world, &view->list, deadline_in_ms(AGENTS_MS), agents);
+    for (size_t i = 0; i < view->list.count; i++) {
+        struct member_signs signs = {.response = RESPONSE_SERVES};
+        if (!member_id_equals(view->list.members[i].id, iteration->id)) {
+            struct peer_metrics peer =
+                survey_peer(usher->world, usher->settings->local_endpoint, view->list.members[i].id);
+            signs = (struct member_signs){.has_traffic = peer.was_read && peer.shows_connected,
+                                          .is_stalled = agents[i].disk.state == DISK_STALLED};
         }
-        out_health->is_healthy[i] = reading.was_read && reading.shows_connected;
+        out_health->is_healthy[i] = member_health_judge(&signs) == MEMBER_HEALTHY;
     }
     return view;
 }
@@ -255,7 +259,7 @@ static struct restart_decision decide(struct leaving *leaving, const struct iter
          !member_id_equals(leave->cluster.leader, leave->cluster.ours))) /* leadership transfer needs no API */
         return (struct restart_decision){0};
     if (leave->cluster.view == &iteration->usher->view)
-        observe_health(iteration->usher, &restart->health);
+        survey_health(iteration->usher->world, &iteration->usher->view, POLL_ENDED_EARLY, &restart->health);
     /* Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that. */
     leaving_read_proof(leaving, iteration);
     leave->pod_is_deleted = leaving_pod_is_deleted(leaving, iteration);

@@ -6,6 +6,7 @@
 #include "usher/core/sidecar/schedule_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
+#include "usher/join/survey.h"
 #include "usher/sidecar/task.h"
 
 /* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
@@ -52,26 +53,27 @@ static void ask_others(struct memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
-    struct reported_snapshot reported[MEMBERS_MAX];
+    struct agent_report reported[MEMBERS_MAX];
 
     if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
         learn(memory, iteration, &usher->record.snapshot);
     memory->another_in_progress = false;
-    world->agents.read_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
+    survey_agents(world, &usher->view.list, deadline_in_ms(ASK_MS), reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;
 
         if (!schedule_is_of_our_set(&usher->record, iteration->id, id))
             continue;
-        if (reported[i].last.at_s > 0 && !is_at_our_destination(iteration, &reported[i].last)) {
+        if (reported[i].last_snapshot.at_s > 0 && !is_at_our_destination(iteration, &reported[i].last_snapshot)) {
             memory->stores_elsewhere[i] = id;
             continue;
         }
-        if (schedule_is_of_our_set(&usher->record, iteration->id,
-                                   reported[i].last.member)) /* older sidecars also relay those of other sets */
-            learn(memory, iteration, &reported[i].last);
-        memory->another_in_progress |= reported[i].is_taking;
+        if (schedule_is_of_our_set(
+                &usher->record, iteration->id,
+                reported[i].last_snapshot.member)) /* older sidecars also relay those of other sets */
+            learn(memory, iteration, &reported[i].last_snapshot);
+        memory->another_in_progress |= reported[i].is_taking_snapshot;
     }
 }
 

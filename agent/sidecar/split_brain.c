@@ -1,9 +1,9 @@
 /* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
  *
- * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays
- * fresh:
- * 1. Poll: one status request to each other member. If all answer as our cluster, and ours replaced none, the check
- * ends here.
+ * A check has three steps. Each takes about a second at most and has a loop iteration of its own, so that readiness
+ * stays fresh:
+ * 1. Poll: a survey of the other members, which also keeps their health in the metrics current. If all answer as our
+ * cluster, and ours replaced none, the check ends here.
  * 2. Scan: a linearizable read at every address that we know, including names and the endpoints from before the last
  * restore.
  * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
@@ -17,13 +17,11 @@
 
 enum {
     FIRST_CHECK_MS = 5000, /* after the sidecar's start, when a join has more urgent work */
-    CHECK_EVERY_MS = 30 * 1000,
     STEP_MS = 1000,
     NEXT_STEP_MS = 100,
     UNREACHABLE_KEPT_MS = 5 * 60 * 1000, /* a network partition does not end a split brain */
     EVENT_EVERY_MS = 30 * 60 * 1000,     /* Kubernetes deletes events after an hour */
     CANDIDATES_MAX = 16,
-    POLLED_MAX = MEMBERS_MAX + ENDPOINT_TEXTS_MAX,
 };
 
 enum step { STEP_POLL = 0, STEP_SCAN, STEP_INSPECT };
@@ -41,6 +39,10 @@ struct memory {
     struct other_cluster found;
     int64_t seen_at_ms, event_at_ms;
     struct message warning;
+
+    int64_t survey_at_ms;
+    uint64_t committed_index; /* of our etcd, at that survey */
+    struct survey survey;
 };
 
 /* In Kubernetes the set record defines the cluster, and --endpoints may name a migration source that is long gone. */
@@ -64,35 +66,49 @@ static const struct member *member_at(const struct member_list *list, const char
     return NULL;
 }
 
-static size_t choose_polled(const struct iteration *iteration, const char *out[POLLED_MAX])
+static bool are_fixed_endpoints_ours(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    struct member_query queries[ENDPOINT_TEXTS_MAX];
+    size_t count = 0;
+    bool are_ours = true;
+
+    for (size_t i = 0; i < usher->settings->endpoint_count; i++) {
+        const char *address = usher->settings->endpoints[i];
+        if (is_fixed_endpoint(usher, address) && member_at(&usher->view.list, address) == NULL)
+            queries[count++] = (struct member_query){.address = address, .source = STATUS_FROM_REQUEST};
+    }
+    if (count > 0)
+        usher->world->etcd.ask(usher->world->self, queries, count, deadline_in_ms(STEP_MS));
+    for (size_t i = 0; i < count; i++)
+        are_ours &= queries[i].responded == TRI_YES && cluster_id_equals(queries[i].status.cluster, iteration->cluster);
+    return are_ours;
+}
+
+/* Returns true if every other member that has started responds as a member of our cluster. */
+static bool survey_others(struct memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
-    size_t count = 0;
+    struct survey *survey = &memory->survey;
+    bool wanted[MEMBERS_MAX] = {false}, are_ours = true;
 
+    survey_begin(survey, &usher->view, POLL_ENDED_EARLY);
+    survey->committed_index = memory->committed_index;
+    memory->committed_index = cluster_view_served_index(&usher->view);
+    memory->survey_at_ms = iteration_now_ms(iteration);
     for (size_t i = 0; i < list->count; i++)
-        if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, iteration->id))
-            out[count++] = list->members[i].client_urls.url[0];
-    for (size_t i = 0; i < usher->settings->endpoint_count; i++)
-        if (is_fixed_endpoint(usher, usher->settings->endpoints[i]) &&
-            member_at(list, usher->settings->endpoints[i]) == NULL)
-            out[count++] = usher->settings->endpoints[i];
-    return count;
+        wanted[i] = member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, iteration->id);
+    survey_ask(survey, usher->world, wanted, deadline_in_ms(STEP_MS));
+    survey_measure_traffic(survey, usher->world);
+    for (size_t i = 0; i < list->count; i++)
+        are_ours &= !wanted[i] || cluster_id_equals(survey->of[i].status.cluster, iteration->cluster);
+    return are_ours;
 }
 
 static void poll_members(struct memory *memory, const struct iteration *iteration)
 {
-    const struct world *world = iteration->usher->world;
-    const char *addresses[POLLED_MAX];
-    struct etcd_status statuses[POLLED_MAX];
-    bool known[POLLED_MAX] = {false};
-    size_t count = choose_polled(iteration, addresses);
-
-    if (count > 0)
-        world->etcd.read_statuses(world->self, addresses, count, deadline_in_ms(STEP_MS), statuses, known);
-    memory->members_are_suspect = false;
-    for (size_t i = 0; i < count; i++)
-        memory->members_are_suspect |= !known[i] || !cluster_id_equals(statuses[i].cluster, iteration->cluster);
+    memory->members_are_suspect = !survey_others(memory, iteration) || !are_fixed_endpoints_ours(iteration);
     if (memory->members_are_suspect || cluster_id_is_known(memory->found.id) ||
         iteration->usher->record.forgotten_count > 0)
         memory->step = STEP_SCAN;
@@ -107,13 +123,13 @@ static void add_unless_member(const struct usher *usher, struct poll_request *re
 static void choose_scanned(const struct memory *memory, const struct iteration *iteration, struct poll_request *request)
 {
     const struct usher *usher = iteration->usher;
-    const char *polled[POLLED_MAX];
-    size_t polled_count = memory->members_are_suspect ? choose_polled(iteration, polled) : 0;
+    const struct member_list *list = &usher->view.list;
 
     observe_add_address(request, usher->settings->local_endpoint, true);
     observe_add_address(request, memory->found.address, true);
-    for (size_t i = 0; i < polled_count; i++)
-        observe_add_address(request, polled[i], true);
+    for (size_t i = 0; memory->members_are_suspect && i < list->count; i++)
+        if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, iteration->id))
+            observe_add_address(request, list->members[i].client_urls.url[0], true);
     for (size_t i = 0; i < usher->record.restore.old_endpoint_count; i++)
         add_unless_member(usher, request, usher->record.restore.old_endpoints[i]);
     for (size_t i = 0; i < usher->settings->remote_endpoint_count; i++)
@@ -266,7 +282,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         inspect_next(memory, iteration, now_ms);
     } else if (memory->step == STEP_SCAN) {
         scan(memory, iteration);
-    } else if (iteration_is_due(iteration, &memory->poll_at_ms, CHECK_EVERY_MS)) {
+    } else if (iteration_is_due(iteration, &memory->poll_at_ms, MEMBERS_SURVEY_EVERY_MS)) {
         poll_members(memory, iteration);
     }
     if (memory->step == STEP_INSPECT && memory->inspected < memory->candidate_count)
@@ -279,6 +295,8 @@ static void report(const void *own, struct report *out)
 
     out->status.other_cluster = memory->found;
     out->other_cluster_warning = &memory->warning;
+    out->survey = &memory->survey;
+    out->survey_at_ms = memory->survey_at_ms;
 }
 
 const struct sidecar_task task_split_brain = {run_iteration, report, sizeof(struct memory)};

@@ -96,7 +96,7 @@ static void correct_entry(struct memory *memory, const struct iteration *iterati
     if (!iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
     former = member_list_find(&usher->view.list, iteration->id)->peer_urls;
-    observe_health(usher, &facts.health);
+    survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.health);
     read_reach(iteration, &former, &facts);
     facts.holder = observe_url_holder(usher, iteration->id, deadline_in_ms(REACH_MS));
     decision = url_decide(&facts);

@@ -1,7 +1,6 @@
 #include "usher/status/publish.h"
 
 #include <errno.h>
-#include <jansson.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -10,246 +9,119 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "usher/etcd/agent_port.h"
-#include "usher/etcd/etcd_wire.h"
-#include "usher/util/json_fields.h"
+#include "usher/etcd/etcd_client.h"
+#include "usher/join/survey.h"
 
-enum { POLL_TIMEOUT_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
-enum request_kind { REQUEST_METRICS = 0, REQUEST_STATUS, REQUEST_SIDECAR };
+enum { POLL_TIMEOUT_MS = 1500 };
 
 struct cluster_poll {
     const struct settings *settings;
     struct status_board *board;
     int stop_fd;
     pthread_t thread;
-
-    /* State of the current poll. */
-    struct etcd_client client;
-    struct published_status seen;
-    bool answered[MEMBERS_MAX]; /* its etcd responded with this member's ID */
-    bool has_links[MEMBERS_MAX];
-    struct etcd_links links[MEMBERS_MAX];
+    struct cluster_id cluster; /* of the last round, with the highest commit index that it saw */
+    uint64_t committed_index;
 };
 
-static void *tag_of(size_t index, enum request_kind request_kind)
+struct round {
+    struct etcd_client client; /* first: it is also the `self` of the round's world */
+    int stop_fd;
+    struct published_status seen;
+    struct survey survey;
+    struct agent_report agents[MEMBERS_MAX];
+};
+
+static bool wait_unless_stopped(void *self, struct deadline deadline)
 {
-    return (void *)(uintptr_t)(index + MEMBERS_MAX * request_kind);
+    struct pollfd stop = {.fd = ((const struct round *)self)->stop_fd, .events = POLLIN};
+
+    return poll(&stop, 1, (int)deadline_left_ms(deadline)) > 0;
 }
 
-static void request_etcd(struct cluster_poll *poller, struct http_batch *batch, size_t index,
-                         enum request_kind request_kind)
+static void add_member(struct round *round, const struct settings *settings, const struct published_member *row)
 {
-    const struct published_member *row = &poller->seen.members[index];
-    bool is_own = member_id_equals(row->id, poller->seen.member), wants_metrics = request_kind == REQUEST_METRICS;
-    const char *address = is_own ? poller->settings->local_endpoint : row->client_url;
-    char url[HTTP_URL_BYTES];
-    struct http_request request;
+    size_t index = round->survey.count++;
+    struct surveyed_member *member = &round->survey.of[index];
+    bool is_own = member_id_equals(row->id, round->seen.member);
 
-    if (address[0] == '\0')
-        return;
-    request = etcd_client_request(&poller->client, address, wants_metrics ? "/metrics" : "/v3/maintenance/status",
-                                  wants_metrics ? NULL : "{}", url);
-    request.max_body_bytes = METRICS_BYTES;
-    request.is_enough = wants_metrics ? etcd_wire_has_own_metrics : NULL;
-    request.tag = tag_of(index, request_kind);
-    http_batch_add(batch, &request);
-}
-
-static void take_status(struct cluster_poll *poller, size_t index, const struct etcd_status *status, bool sees_leader)
-{
-    struct published_member *row = &poller->seen.members[index];
-
-    poller->answered[index] = true;
-    row->is_healthy = sees_leader ? TRI_YES : TRI_NO;
-    row->has_no_quorum = !sees_leader;
-    row->received_at_ms = monotonic_ms();
-    memcpy(row->version, status->version, sizeof row->version);
-    row->db_size_bytes = status->db_size_bytes;
-    row->db_in_use_bytes = status->db_in_use_bytes;
-    row->raft_index = status->raft_index;
-    row->raft_applied_index = status->raft_applied_index;
-}
-
-static void take_no_response(struct published_member *row, const struct http_reply *reply)
-{
-    if (reply->rejection != HTTP_REJECTION_UNKNOWN || reply->was_cut_short || reply->is_inconclusive)
-        return;
-    row->is_healthy = TRI_NO;
-    row->has_no_quorum = false;
-    row->received_at_ms = monotonic_ms();
-}
-
-/* A gRPC-only port serves no metrics. Its status has the same information, except for peer connections. */
-static void take_grpc_status(struct cluster_poll *poller, size_t index, const struct http_reply *reply)
-{
-    struct etcd_status status;
-
-    if (reply->outcome != HTTP_ANSWERED)
-        take_no_response(&poller->seen.members[index], reply);
-    else if (reply->status == 200 && etcd_wire_read_status(reply->body, reply->body_bytes, &status, NULL) &&
-             member_id_equals(status.member, poller->seen.members[index].id))
-        take_status(poller, index, &status, member_id_is_known(status.leader));
-}
-
-/* A client URL may lead to another member or to a load balancer, so only a response with this member's ID counts. */
-static void take_etcd(struct cluster_poll *poller, struct http_batch *batch, size_t index,
-                      const struct http_reply *reply)
-{
-    struct published_member *row = &poller->seen.members[index];
-    struct etcd_status status;
-    bool sees_leader = false;
-
-    if (reply->speaks_http2 || reply->was_hung_up) {
-        request_etcd(poller, batch, index, REQUEST_STATUS);
-        return;
-    }
-    if (reply->outcome != HTTP_ANSWERED) {
-        take_no_response(row, reply);
-        return;
-    }
-    if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader) ||
-        !member_id_equals(status.member, row->id))
-        return;
-    poller->has_links[index] = etcd_wire_read_links(reply->body, reply->body_bytes, &poller->links[index]);
-    take_status(poller, index, &status, sees_leader);
-}
-
-static bool is_id(const json_t *status, const char *key, uint64_t id)
-{
-    const char *text = json_get_text(status, key);
-    char hex[ID_TEXT_BYTES];
-
-    id_to_hex(id, hex);
-    return text != NULL && strcmp(text, hex) == 0;
-}
-
-/* Returns -1 if the field is missing or out of range. */
-static double number_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    double number = json_is_number(value) ? json_number_value(value) : -1;
-    return number >= 0 && number < (double)INT32_MAX * 1000 ? number : -1;
-}
-
-static void take_learner(const json_t *learner, struct published_learner *out)
-{
-    double percent = number_of(learner, "percent"), entries = number_of(learner, "entries_to_go"),
-           left = number_of(learner, "seconds_to_go"), idle = number_of(learner, "seconds_without_progress"),
-           bytes = number_of(learner, "bytes_to_go");
-
-    *out = (struct published_learner){.is_known = json_is_object(learner), .left_ms = -1, .learner_since_ms = -1};
-    out->is_measured = percent >= 0 && percent <= 100 && entries >= 0;
-    if (out->is_measured) {
-        out->fraction = percent / 100;
-        out->entries_to_go = (uint64_t)entries;
-        out->bytes_to_go = bytes >= 0 ? (int64_t)bytes : 0;
-    }
-    if (left >= 0)
-        out->left_ms = (int64_t)(left * 1000);
-    if (idle >= 0)
-        out->idle_ms = (int64_t)(idle * 1000);
-    if (json_is_boolean(json_object_get(learner, "is_by_bytes")))
-        out->is_by_bytes = json_is_true(json_object_get(learner, "is_by_bytes")) ? TRI_YES : TRI_NO;
-    out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
-}
-
-static void take_sidecar(struct cluster_poll *poller, size_t index, const struct http_reply *reply)
-{
-    struct published_member *row = &poller->seen.members[index];
-    json_t *status = http_reply_is_ok(reply) ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
-
-    if (is_id(status, "member_id", row->id.value) && is_id(status, "cluster_id", poller->seen.cluster.value)) {
-        double connections = number_of(json_object_get(status, "clients"), "connections");
-        row->has_connections = connections >= 0;
-        row->connections = row->has_connections ? (uint64_t)connections : 0;
-        take_learner(json_object_get(status, "learner"), &row->learner);
-        row->disk = etcd_agent_disk(status);
-        row->disk_at_ms = monotonic_ms();
-        row->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
-    }
-    json_decref(status);
-}
-
-static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
-{
-    size_t index = (uintptr_t)tag % MEMBERS_MAX;
-
-    switch ((enum request_kind)((uintptr_t)tag / MEMBERS_MAX)) {
-    case REQUEST_METRICS: take_etcd(self, batch, index, reply); break;
-    case REQUEST_STATUS: take_grpc_status(self, index, reply); break;
-    case REQUEST_SIDECAR: take_sidecar(self, index, reply); break;
-    }
-}
-
-static void request_member(struct cluster_poll *poller, struct http_batch *batch, size_t index)
-{
-    struct published_member *row = &poller->seen.members[index];
-    bool is_own = member_id_equals(row->id, poller->seen.member);
-    char url[HTTP_URL_BYTES];
-
-    row->has_lag = row->has_connections = row->snapshot_failed = false;
-    row->learner = (struct published_learner){0};
-    memset(row->reaches, 0, sizeof row->reaches);
-    poller->answered[index] = poller->has_links[index] = false;
-    request_etcd(poller, batch, index, REQUEST_METRICS);
-    /* A joining member has no client URL yet, but its peer URL leads to the same pod. */
-    if (!is_own &&
-        etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, poller->seen.listen_port, url))
-        http_batch_add(batch, &(struct http_request){.url = url,
-                                                     .max_body_bytes = SIDECAR_BODY_BYTES,
-                                                     .tag = tag_of(index, REQUEST_SIDECAR)});
+    member->id = row->id;
+    member->is_started_voter = row->is_started && !row->is_learner;
+    member->urls[0] = is_own ? settings->local_endpoint : row->client_url;
+    member->url_count = member->urls[0][0] != '\0' ? 1 : 0;
+    if (!is_own) /* a joining member has no client URL yet, but its peer URL leads to the same pod */
+        member->agent =
+            (struct agent_query){row->id, row->is_started ? row->client_url : row->peer_url, &round->agents[index]};
+    if (row->is_leader)
+        round->survey.leader = row->id;
 }
 
 /* etcd can leak the peer metric, which then shows an exited member as connected forever
- * (core/sidecar/peer_connectivity.h). So "connected" only counts if that member responded too. */
-static enum tri reaches(const struct cluster_poll *poller, size_t from, size_t to)
+ * (core/sidecar/peer_connectivity.h). So "connected" only counts if that member is known to run. */
+static enum tri reaches(const struct surveyed_member *from, const struct surveyed_member *to)
 {
-    const struct etcd_links *links = &poller->links[from];
-
-    if (from == to || !poller->has_links[from] || !poller->seen.members[to].is_started)
+    if (from == to || !from->links.is_known)
         return TRI_UNKNOWN;
-    for (size_t i = 0; i < links->count; i++)
-        if (member_id_equals(links->of[i].id, poller->seen.members[to].id) && links->of[i].is_up)
-            return poller->answered[to] ? TRI_YES : TRI_UNKNOWN;
-    return TRI_NO;
+    if (!member_id_is_among(to->id, from->links.connected, from->links.count))
+        return TRI_NO;
+    return to->address != NULL || to->signs.has_traffic ? TRI_YES : TRI_UNKNOWN;
 }
 
-/* Raft indexes are comparable only because all members were polled at the same time. */
-static void compare(struct cluster_poll *poller)
+/* Raft indexes are comparable only because all members were asked at the same time. */
+static void take_member(struct round *round, size_t index, uint64_t newest, int64_t at_ms)
 {
-    struct published_status *seen = &poller->seen;
-    uint64_t newest = 0;
+    const struct surveyed_member *member = &round->survey.of[index];
+    const struct agent_report *agent = &round->agents[index];
+    struct published_member *row = &round->seen.members[index];
+    bool has_agent = agent->responded && cluster_id_equals(agent->cluster, round->seen.cluster);
 
-    for (size_t i = 0; i < seen->member_count; i++)
-        if (poller->answered[i] && seen->members[i].raft_index > newest)
-            newest = seen->members[i].raft_index;
-    for (size_t i = 0; i < seen->member_count; i++) {
-        struct published_member *row = &seen->members[i];
-        row->has_lag = poller->answered[i];
-        row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
-        for (size_t k = 0; k < seen->member_count; k++)
-            row->reaches[k] = reaches(poller, i, k);
+    published_member_take(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
+    row->has_lag = member->address != NULL;
+    row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
+    for (size_t i = 0; i < round->survey.count; i++)
+        row->reaches[i] = round->seen.members[i].is_started ? reaches(member, &round->survey.of[i]) : TRI_UNKNOWN;
+    row->has_connections = has_agent && agent->has_connections;
+    row->connections = agent->connections;
+    row->learner = has_agent ? agent->learner : (struct learner_report){0};
+    row->snapshot_failed = has_agent && agent->snapshot_failed;
+    if (has_agent) {
+        row->disk = agent->disk;
+        row->disk_at_ms = at_ms;
     }
 }
 
+static void run_round(struct cluster_poll *poller, struct round *round)
+{
+    const struct world world = {.self = round, .etcd.ask = etcd_client_ask, .clock.wait = wait_unless_stopped};
+    struct survey *survey = &round->survey;
+
+    round->stop_fd = poller->stop_fd;
+    (void)status_board_read(poller->board, &round->seen);
+    survey->source = STATUS_FROM_METRICS;
+    survey->cluster = round->seen.cluster;
+    survey->committed_index = cluster_id_equals(poller->cluster, survey->cluster) ? poller->committed_index : 0;
+    for (size_t i = 0; i < round->seen.member_count; i++)
+        add_member(round, poller->settings, &round->seen.members[i]);
+    survey_ask(survey, &world, NULL, deadline_in_ms(POLL_TIMEOUT_MS));
+    survey_measure_traffic(survey, &world);
+    poller->cluster = survey->cluster;
+    poller->committed_index = survey_highest_index(survey);
+    for (size_t i = 0; i < survey->count; i++)
+        take_member(round, i, poller->committed_index, monotonic_ms());
+    round->seen.asked_at_ms = monotonic_ms();
+    status_board_store_round(poller->board, &round->seen);
+}
+
+/* Frees the round's memory, since there may be no further one. */
 static void poll_members(struct cluster_poll *poller)
 {
+    struct round *round = calloc(1, sizeof *round);
     struct usher_error err = {0};
-    struct http_batch *batch;
 
-    (void)status_board_read(poller->board, &poller->seen);
-    if (!etcd_client_init(&poller->client, poller->settings, poller->stop_fd, &err))
-        return;
-    if (http_batch_begin(poller->client.http, deadline_in_ms(POLL_TIMEOUT_MS), on_reply, poller, &batch, &err)) {
-        for (size_t i = 0; i < poller->seen.member_count; i++)
-            request_member(poller, batch, i);
-        if (http_batch_run(batch, true)) {
-            compare(poller);
-            poller->seen.asked_at_ms = monotonic_ms();
-            status_board_store_round(poller->board, &poller->seen);
-        }
+    if (round != NULL && etcd_client_init(&round->client, poller->settings, poller->stop_fd, &err)) {
+        run_round(poller, round);
+        etcd_client_done(&round->client);
     }
-    etcd_client_done(&poller->client); /* frees the memory, since there may be no further poll */
+    free(round);
 }
 
 static void *run(void *self)

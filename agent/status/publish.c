@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "usher/core/sidecar/record_verdict.h"
+#include "usher/join/survey.h"
 
 static bool is_stopping_for_restore(const struct sidecar *sidecar)
 {
@@ -156,9 +157,9 @@ static void fill_restore(const struct sidecar *sidecar, struct published_status 
     }
 }
 
-/* The member rows of the published status. An established voter polls only its own etcd, so the last responses that any
- * task got from the other members are kept, with their age. Without a quorum the last member list is kept too. */
-enum { RESPONSE_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
+/* The member rows of the published status. An established voter polls only its own etcd, so what the last survey has
+ * shown of the other members is kept, with its age. Without a quorum the last member list is kept too. */
+enum { RESPONSE_KEPT_MS = 3 * MEMBERS_SURVEY_EVERY_MS };
 
 static const struct published_member *find(const struct published_member *members, size_t count, struct member_id id)
 {
@@ -194,19 +195,6 @@ static void take_list(const struct sidecar *sidecar, const struct published_memb
     }
 }
 
-static enum tri health_of(const struct endpoint_view *endpoint)
-{
-    switch (endpoint->state) {
-    case ENDPOINT_SERVING:
-    case ENDPOINT_LEARNER: return TRI_YES;
-    case ENDPOINT_NO_QUORUM:
-    case ENDPOINT_UNREACHABLE: return TRI_NO;
-    case ENDPOINT_REFUSES:
-    case ENDPOINT_UNKNOWN: break;
-    }
-    return TRI_UNKNOWN;
-}
-
 static const struct endpoint_view *endpoint_at(const struct cluster_view *view, const char *url)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -233,12 +221,22 @@ static void update_row(const struct sidecar *sidecar, struct published_member *r
         if (endpoint != NULL && member_id_is_known(endpoint->member) && !member_id_equals(endpoint->member, row->id))
             endpoint = NULL; /* another member responded, for example through a load balancer */
     }
-    if (endpoint != NULL && health_of(endpoint) != TRI_UNKNOWN) {
-        row->is_healthy = health_of(endpoint);
-        row->has_no_quorum = endpoint->state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint->member);
+    if (endpoint != NULL && member_response_of(endpoint) != RESPONSE_UNKNOWN) {
+        /* A poll does not measure the traffic of a member that is unreachable from here. */
+        row->signs =
+            (struct member_signs){.response = member_response_of(endpoint), .has_traffic = row->signs.has_traffic};
         row->received_at_ms = now_ms;
     } else if (row->received_at_ms < 0 || now_ms - row->received_at_ms > RESPONSE_KEPT_MS) {
-        row->is_healthy = TRI_UNKNOWN;
+        row->signs = (struct member_signs){0};
+    }
+}
+
+static void take_survey(const struct survey *survey_or_null, int64_t at_ms, struct published_member *row)
+{
+    for (size_t i = 0; survey_or_null != NULL && i < survey_or_null->count && at_ms > row->received_at_ms; i++) {
+        const struct surveyed_member *member = &survey_or_null->of[i];
+        if (member_id_equals(member->id, row->id))
+            published_member_take(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
     }
 }
 
@@ -271,31 +269,11 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
         row->is_leader = member_id_equals(row->id, sidecar->iteration.own.leader);
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
+        take_survey(sidecar->report.survey, sidecar->report.survey_at_ms, row);
         update_row(sidecar, row, now_ms);
         update_disk(sidecar, row, now_ms);
         row->is_corrupt = alarm_list_has(&sidecar->report.status.alarms, ALARM_CORRUPT, row->id);
         row->has_no_space = alarm_list_has(&sidecar->report.status.alarms, ALARM_NO_SPACE, row->id);
-    }
-}
-
-void publish_note_status(struct published_status *out, const char *address, const struct etcd_status *status_or_null,
-                         int64_t now_ms)
-{
-    for (size_t i = 0; i < out->member_count; i++) {
-        struct published_member *row = &out->members[i];
-        if (status_or_null == NULL ? !url_equals(row->client_url, address)
-                                   : !member_id_equals(row->id, status_or_null->member))
-            continue;
-        row->received_at_ms = now_ms;
-        row->is_healthy = status_or_null != NULL && member_id_is_known(status_or_null->leader) ? TRI_YES : TRI_NO;
-        row->has_no_quorum = status_or_null != NULL && row->is_healthy == TRI_NO;
-        if (status_or_null == NULL)
-            continue;
-        memcpy(row->version, status_or_null->version, sizeof row->version);
-        row->db_size_bytes = status_or_null->db_size_bytes;
-        row->db_in_use_bytes = status_or_null->db_in_use_bytes;
-        row->raft_index = status_or_null->raft_index;
-        row->raft_applied_index = status_or_null->raft_applied_index;
     }
 }
 

@@ -41,13 +41,6 @@ static void warn_of_unusable_files(struct real_world *real)
     real->warned_of_unusable_files = is_unusable;
 }
 
-static void report_statuses(const struct real_world *real, const char *const *addresses, size_t count,
-                            const struct etcd_status *statuses, const bool *known)
-{
-    for (size_t i = 0; i < count && real->on_status != NULL; i++)
-        real->on_status(real->on_status_self, addresses[i], known[i] ? &statuses[i] : NULL);
-}
-
 static void add_member(struct real_world *real, const char *address, const struct url_list *peer_urls, const char *end,
                        struct deadline deadline, struct etcd_answer *out, struct member_list *out_list)
 {
@@ -76,22 +69,6 @@ static bool poll_cluster(void *self, const struct poll_request *request, struct 
     warn_of_former_certificates(real);
     warn_of_unusable_files(real);
     return is_done;
-}
-
-static void read_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                          struct etcd_status *out_statuses, bool *out_known)
-{
-    etcd_client_statuses(self, addresses, count, deadline, out_statuses, out_known);
-    report_statuses(self, addresses, count, out_statuses, out_known);
-}
-
-static void read_statuses_and_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
-                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                                      struct peer_metrics *out_readings)
-{
-    etcd_client_statuses_with_peer_metrics(self, addresses, count, target, deadline, out_statuses, out_known,
-                                           out_readings);
-    report_statuses(self, addresses, count, out_statuses, out_known);
 }
 
 static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
@@ -144,10 +121,8 @@ static void propose_noop(void *self, const char *address, struct deadline deadli
 
 const struct etcd_api etcd_calls = {
     .poll = poll_cluster,
-    .read_statuses = read_statuses,
+    .ask = etcd_client_ask,
     .read_local_members = etcd_client_own_list,
-    .read_peer_metrics = etcd_client_peer_metrics,
-    .read_statuses_and_metrics = read_statuses_and_metrics,
     .read_disk_counters = etcd_read_disk_counters,
     .read_cluster_version = etcd_cluster_version,
     .check_trial = etcd_check_trial,

@@ -86,11 +86,7 @@ const struct network_api network_calls = {
 };
 
 const struct agents_api agents_calls = {
-    .find = etcd_agents,
     .read_states = etcd_neighbours,
     .identify = etcd_identify_agent,
-    .read_free_space = etcd_agents_free_space,
-    .read_snapshots = etcd_agents_snapshots,
     .read_volumes = etcd_agents_volumes,
-    .read_terminations = etcd_agents_terminations,
 };

@@ -89,7 +89,7 @@ static void feed_answers(const char *bytes, size_t length)
 static void feed_peer_metrics(const char *bytes, size_t length)
 {
     struct peer_metrics reading = {0};
-    struct etcd_links links;
+    struct peer_links links;
     struct member_round_trips ways;
 
     etcd_wire_read_round_trips(bytes, length, &ways);
@@ -97,7 +97,7 @@ static void feed_peer_metrics(const char *bytes, size_t length)
                  "a way takes its time");
     memset(&links, FUZZ_UNTOUCHED, sizeof links);
     if (etcd_wire_read_links(bytes, length, &links))
-        fuzz_require(links.count <= MEMBERS_MAX && (links.count == 0 || member_id_is_known(links.of[0].id)),
+        fuzz_require(links.count <= MEMBERS_MAX && (links.count == 0 || member_id_is_known(links.connected[0])),
                      "links are with members");
     else
         fuzz_require(fuzz_is_untouched(&links, sizeof links), "a failed read touches nothing");

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../stubs/stub_world.h"
 #include "rules.h"
 #include "usher/core/sidecar/quorum.h"
 
@@ -97,7 +98,7 @@ static void check_health(void)
                 view.endpoints[0].state = (enum endpoint_state)state;
                 view.endpoints[0].member.value = id;
                 view.endpoints[0].cluster.value = cluster;
-                quorum_health_from_view(&view, &seen);
+                seen = stub_health_in_view(&view);
                 rules_states++;
                 rule_check(QUORUM_HEALTH, seen.is_healthy[0] == (counts && id == 1), describe, NULL);
                 rule_check(QUORUM_HEALTH, seen.is_healthy[1] == (counts && id == 2), describe, NULL);

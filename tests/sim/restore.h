@@ -76,6 +76,8 @@ bool commands_are_restoring(void); /* an `etcd-usher restore` runs somewhere */
 
 /* -- sim_agents.c: the calls of `struct world` that only these scenarios have -- */
 void sim_agents_init(struct world *world);
+void sim_read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                              struct agent_report out[MEMBERS_MAX]);
 
 /* -- plugin.c: `kubectl usher restore` and `kubectl usher rescue` -- */
 enum plugin_action { ACTION_WAIT = 0, ACTION_RESTORE, ACTION_RESCUE, ACTION_JOIN, ACTION_CANCEL };

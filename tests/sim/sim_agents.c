@@ -79,20 +79,19 @@ static void read_agent_volumes(void *self, const char *const *client_urls, size_
     await_timeout(all_responded, deadline);
 }
 
-static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                                 struct reported_snapshot out[MEMBERS_MAX])
+void sim_read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                              struct agent_report out[MEMBERS_MAX])
 {
     bool all_responded = true;
 
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
     task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
     for (size_t i = 0; i < list->count; i++) {
         const struct published_status *status = status_at(self, list->members[i].peer_urls.url[0], &all_responded);
         if (status == NULL)
             continue;
-        out[i] = (struct reported_snapshot){.last = status->tasks.last_snapshot,
-                                            .is_taking = status->tasks.is_taking_snapshot};
-        out[i].last.cluster = status->cluster;
+        out[i] = (struct agent_report){.last_snapshot = status->tasks.last_snapshot,
+                                       .is_taking_snapshot = status->tasks.is_taking_snapshot};
+        out[i].last_snapshot.cluster = status->cluster;
     }
     await_timeout(all_responded, deadline);
 }
@@ -199,7 +198,6 @@ void sim_agents_init(struct world *world)
 {
     world->host.read_etcd_flags = read_etcd_flags;
     world->agents.read_volumes = read_agent_volumes;
-    world->agents.read_snapshots = read_agent_snapshots;
     world->agents.identify = identify_agent;
     world->maintenance.snapshot = stream_snapshot;
     world->host.begin_snapshot = begin_snapshot;

@@ -1,6 +1,7 @@
 /* The default I/O functions that stub_world.h describes. */
 #include "stub_world.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -12,30 +13,79 @@ static bool poll(void *self, const struct poll_request *request, struct deadline
     return usher_error_set(err, "not implemented in this test");
 }
 
-static void read_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                          struct etcd_status *out_statuses, bool *out_known)
+static void ask(void *self, struct member_query *queries, size_t count, struct deadline deadline) {}
+
+enum { QUERIES_MAX = 3 * MEMBERS_MAX };
+
+static void ask_statuses(const struct stub_members *members, void *self, struct member_query *queries, size_t count,
+                         struct deadline deadline)
 {
-    memset(out_known, 0, count * sizeof *out_known);
+    const char *addresses[QUERIES_MAX];
+    struct etcd_status statuses[QUERIES_MAX];
+    bool known[QUERIES_MAX] = {false};
+    size_t asked = 0;
+
+    for (size_t i = 0; i < count; i++)
+        if (queries[i].source != STATUS_NOT_ASKED)
+            addresses[asked++] = queries[i].address;
+    if (asked == 0 || members->read_statuses == NULL)
+        return;
+    members->read_statuses(self, addresses, asked, deadline, statuses, known);
+    for (size_t i = 0, k = 0; i < count; i++) {
+        if (queries[i].source == STATUS_NOT_ASKED)
+            continue;
+        queries[i].responded = known[k] ? TRI_YES : TRI_NO;
+        if (known[k])
+            queries[i].status = statuses[k];
+        queries[i].sees_leader = member_id_is_known(queries[i].status.leader);
+        k++;
+    }
+}
+
+/* Neighbouring queries about the same member are answered together. */
+static void ask_peer_metrics(const struct stub_members *members, void *self, struct member_query *queries, size_t count,
+                             struct deadline deadline)
+{
+    for (size_t first = 0, asked; first < count && members->read_peer_metrics != NULL; first += asked) {
+        const char *addresses[QUERIES_MAX];
+        struct peer_metrics readings[QUERIES_MAX] = {{.was_read = false}};
+        for (asked = 0; first + asked < count && queries[first + asked].about.value == queries[first].about.value;
+             asked++)
+            addresses[asked] = queries[first + asked].address;
+        if (member_id_is_known(queries[first].about))
+            members->read_peer_metrics(self, addresses, asked, queries[first].about, deadline, readings);
+        for (size_t i = 0; i < asked; i++)
+            queries[first + i].metrics = readings[i];
+    }
+}
+
+/* survey_agents() asks nothing else in its round, and has its reports in one array. */
+static void ask_agents(const struct stub_members *members, void *self, struct member_query *queries, size_t count,
+                       struct deadline deadline)
+{
+    struct member_list list;
+
+    list.count = count;
+    for (size_t i = 0; i < count; i++) {
+        list.members[i] = (struct member){.id = queries[i].agent.member, .peer_urls.count = 1};
+        snprintf(list.members[i].peer_urls.url[0], URL_BYTES, "%s", queries[i].agent.url);
+    }
+    members->read_reports(self, &list, deadline, queries[0].agent.report);
+}
+
+void stub_ask(const struct stub_members *members, void *self, struct member_query *queries, size_t count,
+              struct deadline deadline)
+{
+    ask_statuses(members, self, queries, count, deadline);
+    ask_peer_metrics(members, self, queries, count, deadline);
+    if (count > 0 && queries[0].agent.report != NULL && members->read_reports != NULL)
+        ask_agents(members, self, queries, count, deadline);
 }
 
 static bool read_local_members(void *self, const char *address, struct deadline deadline,
                                struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
 {
     return false;
-}
-
-static void read_peer_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
-                              struct deadline deadline, struct peer_metrics *out_readings)
-{
-    memset(out_readings, 0, count * sizeof *out_readings);
-}
-
-static void read_statuses_and_metrics(void *self, const char *const *addresses, size_t count, struct member_id target,
-                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                                      struct peer_metrics *out_readings)
-{
-    memset(out_known, 0, count * sizeof *out_known);
-    memset(out_readings, 0, count * sizeof *out_readings);
 }
 
 static void read_cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
@@ -162,8 +212,6 @@ static bool hold_port(void *self, const char *url, const char *greeting, bool *o
 
 static size_t held_port_clients(void *self, char (*out_addresses)[RESOLVED_ADDRESS_BYTES], size_t max) { return 0; }
 
-static void find(void *self, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]) {}
-
 static void read_states(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
                         struct peer_agent *out_neighbours)
 {
@@ -176,26 +224,9 @@ static void identify(void *self, const char *client_url, struct cluster_id ours,
 {
 }
 
-static void read_free_space(void *self, const struct member_list *list, struct deadline deadline,
-                            int64_t out_bytes[MEMBERS_MAX])
-{
-}
-
-static void read_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                           struct reported_snapshot out[MEMBERS_MAX])
-{
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
-}
-
 static void read_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
                          struct volume_report *out)
 {
-}
-
-static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
-                              struct termination_report out[MEMBERS_MAX])
-{
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
 }
 
 static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
@@ -271,10 +302,8 @@ struct world stub_world(void *self)
         .etcd =
             {
                 .poll = poll,
-                .read_statuses = read_statuses,
+                .ask = ask,
                 .read_local_members = read_local_members,
-                .read_peer_metrics = read_peer_metrics,
-                .read_statuses_and_metrics = read_statuses_and_metrics,
                 .read_cluster_version = read_cluster_version,
                 .read_disk_counters = read_disk_counters,
                 .read_flags = read_flags,
@@ -316,13 +345,9 @@ struct world stub_world(void *self)
             },
         .agents =
             {
-                .find = find,
                 .read_states = read_states,
                 .identify = identify,
-                .read_free_space = read_free_space,
-                .read_snapshots = read_snapshots,
                 .read_volumes = read_volumes,
-                .read_terminations = read_terminations,
             },
         .kube =
             {

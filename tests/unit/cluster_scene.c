@@ -23,7 +23,9 @@ struct published_member *scene_add(struct published_status *snapshot, const char
     *member = (struct published_member){.id = {SCENE_OURS + snapshot->member_count * 0x1000000000000000},
                                         .is_started = true,
                                         .is_leader = snapshot->member_count == 0,
-                                        .is_healthy = is_healthy,
+                                        .signs.response = is_healthy == TRI_YES  ? RESPONSE_SERVES
+                                                          : is_healthy == TRI_NO ? RESPONSE_NONE
+                                                                                 : RESPONSE_UNKNOWN,
                                         .db_size_bytes = is_healthy == TRI_YES ? 12345678 : -1,
                                         .db_in_use_bytes = is_healthy == TRI_YES ? 7654321 : 0,
                                         .has_lag = is_healthy == TRI_YES,
@@ -62,6 +64,8 @@ void scene_connect(struct published_status *snapshot)
 {
     for (size_t from = 0; from < snapshot->member_count; from++)
         for (size_t to = 0; to < snapshot->member_count; to++)
-            if (from != to && snapshot->members[from].is_healthy == TRI_YES && snapshot->members[to].is_started)
-                snapshot->members[from].reaches[to] = snapshot->members[to].is_healthy == TRI_YES ? TRI_YES : TRI_NO;
+            if (from != to && snapshot->members[from].signs.response == RESPONSE_SERVES &&
+                snapshot->members[to].is_started)
+                snapshot->members[from].reaches[to] =
+                    snapshot->members[to].signs.response == RESPONSE_SERVES ? TRI_YES : TRI_NO;
 }

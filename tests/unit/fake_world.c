@@ -123,15 +123,9 @@ static void gauges(void *self, const char *const *addresses, size_t count, struc
                                        .received_bytes = fake->received_bytes};
 }
 
-static void hear(void *self, const char *const *addresses, size_t count, struct member_id target,
-                 struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                 struct peer_metrics *out_readings)
+static void ask(void *self, struct member_query *queries, size_t count, struct deadline deadline)
 {
-    const struct fake_world *fake = self;
-
-    fake->world.etcd.read_statuses(self, addresses, count, deadline, out_statuses, out_known);
-    if (count > 1)
-        fake->world.etcd.read_peer_metrics(self, addresses + 1, count - 1, target, deadline, out_readings + 1);
+    stub_ask(&((struct fake_world *)self)->members, self, queries, count, deadline);
 }
 
 static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
@@ -334,10 +328,10 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
     memset(fake, 0, sizeof *fake);
     fake->world = stub_world(fake);
     fake->world.etcd.poll = look;
-    fake->world.etcd.read_statuses = statuses;
+    fake->members.read_statuses = statuses;
     fake->world.etcd.read_local_members = own_list;
-    fake->world.etcd.read_peer_metrics = gauges;
-    fake->world.etcd.read_statuses_and_metrics = hear;
+    fake->members.read_peer_metrics = gauges;
+    fake->world.etcd.ask = ask;
     fake->world.etcd.add_learner = add_learner;
     fake->world.etcd.promote = promote;
     fake->world.etcd.remove = remove_member;

@@ -8,7 +8,8 @@
 
 struct fake_world {
     struct world world;
-    struct settings settings; /* the data and plan directories are in the scratch directory */
+    struct stub_members members; /* behind world.etcd.ask */
+    struct settings settings;    /* the data and plan directories are in the scratch directory */
     struct record_store store;
     int64_t jumped_ms;
 

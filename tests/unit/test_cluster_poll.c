@@ -81,7 +81,7 @@ static int set_up(void **state)
     }
     fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_response);
     colon = strrchr(bench->sidecar.url, ':');
-    snapshot->listen_port = (uint16_t)strtoul(colon + 1, NULL, 10);
+    snprintf(bench->settings.listen, sizeof bench->settings.listen, "127.0.0.1%s", colon);
     snprintf(bench->settings.local_endpoint, sizeof bench->settings.local_endpoint, "%s", bench->etcds[0].url);
     assert_true(status_board_new(&bench->board, NULL));
     status_board_publish(bench->board, snapshot);
@@ -135,7 +135,7 @@ static void a_poll_queries_every_member(void **state)
     assert_int_equal(bench->etcds[0].requests + bench->etcds[1].requests + bench->sidecar.requests, 0);
     request_poll(bench);
     for (size_t i = 0; i < ETCDS; i++) {
-        assert_int_equal(bench->seen.members[i].is_healthy, TRI_YES);
+        assert_int_equal(published_member_health(&bench->seen.members[i]), MEMBER_HEALTHY);
         assert_true(bench->seen.members[i].db_size_bytes == 2000 && bench->seen.members[i].db_in_use_bytes == 1500);
         assert_string_equal(bench->seen.members[i].version, "3.6.17");
     }
@@ -161,7 +161,7 @@ static void an_unresponsive_member_is_not_shown_as_reached(void **state)
 
     fake_server_stop_listening(&bench->etcds[2]);
     request_poll(bench);
-    assert_int_equal(bench->seen.members[2].is_healthy, TRI_NO);
+    assert_int_equal(published_member_health(&bench->seen.members[2]), MEMBER_SILENT);
     assert_false(bench->seen.members[2].has_lag);
     assert_reaches(bench, "?y?y?n???");
 }
@@ -173,7 +173,7 @@ static void a_response_from_another_member_is_ignored(void **state)
 
     write_metrics(bench, 1, "a0", LINK("20000000000000a0", "1"), 1000);
     request_poll(bench);
-    assert_int_equal(bench->seen.members[1].is_healthy, TRI_UNKNOWN);
+    assert_int_equal(published_member_health(&bench->seen.members[1]), MEMBER_HEALTH_UNKNOWN);
     assert_reaches(bench, "??y???yn?");
 }
 
@@ -183,8 +183,8 @@ static void an_unresponsive_member_does_not_block_the_poll(void **state)
 
     bench->etcds[1].self = NULL;
     request_poll(bench);
-    assert_int_equal(bench->seen.members[0].is_healthy, TRI_YES);
-    assert_int_equal(bench->seen.members[1].is_healthy, TRI_NO);
+    assert_int_equal(published_member_health(&bench->seen.members[0]), MEMBER_HEALTHY);
+    assert_int_equal(published_member_health(&bench->seen.members[1]), MEMBER_SILENT);
 }
 
 /* Since the poll, one member has left and another has joined, and the main loop has newer data about a third. */
@@ -197,13 +197,13 @@ static void a_poll_is_merged_with_newer_data(void **state)
     later->members[0] = (struct published_member){.id = bench->seen.members[2].id, .received_at_ms = -1};
     later->members[1] = (struct published_member){.id = {0xb1}, .received_at_ms = -1};
     later->members[2] = (struct published_member){.id = bench->seen.members[0].id,
-                                                  .is_healthy = TRI_NO,
+                                                  .signs.response = RESPONSE_NONE,
                                                   .received_at_ms = bench->seen.members[0].received_at_ms + 1};
     status_board_publish(bench->board, later);
     (void)status_board_read(bench->board, &bench->seen);
     assert_reaches(bench, "??y???y??");
-    assert_int_equal(bench->seen.members[0].is_healthy, TRI_YES);
-    assert_int_equal(bench->seen.members[2].is_healthy, TRI_NO);
+    assert_int_equal(published_member_health(&bench->seen.members[0]), MEMBER_HEALTHY);
+    assert_int_equal(published_member_health(&bench->seen.members[2]), MEMBER_SILENT);
     assert_true(bench->seen.members[0].has_connections && !bench->seen.members[1].has_lag);
     free(later);
 }

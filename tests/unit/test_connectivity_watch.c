@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../stubs/stub_world.h"
 #include "usher/join/observe.h"
 
 enum { VOTERS = 3, TARGET = 0xa0 };
@@ -36,6 +37,11 @@ static void fake_peer_metrics(void *self, const char *const *addresses, size_t c
         out_readings[i].received_bytes = out_readings[i].has_received_bytes ? fake->received_bytes : 0;
         out_readings[i].is_from_leader = shown == 'L';
     }
+}
+
+static void ask_for_metrics(void *self, struct member_query *queries, size_t count, struct deadline deadline)
+{
+    stub_ask(&(struct stub_members){.read_peer_metrics = fake_peer_metrics}, self, queries, count, deadline);
 }
 
 static int64_t fake_now_ms(void *self) { return ((const struct fake *)self)->now_ms; }
@@ -87,7 +93,7 @@ static const struct row rows[] = {
 static enum peer_connectivity watch_twice(struct cluster_view *view, const struct row *row, uint64_t received_between)
 {
     struct fake fake = {row->first, 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.ask = ask_for_metrics, .clock.now_ms = fake_now_ms};
     struct connectivity_watch watch;
     enum peer_connectivity first;
 
@@ -162,7 +168,7 @@ static void a_running_etcd_shows_traffic_in_two_intervals(void **state)
         {0, "111", true},  {0, "111", false},
     };
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.ask = ask_for_metrics, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.5.16", true);
     struct connectivity_watch watch;
 
@@ -192,7 +198,7 @@ static void set_leader(struct cluster_view *view, uint64_t leader, uint64_t raft
 static void missing_traffic_counts_only_within_one_term(void **state)
 {
     struct fake fake = {"111", 1000, 5};
-    struct world world = {.self = &fake, .etcd.read_peer_metrics = fake_peer_metrics, .clock.now_ms = fake_now_ms};
+    struct world world = {.self = &fake, .etcd.ask = ask_for_metrics, .clock.now_ms = fake_now_ms};
     struct cluster_view *view = view_of("3.6.4", true);
     struct connectivity_watch watch;
     static const struct {
@@ -267,6 +273,11 @@ static void fake_statuses(void *self, const char *const *addresses, size_t count
     }
 }
 
+static void ask_for_both(void *self, struct member_query *queries, size_t count, struct deadline deadline)
+{
+    stub_ask(&(struct stub_members){fake_statuses, fake_peer_metrics, NULL}, self, queries, count, deadline);
+}
+
 /* The voter's first client URL is unreachable from here, so it is queried at the URL that responds. */
 static void a_voter_is_found_by_its_other_url(void **state)
 {
@@ -274,10 +285,7 @@ static void a_voter_is_found_by_its_other_url(void **state)
     for (size_t at = 0; at < 2; at++) {
         struct cluster_view *view = view_of("3.5.16", true);
         struct fake fake = {"000u", 1000, 5};
-        struct world world = {.self = &fake,
-                              .etcd.read_peer_metrics = fake_peer_metrics,
-                              .clock.now_ms = fake_now_ms,
-                              .etcd.read_statuses = fake_statuses};
+        struct world world = {.self = &fake, .etcd.ask = ask_for_both, .clock.now_ms = fake_now_ms};
         struct member *voter = &view->list.members[at];
         struct connectivity_watch watch;
         answers_at_1 = at + 1;

@@ -40,7 +40,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, LAST + 1);
     fake.settings.janitor_after_ms = AFTER_S * SECOND_MS;
     fake.settings.min_voters = 2;
-    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    fake.members.read_peer_metrics = read_peer_metrics;
     fake_world_sidecar(&fake, &sidecar);
     metric_is_stale = false;
     for (size_t i = 0; i <= LAST; i++)

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../stubs/stub_world.h"
 #include "usher/core/operate/defrag_decision.h"
 
 enum { CLUSTER = 0xc1, MB = 1000 * 1000, NEWEST = 5000, REVISION = 700 };
@@ -61,7 +62,7 @@ static struct admin_decision decide(const struct defrag_facts *given, const stru
     struct defrag_facts facts = *given;
     const struct endpoint_view *leader = cluster_view_leader(&view);
 
-    quorum_health_from_view(&view, &observed.health);
+    observed.health = stub_health_in_view(&view);
     observed.leader = leader != NULL ? leader->member : (struct member_id){0};
     facts.observed = &observed;
     facts.progress = progress;

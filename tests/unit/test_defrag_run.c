@@ -190,13 +190,13 @@ static void raw_request(void *self, const char *address, const char *path, const
 }
 
 static void free_space(void *self, const struct member_list *list, struct deadline deadline,
-                       int64_t out_bytes[MEMBERS_MAX])
+                       struct agent_report out[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;
     for (size_t i = 0; i < list->count; i++)
         if (mock.free_bytes[i] > 0)
-            out_bytes[i] = mock.free_bytes[i];
+            out[i] = (struct agent_report){.responded = true, .has_free_bytes = true, .free_bytes = mock.free_bytes[i]};
 }
 
 static bool advance_clock(void *self, struct deadline deadline)
@@ -217,13 +217,13 @@ static void capture_output(void *self, const char *line)
 static enum usher_exit run(struct usher_error *err)
 {
     fake->world.etcd.poll = poll_cluster;
-    fake->world.etcd.read_statuses = statuses;
+    fake->members.read_statuses = statuses;
     fake->world.maintenance.compact = compact;
     fake->world.maintenance.refresh_free_pages = refresh_free_pages;
     fake->world.maintenance.defragment = defragment;
     fake->world.etcd.move_leader = move_leader;
     fake->world.maintenance.raw_request = raw_request;
-    fake->world.agents.read_free_space = free_space;
+    fake->members.read_reports = free_space;
     fake->world.clock.wait = advance_clock;
     memset(command, 0, sizeof *command);
     admin_init(command, &fake->settings, &fake->world, NULL);

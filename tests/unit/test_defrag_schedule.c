@@ -38,11 +38,10 @@ static enum tri poll_defrag(void *self, struct usher_error *err)
 }
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                                 struct reported_snapshot out[MEMBERS_MAX])
+                                 struct agent_report out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
-    memset(out, 0, MEMBERS_MAX * sizeof out[0]);
-    out[1].is_taking = is_taking;
+    out[1].is_taking_snapshot = is_taking;
 }
 
 static void set_size(size_t member, int64_t megabytes, int64_t in_use)
@@ -59,13 +58,13 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 3);
     fake.world.host.begin_defrag = begin_defrag;
     fake.world.host.poll_defrag = poll_defrag;
-    fake.world.agents.read_snapshots = read_agent_snapshots;
+    fake.members.read_reports = read_agent_snapshots;
     fake.settings.defrag_at = (struct day_span){0, DAY_MINUTES};
     fake_world_sidecar(&fake, &sidecar);
     for (size_t i = 0; i < 3; i++)
         set_size(i, 400, 100);
     cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
-    quorum_health_from_view(&fake.view, &cluster.health);
+    cluster.health = stub_health_in_view(&fake.view);
     facts = (struct defrag_schedule_facts){
         .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .leader_for_ms = HOUR_MS, .since_last_ms = -1};
     begun = 0;

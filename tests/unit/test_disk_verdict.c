@@ -155,7 +155,7 @@ static void a_comparison_needs_every_other_voter(void **state)
 {
     static struct member_list list = {
         .count = 4, .members = {{.id = {1}}, {.id = {2}}, {.id = {3}}, {.id = {4}, .is_learner = true}}};
-    struct termination_report reports[MEMBERS_MAX] = {
+    struct agent_report reports[MEMBERS_MAX] = {
         {.disk.fsync_us = 9}, {.disk.fsync_us = 5}, {.disk.fsync_us = 3}, {.disk.fsync_us = 8}};
 
     (void)state;

@@ -150,6 +150,16 @@ static const struct endpoint_view *poll_etcd(struct bench *bench, int limit_ms)
 
 static void skip_retry_pause(struct bench *bench) { bench->client.login.retry_at_ms = 0; }
 
+static bool read_status(struct etcd_client *client, const char *address, struct deadline deadline,
+                        struct etcd_status *out)
+{
+    struct member_query query = {.address = address, .source = STATUS_FROM_REQUEST};
+
+    etcd_client_ask(client, &query, 1, deadline);
+    *out = query.status;
+    return query.responded == TRI_YES;
+}
+
 static void a_token_is_renewed_wherever_it_is_refused(void **state)
 {
     static const char *const refusals[] = {REFUSAL("invalid auth token"), REFUSAL("revision of auth store is old")};
@@ -168,7 +178,7 @@ static void a_token_is_renewed_wherever_it_is_refused(void **state)
         assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
         atomic_fetch_add(&bench->etcd.good_token, 1);
         skip_retry_pause(bench);
-        etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
+        is_known = read_status(&bench->client, address, deadline_in_ms(LONG_MS), &status);
         assert_true(is_known);
         atomic_fetch_add(&bench->etcd.good_token, 1);
         skip_retry_pause(bench);
@@ -199,7 +209,7 @@ static void the_login_for_a_learner_goes_to_a_voter(void **state)
     fake_server_start(&learner->server, serve_as_etcd, learner);
     address = learner->server.url;
     skip_retry_pause(bench);
-    etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
+    is_known = read_status(&bench->client, address, deadline_in_ms(LONG_MS), &status);
     assert_true(is_known);
     assert_int_equal(atomic_load(&learner->logins), 0);
     fake_server_stop(&learner->server);
@@ -269,7 +279,7 @@ static void a_learner_that_accepts_no_token_is_read_from_its_metrics(void **stat
         bool is_known;
         bench->etcd.members = rows[i].members;
         assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
-        etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
+        is_known = read_status(&bench->client, address, deadline_in_ms(LONG_MS), &status);
         if (is_known != rows[i].has_status || member_id_is_known(seen->member) != rows[i].has_status ||
             seen->state != ENDPOINT_LEARNER)
             fail_msg("%s: %d, state %d, %s", rows[i].what, is_known, (int)seen->state, seen->problem);

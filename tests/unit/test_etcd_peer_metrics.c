@@ -30,31 +30,30 @@ static void serve_as_etcd(struct fake_server *server, int connection)
 static void one_round_trip_reads_status_and_metrics(void **state)
 {
     static struct settings settings;
-    struct etcd_status statuses[2];
-    struct peer_metrics metrics[2] = {0};
+    struct member_query queries[2] = {{.source = STATUS_FROM_REQUEST},
+                                      {.source = STATUS_FROM_REQUEST, .about = {TARGET}}};
     struct fake_server servers[2];
-    const char *addresses[2];
     struct etcd_client client;
-    bool known[2];
     int64_t took_ms;
 
     (void)state;
     for (int i = 0; i < 2; i++) {
         fake_server_start(&servers[i], serve_as_etcd, NULL);
-        addresses[i] = servers[i].url;
+        queries[i].address = servers[i].url;
     }
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
     took_ms = monotonic_ms();
-    etcd_client_statuses_with_peer_metrics(&client, addresses, 2, (struct member_id){TARGET}, deadline_in_ms(LIMIT_MS),
-                                           statuses, known, metrics);
+    etcd_client_ask(&client, queries, 2, deadline_in_ms(LIMIT_MS));
     took_ms = monotonic_ms() - took_ms;
-    assert_true(known[0] && known[1] && statuses[1].member.value == 1);
-    assert_false(metrics[0].was_read); /* the target has no peer metrics about itself */
+    assert_true(queries[0].responded == TRI_YES && queries[1].responded == TRI_YES &&
+                queries[1].status.member.value == 1);
+    assert_false(queries[0].metrics.was_read); /* the target has no peer metrics about itself */
     assert_int_equal(atomic_load(&servers[0].requests), 1);
-    assert_true(metrics[1].was_read && metrics[1].shows_connected && metrics[1].received_bytes == 77);
-    assert_in_range(metrics[1].response_ms, ROUND_MS, took_ms);
-    assert_true(metrics[1].is_here);
-    assert_memory_equal(metrics[1].address, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x7f\0\0\x01", TCP_ADDRESS_BYTES);
+    assert_true(queries[1].metrics.was_read && queries[1].metrics.shows_connected &&
+                queries[1].metrics.received_bytes == 77);
+    assert_in_range(queries[1].metrics.response_ms, ROUND_MS, took_ms);
+    assert_true(queries[1].metrics.is_here);
+    assert_memory_equal(queries[1].metrics.address, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x7f\0\0\x01", TCP_ADDRESS_BYTES);
     etcd_client_done(&client);
     for (int i = 0; i < 2; i++)
         fake_server_stop(&servers[i]);

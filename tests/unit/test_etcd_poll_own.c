@@ -234,6 +234,16 @@ static void a_linearizable_list_replaces_the_read(void **state)
     free(view);
 }
 
+static bool read_status(struct etcd_client *client, const char *address, struct deadline deadline,
+                        struct etcd_status *out)
+{
+    struct member_query query = {.address = address, .source = STATUS_FROM_REQUEST};
+
+    etcd_client_ask(client, &query, 1, deadline);
+    *out = query.status;
+    return query.responded == TRI_YES;
+}
+
 /* A learner refuses the member list. By the time it is promoted, its version is known from its status. */
 static void the_version_is_also_learned_from_a_status(void **state)
 {
@@ -252,7 +262,7 @@ static void the_version_is_also_learned_from_a_status(void **state)
     address = local.url;
     snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s", local.url);
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    etcd_client_statuses(&client, &address, 1, deadline_in_ms(POLL_MS), &status, &is_known);
+    is_known = read_status(&client, address, deadline_in_ms(POLL_MS), &status);
     assert_true(is_known);
     poll_local(&client, &local, view);
     assert_true(view->live == LIVE_REACHABLE && view->endpoints[0].has_quorum);

@@ -16,7 +16,7 @@ enum { CLUSTER = 0xc1, MEMBERS = 3, MINUTE = LEADER_SITE_STABLE_MS };
 struct fixture { /* members 1 to 3, each in its own site; member 1 is local and member 2 is the leader */
     struct cluster_view view;
     struct cluster_facts seen;
-    struct termination_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX];
     struct leader_site_facts facts;
 };
 

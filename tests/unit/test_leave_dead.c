@@ -20,7 +20,7 @@ static int set_up(void **state)
     fake_world_init(&fake, *state, 3);
     fake.view.endpoints[2] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
     facts = (struct leave_facts){.cluster.view = &fake.view, .cluster.cluster = {FAKE_CLUSTER}, .cluster.ours = {1}};
-    quorum_health_from_view(&fake.view, &facts.cluster.health);
+    facts.cluster.health = stub_health_in_view(&fake.view);
     return 0;
 }
 

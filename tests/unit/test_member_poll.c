@@ -56,7 +56,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 4);
-    fake.world.etcd.read_statuses = read_statuses;
+    fake.members.read_statuses = read_statuses;
     fake.jumped_ms = 1000 * 1000;
     fake.view.list.members[3].is_learner = fake.view.endpoints[3].is_learner = true;
     fake.view.endpoints[3].state = ENDPOINT_LEARNER;
@@ -163,9 +163,9 @@ static void a_response_counts_only_for_its_member_and_cluster(void **state)
     member_poll_run(&poll, iteration);
     for (uint64_t id = 1; id <= 3; id++)
         assert_int_equal(member_poll_find(&poll, iteration, (struct member_id){id}), id);
-    poll.known[1] = false;
-    poll.statuses[2].member.value = 9;
-    poll.statuses[3].cluster.value = 0xbad;
+    poll.queries[1].responded = TRI_NO;
+    poll.queries[2].status.member.value = 9;
+    poll.queries[3].status.cluster.value = 0xbad;
     for (uint64_t id = 1; id <= 3; id++)
         assert_int_equal(member_poll_find(&poll, iteration, (struct member_id){id}), 0);
 }
@@ -357,8 +357,8 @@ static void traffic_is_read_from_the_leaders_metrics(void **state)
     fake.bytes_a_read = 10;
     assert_int_equal(traffic(), TRI_YES);
     assert_int_equal(fake.nudges, 0);
-    poll.known[1] = false;
-    poll.metrics[0] = poll.metrics[1];
+    poll.queries[1].responded = TRI_NO;
+    poll.queries[0].metrics = poll.queries[1].metrics;
     assert_int_equal(progress_leader_has_traffic(iteration, &watch, &poll, &facts), TRI_UNKNOWN);
 }
 

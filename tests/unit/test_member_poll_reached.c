@@ -56,7 +56,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_peer_metrics = read_metrics;
+    fake.members.read_peer_metrics = read_metrics;
     fake.world.network.probe = probe;
     fake.world.network.read_peer_connections = read_connections;
     fake_world_sidecar(&fake, &sidecar);

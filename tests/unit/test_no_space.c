@@ -54,11 +54,10 @@ static void disarm(void *self, const char *address, struct alarm alarm, struct d
 }
 
 static void read_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                           struct reported_snapshot out[MEMBERS_MAX])
+                           struct agent_report out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
-    out[1].is_taking = is_taking;
+    out[1].is_taking_snapshot = is_taking;
 }
 
 static void set_size(size_t member, int64_t megabytes, int64_t in_use)
@@ -84,7 +83,7 @@ static int set_up(void **state)
     fake.world.host.poll_defrag = poll_defrag;
     fake.world.etcd.read_flags = read_member_flags;
     fake.world.maintenance.disarm_alarm = disarm;
-    fake.world.agents.read_snapshots = read_snapshots;
+    fake.members.read_reports = read_snapshots;
     fake.settings.defrag_at = (struct day_span){0, 1};
     fake_world_sidecar(&fake, &sidecar);
     sidecar.iteration.own.leader = (struct member_id){1};
@@ -92,7 +91,7 @@ static int set_up(void **state)
         set_size(i, 1000, 300);
     set_alarm(true);
     cluster = (struct cluster_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
-    quorum_health_from_view(&fake.view, &cluster.health);
+    cluster.health = stub_health_in_view(&fake.view);
     facts = (struct no_space_facts){
         .cluster = &cluster, .leader_for_ms = 60 * MINUTE_MS, .since_defrag_ms = -1, .since_disarm_ms = -1};
     for (size_t i = 0; i < MEMBERS; i++)

@@ -116,14 +116,14 @@ static void members_missing_from_the_poll_are_queried_for_health(void **state)
 
     (void)state;
     usher.view = fake.view;
-    observe_health(&usher, &health);
+    survey_health(usher.world, &usher.view, POLL_ENDED_EARLY, &health);
     assert_int_equal(fake.status_calls, 0);
     usher.view.endpoint_count = 0;
-    observe_health(&usher, &health);
+    survey_health(usher.world, &usher.view, POLL_ENDED_EARLY, &health);
     assert_true(health.is_healthy[0] && health.is_healthy[1] && health.is_healthy[2]);
     fake.answers_status[2] = false;
     usher.view.list.members[1].client_urls.count = 0; /* it never started */
-    observe_health(&usher, &health);
+    survey_health(usher.world, &usher.view, POLL_ENDED_EARLY, &health);
     assert_true(health.is_healthy[0] && !health.is_healthy[1] && !health.is_healthy[2]);
 }
 

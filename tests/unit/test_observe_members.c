@@ -39,7 +39,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_statuses = statuses;
+    fake.members.read_statuses = statuses;
     fake.view.endpoint_count = 1; /* only the first responded to the poll */
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
@@ -67,7 +67,7 @@ static void only_its_own_status_makes_a_member_healthy(void **state)
         struct quorum_health health;
         response.answers = cases[i].answers, response.cluster = cases[i].cluster, response.member = cases[i].member,
         response.leader = cases[i].leader;
-        observe_health(&usher, &health);
+        survey_health(usher.world, &usher.view, POLL_ENDED_EARLY, &health);
         if (!health.is_healthy[0] || health.is_healthy[1] != cases[i].is_healthy || health.is_healthy[2])
             fail_msg("%s", cases[i].name);
     }
@@ -80,7 +80,7 @@ static void no_member_is_healthy_without_a_linearizable_read(void **state)
     (void)state;
     response.answers = true, response.cluster = FAKE_CLUSTER, response.member = 2, response.leader = 1;
     usher.view.live = LIVE_NO_QUORUM;
-    observe_health(&usher, &health);
+    survey_health(usher.world, &usher.view, POLL_ENDED_EARLY, &health);
     assert_false(health.is_healthy[0] || health.is_healthy[1]);
 }
 

@@ -41,7 +41,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_statuses = fake_statuses;
+    fake.members.read_statuses = fake_statuses;
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, NULL);
     bench = bench_new();

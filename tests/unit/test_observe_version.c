@@ -39,7 +39,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_statuses = statuses;
+    fake.members.read_statuses = statuses;
     memset(&usher, 0, sizeof usher);
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
     usher.facts.wal.state = WAL_NONE;

@@ -22,7 +22,7 @@ static void add_details(struct published_status *published)
     scene_connect(published);
     for (size_t i = 0; i < published->member_count; i++) {
         struct published_member *member = &published->members[i];
-        member->has_connections = member->is_healthy == TRI_YES;
+        member->has_connections = member->signs.response == RESPONSE_SERVES;
         member->connections = connections[i];
         member->lag = i == 2 ? 17 : 0;
         snprintf(member->peer_url, URL_BYTES, "http://etcd-%zu.etcd.%s.example:2380", i % 3, i < 3 ? "west" : "east");
@@ -60,12 +60,12 @@ static struct published_status *learner(void)
     joiner->slot[0] = '\0';
     add_details(published);
     joiner->lag = 60000;
-    joiner->learner = (struct published_learner){.is_known = true,
-                                                 .is_measured = true,
-                                                 .is_by_bytes = TRI_NO,
-                                                 .fraction = 0.4,
-                                                 .entries_to_go = 60000,
-                                                 .left_ms = 12000};
+    joiner->learner = (struct learner_report){.is_known = true,
+                                              .is_measured = true,
+                                              .is_by_bytes = TRI_NO,
+                                              .fraction = 0.4,
+                                              .entries_to_go = 60000,
+                                              .left_ms = 12000};
     return published;
 }
 
@@ -83,7 +83,7 @@ static struct published_status *one_down(void)
 {
     struct published_status *published = scene_well();
 
-    published->members[2].is_healthy = TRI_NO;
+    published->members[2].signs.response = RESPONSE_NONE;
     published->members[2].has_lag = false;
     add_details(published);
     return published;

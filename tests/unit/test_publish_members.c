@@ -33,31 +33,51 @@ static int set_up(void **state)
     return 0;
 }
 
-static void assert_health(enum tri first, enum tri second, enum tri third)
+static void assert_health(enum member_health first, enum member_health second, enum member_health third)
 {
     assert_int_equal(last.member_count, 3);
-    assert_int_equal(last.members[0].is_healthy, first);
-    assert_int_equal(last.members[1].is_healthy, second);
-    assert_int_equal(last.members[2].is_healthy, third);
+    assert_int_equal(published_member_health(&last.members[0]), first);
+    assert_int_equal(published_member_health(&last.members[1]), second);
+    assert_int_equal(published_member_health(&last.members[2]), third);
 }
 
 static void a_reported_status_is_kept_until_it_expires(void **state)
 {
-    const struct etcd_status status = {
-        .member = {2}, .leader = {1}, .version = "3.6.17", .db_size_bytes = 7, .db_in_use_bytes = 5};
+    static const struct survey survey = {
+        .count = 2,
+        .of = {{.id = {2},
+                .address = "http://1",
+                .status = {.version = "3.6.17", .db_size_bytes = 7, .db_in_use_bytes = 5},
+                .signs.response = RESPONSE_HAS_LEADER},
+               {.id = {3}, .signs.response = RESPONSE_NONE}}};
 
     (void)state;
-    assert_health(TRI_YES, TRI_UNKNOWN, TRI_UNKNOWN);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTH_UNKNOWN, MEMBER_HEALTH_UNKNOWN);
     assert_string_equal(last.members[2].slot, "etcd-2");
-    publish_note_status(&last, "http://1", &status, monotonic_ms());
-    publish_note_status(&last, "http://2", NULL, monotonic_ms());
+    sidecar.report.survey = &survey;
+    sidecar.report.survey_at_ms = monotonic_ms();
     publish_fill(&sidecar, &last);
-    assert_health(TRI_YES, TRI_YES, TRI_NO);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
     assert_true(last.members[1].db_size_bytes == 7 && last.members[1].db_in_use_bytes == 5);
     fake_world_let_pass(LONG_MS);
     publish_fill(&sidecar, &last);
-    assert_health(TRI_YES, TRI_UNKNOWN, TRI_UNKNOWN);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTH_UNKNOWN, MEMBER_HEALTH_UNKNOWN);
     assert_string_equal(last.members[1].version, "3.6.17");
+}
+
+static void a_poll_that_cannot_reach_a_member_keeps_its_traffic(void **state)
+{
+    static const struct survey survey = {.count = 1,
+                                         .of = {{.id = {3}, .signs = {RESPONSE_NONE, .has_traffic = true}}}};
+
+    (void)state;
+    sidecar.report.survey = &survey;
+    sidecar.report.survey_at_ms = monotonic_ms();
+    sidecar.usher.view.endpoint_count = 3;
+    sidecar.usher.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
+    sidecar.usher.view.endpoints[2].member = (struct member_id){0};
+    publish_fill(&sidecar, &last);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_HEALTHY);
 }
 
 /* All members advertise the same load balancer, and the poll reached the second through it. The third may be down. */
@@ -69,7 +89,7 @@ static void a_shared_url_counts_only_for_the_member_that_responds(void **state)
     sidecar.usher.view.endpoint_count = 2;
     snprintf(sidecar.usher.view.endpoints[1].address, URL_BYTES, "http://etcd");
     publish_fill(&sidecar, &last);
-    assert_health(TRI_YES, TRI_YES, TRI_UNKNOWN);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_HEALTH_UNKNOWN);
 }
 
 static void the_last_list_stays_without_a_quorum(void **state)
@@ -85,7 +105,7 @@ static void the_last_list_stays_without_a_quorum(void **state)
         sidecar.usher.view.endpoints[i].member = (struct member_id){0};
     }
     publish_fill(&sidecar, &last);
-    assert_health(TRI_NO, TRI_NO, TRI_NO);
+    assert_health(MEMBER_WITHOUT_QUORUM, MEMBER_SILENT, MEMBER_SILENT);
 }
 
 static void a_removed_member_is_not_published(void **state)
@@ -154,6 +174,7 @@ int main(void)
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {TEST(a_reported_status_is_kept_until_it_expires),
                                               TEST(a_shared_url_counts_only_for_the_member_that_responds),
+                                              TEST(a_poll_that_cannot_reach_a_member_keeps_its_traffic),
                                               TEST(the_last_list_stays_without_a_quorum),
                                               TEST(a_removed_member_is_not_published),
                                               TEST(alarms_are_attributed_to_their_members),

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../stubs/stub_world.h"
 #include "usher/core/sidecar/quorum.h"
 
 struct row {
@@ -110,11 +111,11 @@ static void a_healthy_member_responds_with_its_own_id(void **state)
         view->endpoints[0].state = cases[i].state;
         view->endpoints[0].member.value = cases[i].id;
         view->endpoints[0].cluster.value = cases[i].cluster;
-        quorum_health_from_view(view, &health);
+        health = stub_health_in_view(view);
         assert_int_equal(health.is_healthy[0], cases[i].is_healthy);
     }
     view->live = LIVE_NO_QUORUM;
-    quorum_health_from_view(view, &health);
+    health = stub_health_in_view(view);
     assert_false(health.is_healthy[0]);
     free(view);
 }
@@ -126,7 +127,7 @@ static void without_a_member_list_no_member_is_healthy(void **state)
 
     (void)state;
     view->live = LIVE_NO_QUORUM;
-    quorum_health_from_view(view, &health);
+    health = stub_health_in_view(view);
     assert_int_equal(quorum_healthy_voters(&view->list, &health, (struct member_id){0}), 0);
     free(view);
 }

@@ -99,12 +99,13 @@ static bool wait_for(void *self, struct deadline deadline)
     return false;
 }
 
-static void agents(void *self, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX])
+static void agents(void *self, const struct member_list *list, struct deadline deadline,
+                   struct agent_report out[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;
     for (size_t i = 0; i < list->count; i++)
-        out_has[i] = (agents_at >> i & 1) != 0;
+        out[i].responded = (agents_at >> i & 1) != 0;
 }
 
 /* Three old machines with the IDs 1 to 3, of which the first is the leader, and three pods of this StatefulSet with the
@@ -117,7 +118,7 @@ static int set_up(void **state)
     fake.world.etcd.remove = remove_for_real;
     fake.world.etcd.move_leader = move_for_real;
     fake.world.clock.wait = wait_for;
-    fake.world.agents.find = agents;
+    fake.members.read_reports = agents;
     for (size_t i = 0; i < 3; i++) {
         snprintf(fake.view.list.members[i].name, NAME_BYTES, "vm-%zu", i);
         snprintf(fake.view.list.members[i].peer_urls.url[0], URL_BYTES, "http://vm-%zu:2380", i);

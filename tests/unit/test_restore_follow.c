@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../stubs/stub_world.h"
 #include "restore_scene.h"
 #include "usher/core/operate/restore_decision.h"
 
@@ -33,7 +34,7 @@ static struct restore_decision follow(void)
 {
     progress.record = &bench->record;
     progress.view = &bench->view;
-    quorum_health_from_view(&bench->view, &progress.health);
+    progress.health = stub_health_in_view(&bench->view);
     return restore_follow(&progress);
 }
 

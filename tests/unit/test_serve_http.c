@@ -406,7 +406,7 @@ static void metrics_pass_promtool(void **state)
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         struct published_member *member = &full->members[full->member_count++];
         *member = (struct published_member){
-            .id = {i + 1}, .is_started = true, .is_healthy = TRI_YES, .db_size_bytes = 1 << 20};
+            .id = {i + 1}, .is_started = true, .signs.response = RESPONSE_SERVES, .db_size_bytes = 1 << 20};
         snprintf(member->name, sizeof member->name, "a\"b\\c\n-\xff%zu", i);
         snprintf(member->version, sizeof member->version, "3.%zu.\"\n", i);
     }
@@ -424,7 +424,8 @@ static void metrics_pass_promtool(void **state)
     free(full);
 }
 
-static void assert_tolerance(struct serve_bench *bench, enum tri second, enum tri third, const char *expected)
+static void assert_tolerance(struct serve_bench *bench, enum member_response second, enum member_response third,
+                             const char *expected)
 {
     struct published_status *three = calloc(1, sizeof *three);
 
@@ -435,9 +436,9 @@ static void assert_tolerance(struct serve_bench *bench, enum tri second, enum tr
     for (size_t i = 0; i < 3; i++)
         three->members[i] = (struct published_member){.id = {i + 1},
                                                       .is_started = true,
-                                                      .is_healthy = i == 0   ? TRI_YES
-                                                                    : i == 1 ? second
-                                                                             : third};
+                                                      .signs.response = i == 0   ? RESPONSE_SERVES
+                                                                        : i == 1 ? second
+                                                                                 : third};
     status_board_publish(bench->board, three);
     free(three);
     http_get(bench, "/metrics", &reply);
@@ -448,9 +449,9 @@ static void assert_tolerance(struct serve_bench *bench, enum tri second, enum tr
  * would fire forever. */
 static void an_unpolled_member_does_not_count_as_down(void **state)
 {
-    assert_tolerance(*state, TRI_YES, TRI_YES, "\netcd_usher_fault_tolerance_voters 1\n");
-    assert_tolerance(*state, TRI_YES, TRI_NO, "\netcd_usher_fault_tolerance_voters 0\n");
-    assert_tolerance(*state, TRI_UNKNOWN, TRI_UNKNOWN, "\netcd_usher_fault_tolerance_voters NaN\n");
+    assert_tolerance(*state, RESPONSE_SERVES, RESPONSE_SERVES, "\netcd_usher_fault_tolerance_voters 1\n");
+    assert_tolerance(*state, RESPONSE_SERVES, RESPONSE_NONE, "\netcd_usher_fault_tolerance_voters 0\n");
+    assert_tolerance(*state, RESPONSE_UNKNOWN, RESPONSE_UNKNOWN, "\netcd_usher_fault_tolerance_voters NaN\n");
 }
 
 /* Each letter is a member, and selects the domain of its peer URL and so its site. "w" and "e" are voters, "W" and "E"

@@ -64,7 +64,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 1);
     fake.world.maintenance.disarm_alarm = disarm;
-    fake.world.etcd.read_statuses = statuses;
+    fake.members.read_statuses = statuses;
     fake.world.etcd.read_flags = read_member_flags;
     fake.has_own_list = true;
     fake.answer.outcome = CALL_OK;

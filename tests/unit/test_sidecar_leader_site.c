@@ -19,13 +19,13 @@ static char moved_at[URL_BYTES];
 static uint64_t moved_to;
 
 static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
-                              struct termination_report out[MEMBERS_MAX])
+                              struct agent_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     queries++;
     for (size_t i = 0; i < list->count; i++)
-        out[i] = (struct termination_report){.responded = i == 0 || !others_are_unresponsive,
-                                             .wants_to_lead = i == 0 || others_want_to_lead};
+        out[i] = (struct agent_report){.responded = i == 0 || !others_are_unresponsive,
+                                       .wants_to_lead = i == 0 || others_want_to_lead};
 }
 
 static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
@@ -52,7 +52,7 @@ static int set_up(void **state)
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
     fake_world_sidecar(&fake, &sidecar);
-    fake.world.agents.read_terminations = read_terminations;
+    fake.members.read_reports = read_terminations;
     fake.world.etcd.move_leader = move_leader;
     fake.settings.wants_to_lead = true;
     queries = 0;

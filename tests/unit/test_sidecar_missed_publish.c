@@ -41,7 +41,7 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_statuses = statuses;
+    fake.members.read_statuses = statuses;
     fake_world_sidecar(&fake, &sidecar);
     bolt_give_bucket(pages, "members", "a0", 0);
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), pages, sizeof pages);

@@ -146,7 +146,7 @@ static void a_new_peer_url_restarts_the_check(void **state)
 static void only_metrics_of_identified_voters_of_our_cluster_count(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
+    fake.members.read_peer_metrics = fake_peer_metrics;
     fake.answers_status[2] = false;
     connected_voters = "12";
     assert_int_not_equal(after(1000), TRI_YES);
@@ -175,7 +175,7 @@ static void peer_callers(void *self, struct tcp_callers *out)
 static void established_connections_shorten_the_wait(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
+    fake.members.read_peer_metrics = fake_peer_metrics;
     fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
     sidecar.usher.record = fake.record;
@@ -209,7 +209,7 @@ static void all_at_one_address(void *self, const char *const *addresses, size_t 
 static void one_address_is_one_voter(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = all_at_one_address;
+    fake.members.read_peer_metrics = all_at_one_address;
     fake.world.network.read_peer_connections = peer_callers;
     fake.shows_connected = true;
     fake.reach = REACH_TIMEOUT;
@@ -223,7 +223,7 @@ static void one_address_is_one_voter(void **state)
 static void voters_have_a_second_to_answer(void **state)
 {
     (void)state;
-    fake.world.etcd.read_statuses = no_status;
+    fake.members.read_statuses = no_status;
     (void)after(0);
     assert_in_range(timeout_ms, 1, 1000);
 }
@@ -233,7 +233,7 @@ static void a_learner_must_be_reachable_from_the_only_voter(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
+    fake.members.read_peer_metrics = fake_peer_metrics;
     sidecar.usher.view.list.count = 2;
     sidecar.usher.view.list.members[1].is_learner = true;
     sidecar.usher.view.list.members[0].client_urls.count = sidecar.usher.view.endpoint_count = 0;
@@ -250,7 +250,7 @@ static void a_list_without_voters_is_wrong(void **state)
 {
     (void)state;
     target.value = 2;
-    fake.world.etcd.read_peer_metrics = fake_peer_metrics;
+    fake.members.read_peer_metrics = fake_peer_metrics;
     for (size_t i = 0; i < sidecar.usher.view.list.count; i++)
         sidecar.usher.view.list.members[i].is_learner = true;
     for (size_t i = 0; i < sidecar.usher.view.endpoint_count; i++)

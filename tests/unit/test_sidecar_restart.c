@@ -221,16 +221,15 @@ static void under_ordered_ready_the_lowest_goes_first(void **state)
 }
 
 /* etcd-2 belongs to a StatefulSet in another Kubernetes cluster. Its agent reports whether it is terminating. */
-static struct termination_report remote_pod;
+static struct agent_report remote_pod;
 
 static void read_terminations(void *self, const struct member_list *list, struct deadline deadline,
-                              struct termination_report out[MEMBERS_MAX])
+                              struct agent_report out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     assert_true(
         sidecar.report.status.end.is_terminating); /* our own termination is published before we query the others */
     assert_string_equal(sidecar.report.status.end.set_uid, "set-uid");
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_int_equal(list->members[2].id.value, 3);
     out[2] = remote_pod;
 }
@@ -238,8 +237,8 @@ static void read_terminations(void *self, const struct member_list *list, struct
 static void beside_another_set(const char *set_uid, bool is_terminating)
 {
     fake.record.slot_count = sidecar.usher.record.slot_count = 2;
-    fake.world.agents.read_terminations = read_terminations;
-    remote_pod = (struct termination_report){.responded = true, .end = {.is_terminating = is_terminating}};
+    fake.members.read_reports = read_terminations;
+    remote_pod = (struct agent_report){.responded = true, .end = {.is_terminating = is_terminating}};
     snprintf(remote_pod.end.set_uid, sizeof remote_pod.end.set_uid, "%s", set_uid);
 }
 

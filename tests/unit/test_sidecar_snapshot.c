@@ -63,16 +63,15 @@ static void end_snapshot(void *self)
 }
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
-                                 struct reported_snapshot out[MEMBERS_MAX])
+                                 struct agent_report out[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;
     queries++;
-    memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_true(list->count > 0);
-    out[0].last = taken_at(others_snapshot_at_s);
-    out[0].last.member.value = others_member;
-    out[0].is_taking = another_in_progress;
+    out[0].last_snapshot = taken_at(others_snapshot_at_s);
+    out[0].last_snapshot.member.value = others_member;
+    out[0].is_taking_snapshot = another_in_progress;
 }
 
 /* A cluster of one, whose record has no snapshot yet. */
@@ -84,7 +83,7 @@ static int set_up(void **state)
     fake.world.host.begin_snapshot = begin_snapshot;
     fake.world.host.poll_snapshot = poll_snapshot;
     fake.world.host.end_snapshot = end_snapshot;
-    fake.world.agents.read_snapshots = read_agent_snapshots;
+    fake.members.read_reports = read_agent_snapshots;
     fake.settings.snapshot_every_ms = EVERY_MS;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);

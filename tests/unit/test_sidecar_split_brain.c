@@ -28,6 +28,9 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     for (size_t i = 0; i < count; i++) {
         out[i] = (struct etcd_status){
             .cluster = {url_equals(addresses[i], remote.address) ? remote.cluster.value : FAKE_CLUSTER}};
+        for (size_t k = 0; k < fake.view.list.count; k++)
+            if (url_list_contains(&fake.view.list.members[k].client_urls, addresses[i]))
+                out[i].member = fake.view.list.members[k].id;
         known[i] = cluster_id_is_known(out[i].cluster);
     }
 }
@@ -68,7 +71,7 @@ static int set_up(void **state)
         return -1;
     memset(&fake, 0, sizeof fake);
     fake_world_init(&fake, *state, 3);
-    fake.world.etcd.read_statuses = statuses;
+    fake.members.read_statuses = statuses;
     fake.world.etcd.poll = poll_cluster;
     fake.world.etcd.read_local_members = own_list;
     fake.world.agents.identify = identify_agent;

@@ -129,7 +129,7 @@ static void two_sites_round(struct published_status *round)
         for (size_t k = 0; k < round->member_count; k++)
             member->reaches[k] = i == 1 && k == 2 ? TRI_NO : TRI_YES;
     }
-    round->members[3].learner = (struct published_learner){
+    round->members[3].learner = (struct learner_report){
         .is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
 }
 

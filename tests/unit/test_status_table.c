@@ -137,8 +137,9 @@ static void a_lost_quorum(void **state)
     (void)state;
     published->health.quorum_read_at_ms = 0;
     published->members[0].is_leader = false;
-    published->members[0].is_healthy = published->members[1].is_healthy = published->members[2].is_healthy = TRI_NO;
-    published->members[0].has_no_quorum = true; /* it is running, so it need not be brought back */
+    published->members[0].signs.response = published->members[1].signs.response = published->members[2].signs.response =
+        RESPONSE_NONE;
+    published->members[0].signs.response = RESPONSE_NO_QUORUM; /* it is running, so it need not be brought back */
     assert_contains(
         published, &wide,
         "-  no quorum\n"
@@ -169,7 +170,7 @@ static void a_restore_comes_first_and_explains_the_missing_quorum(void **state)
         struct published_status *published = scene_well();
         char *table;
         published->health.quorum_read_at_ms = 0;
-        published->members[1].is_healthy = published->members[2].is_healthy = TRI_NO;
+        published->members[1].signs.response = published->members[2].signs.response = RESPONSE_NONE;
         published->restore.phase = rows[i].phase;
         published->restore.is_in_progress = rows[i].is_in_progress;
         published->restore.replaced_count = 1;
@@ -188,11 +189,11 @@ static void an_unpolled_member_is_not_shown_as_down(void **state)
     struct published_status *published = scene_well();
 
     (void)state;
-    published->members[1].is_healthy = published->members[2].is_healthy = TRI_UNKNOWN;
+    published->members[1].signs.response = published->members[2].signs.response = RESPONSE_UNKNOWN;
     assert_contains(published, &wide,
                     "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
     published = scene_well();
-    published->members[2].is_healthy = TRI_UNKNOWN;
+    published->members[2].signs.response = RESPONSE_UNKNOWN;
     assert_contains(published, &wide, "quorum    3 voters, 2 healthy, 1 not checked: failure tolerance is unknown\n");
     published = scene_well();
     published->members[1].has_lag =
@@ -264,18 +265,18 @@ static void a_joining_member_is_not_shown_as_down(void **state)
 
     (void)state;
     joiner->is_learner = true;
-    joiner->learner = (struct published_learner){.is_known = true,
-                                                 .is_measured = true,
-                                                 .is_by_bytes = TRI_NO,
-                                                 .fraction = 0.9,
-                                                 .entries_to_go = 8,
-                                                 .left_ms = -1};
+    joiner->learner = (struct learner_report){.is_known = true,
+                                              .is_measured = true,
+                                              .is_by_bytes = TRI_NO,
+                                              .fraction = 0.9,
+                                              .entries_to_go = 8,
+                                              .left_ms = -1};
     assert_contains(
         published, &wide,
         "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "
         "applied, 8 entries to go\n");
     published = scene_well();
-    published->members[2].learner = (struct published_learner){.is_known = true, .left_ms = -1};
+    published->members[2].learner = (struct learner_report){.is_known = true, .left_ms = -1};
     assert_contains(published, &wide, "1 may fail\nthis pod");
 }
 

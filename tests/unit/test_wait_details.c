@@ -303,7 +303,7 @@ static void etcdctl_is_advised_if_a_running_voter_is_unreachable_from_here(void 
     struct message message = {0};
 
     (void)state;
-    fake.world.etcd.read_peer_metrics = read_metrics;
+    fake.members.read_peer_metrics = read_metrics;
     only_the_second_answers();
     wait_details_describe_unavailable(&usher, "http://1", &message);
     assert_non_null(strstr(message.text, reason_sentence(REASON_VOTER_AWAY)));

@@ -469,10 +469,10 @@ static void invalid_peer_connections_are_rejected(void **state)
         int count; /* -1 = not read */
     } rows[] = {
         {"none", "# HELP x\netcd_server_has_leader 1\n", 0},
-        {"two",
+        {"one of two is connected",
          "#\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} "
          "1\netcd_network_active_peers{Local=\"1\",Remote=\"ac\"} 0\n",
-         2},
+         1},
         {"cut off", "#\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1", -1},
         {"no remote", "#\netcd_network_active_peers{Local=\"1\"} 1\n", -1},
         {"no member", "#\netcd_network_active_peers{Remote=\"0\"} 1\n", -1},
@@ -483,7 +483,7 @@ static void invalid_peer_connections_are_rejected(void **state)
         {"not a number", "#\netcd_network_active_peers{Remote=\"ab\"} NaN\n", -1},
         {"a negative value", "#\netcd_network_active_peers{Remote=\"ab\"} -1\n", -1},
     };
-    struct etcd_links links;
+    struct peer_links links;
     struct bounded_text text;
 
     (void)state;

@@ -216,14 +216,14 @@ static void peer_metrics_are_read_for_one_member(void **state)
                     remote = load_reply(version_of(state), "metrics-remote");
     struct member_id target = {strtoull(remote.body, NULL, 10)};
     struct peer_metrics reading = {0}, non_member = {0};
-    struct etcd_links links = {0};
+    struct peer_links links = {0};
     struct member_round_trips round_trips = {0};
 
     etcd_wire_read_round_trips(metrics.body, metrics.bytes, &round_trips);
     assert_true(round_trips.count == 1 && member_id_equals(round_trips.of[0].to, target) &&
                 round_trips.of[0].round_trip_ms == 1);
     assert_true(etcd_wire_read_links(metrics.body, metrics.bytes, &links));
-    assert_true(links.count == 1 && member_id_equals(links.of[0].id, target) && links.of[0].is_up);
+    assert_true(links.count == 1 && member_id_equals(links.connected[0], target));
     etcd_wire_read_peer_metrics(metrics.body, metrics.bytes, target, &reading);
     assert_true(reading.was_read && reading.shows_connected && reading.has_received_bytes);
     assert_true(reading.received_bytes > 0);
@@ -302,7 +302,7 @@ static void etcd_3_3_responses_are_parsed(void **state)
         "etcd_server_version{server_version=\"3.3.27\"} 1\n";
     struct etcd_status status = {0};
     struct peer_metrics reading = {0};
-    struct etcd_links links = {0};
+    struct peer_links links = {0};
 
     (void)state;
     assert_true(etcd_wire_read_status(status_text, sizeof status_text - 1, &status, NULL));

@@ -45,8 +45,7 @@ const char *cluster_view_remedy(const struct cluster_view *view, enum reason rea
                : reason_remedy(reason);
 }
 
-/* The highest commit index of a member that has served a linearizable read; 0 = unknown. */
-static uint64_t served_index(const struct cluster_view *view)
+uint64_t cluster_view_served_index(const struct cluster_view *view)
 {
     uint64_t index = 0;
 
@@ -61,12 +60,12 @@ static uint64_t served_index(const struct cluster_view *view)
 
 bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_index)
 {
-    return served_index(view) != 0 && applied_index > served_index(view);
+    return cluster_view_served_index(view) != 0 && applied_index > cluster_view_served_index(view);
 }
 
 bool cluster_view_is_ahead_of(const struct cluster_view *view, uint64_t commit_index)
 {
-    return commit_index != 0 && commit_index < served_index(view);
+    return commit_index != 0 && commit_index < cluster_view_served_index(view);
 }
 
 const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
@@ -79,6 +78,22 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
             member_id_equals(endpoint->member, endpoint->leader) &&
             (leader == NULL || endpoint->raft_term > leader->raft_term))
             leader = endpoint;
+    }
+    return leader;
+}
+
+struct member_id cluster_view_reported_leader(const struct cluster_view *view)
+{
+    struct member_id leader = {0};
+    uint64_t term = 0;
+
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &view->endpoints[i];
+        if (cluster_id_equals(endpoint->cluster, view->cluster) && endpoint->raft_term >= term &&
+            member_id_is_known(endpoint->leader)) {
+            term = endpoint->raft_term;
+            leader = endpoint->leader;
+        }
     }
     return leader;
 }

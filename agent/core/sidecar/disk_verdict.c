@@ -115,8 +115,7 @@ struct disk_report disk_judge_since_start(const struct disk_counters *counters, 
     return report;
 }
 
-int64_t disk_slowest_other(const struct member_list *list, const struct termination_report *reports,
-                           struct member_id ours)
+int64_t disk_slowest_other(const struct member_list *list, const struct agent_report *reports, struct member_id ours)
 {
     int64_t slowest_us = 0;
 

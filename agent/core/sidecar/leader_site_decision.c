@@ -28,7 +28,7 @@ static int64_t required_stable_ms(const struct leader_site_facts *facts)
 }
 
 /* With --leader-disk=fast, such a member would pass the leadership on again. */
-static bool has_slower_disk(const struct termination_report *ours, const struct termination_report *leader)
+static bool has_slower_disk(const struct agent_report *ours, const struct agent_report *leader)
 {
     return ours->disk.state == DISK_SLOW && leader->disk.state == DISK_OK;
 }
@@ -75,7 +75,7 @@ struct member_id leader_disk_choose(const struct leader_site_facts *facts, const
         !member_id_equals(seen->leader, seen->ours) || ours->state != DISK_SLOW || !is_stable(facts))
         return best;
     for (size_t i = 0; i < list->count; i++) {
-        const struct termination_report *report = &facts->reports[i];
+        const struct agent_report *report = &facts->reports[i];
         if (report->disk.has_passed_leadership)
             return (struct member_id){0};
         if (member_id_equals(list->members[i].id, seen->ours) || !is_far_faster(&report->disk, ours))

@@ -4,19 +4,6 @@
 
 size_t quorum_size(size_t voters) { return voters / 2 + 1; }
 
-void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out)
-{
-    *out = (struct quorum_health){0};
-    if (view->live != LIVE_REACHABLE)
-        return;
-    for (size_t i = 0; i < view->list.count; i++) {
-        const struct endpoint_view *endpoint =
-            cluster_view_find_endpoint(view, view->cluster, view->list.members[i].id);
-        out->is_healthy[i] =
-            endpoint != NULL && (endpoint->state == ENDPOINT_SERVING || endpoint->state == ENDPOINT_LEARNER);
-    }
-}
-
 size_t quorum_healthy_voters(const struct member_list *list, const struct quorum_health *health,
                              struct member_id except)
 {

@@ -83,20 +83,11 @@ void etcd_client_done(struct etcd_client *client);
 USHER_MUST_CHECK bool etcd_client_poll(struct etcd_client *client, const struct poll_request *request,
                                        struct deadline deadline, struct cluster_view *out_view,
                                        struct usher_error *err);
-/* Reads each member's status. For a learner that rejects the token it uses the metrics, which need no token. */
-void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
-                          struct deadline deadline, struct etcd_status *out_statuses, bool *out_known);
 /* These three are documented in struct etcd_api. */
+void etcd_client_ask(void *client, struct member_query *queries, size_t count, struct deadline deadline);
 USHER_MUST_CHECK bool etcd_client_own_list(void *client, const char *address, struct deadline deadline,
                                            struct cluster_id *out_cluster, struct member_id *out_from,
                                            struct member_list *out_list);
-void etcd_client_peer_metrics(void *client, const char *const *addresses, size_t count, struct member_id target,
-                              struct deadline deadline, struct peer_metrics *out_readings);
-void etcd_client_statuses_with_peer_metrics(struct etcd_client *client, const char *const *addresses, size_t count,
-                                            struct member_id target, struct deadline deadline,
-                                            struct etcd_status *out_statuses, bool *out_known,
-                                            struct peer_metrics *out_readings);
-/* Documented in struct etcd_api. */
 USHER_MUST_CHECK bool etcd_check_trial(void *client, const char *url, struct deadline deadline, struct etcd_status *out,
                                        struct usher_error *err);
 /* What a response must contain to count as a success. */

@@ -52,16 +52,9 @@ bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_stat
  * need. Most of the metrics come after that point. */
 bool etcd_wire_has_own_metrics(const char *text, size_t bytes);
 
-/* A member's peer connections, from its etcd_network_active_peers gauges. */
-struct etcd_links {
-    size_t count;
-    struct {
-        struct member_id id;
-        bool is_up;
-    } of[MEMBERS_MAX]; /* a peer that is not listed was never connected */
-};
-/* Returns false if etcd does not report peer connections, a sample cannot be parsed, or there are too many. */
-USHER_MUST_CHECK bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out);
+/* Parses the etcd_network_active_peers gauges. Returns false if etcd does not report peer connections, a sample cannot
+ * be parsed, or there are too many. */
+bool etcd_wire_read_links(const char *text, size_t bytes, struct peer_links *out);
 
 /* Parses the average round-trip time to each peer. Peers that have not been measured yet are omitted. */
 void etcd_wire_read_round_trips(const char *text, size_t bytes, struct member_round_trips *out);

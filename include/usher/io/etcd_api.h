@@ -54,26 +54,47 @@ struct etcd_status { /* as reported by one member */
     char downgrade_to[VERSION_BYTES];
 };
 
+enum status_source {
+    STATUS_NOT_ASKED = 0,
+    STATUS_FROM_REQUEST, /* needs a token. For a learner that rejects it, the metrics are used */
+    /* Needs no token, and includes the peer connections. It lacks the cluster, leader, term, alarms and learner flag.
+     * A port that serves only gRPC has no metrics, and gets a status request. */
+    STATUS_FROM_METRICS,
+};
+
+struct agent_query {
+    struct member_id member;
+    const char *url;             /* one of that member's URLs; its agent runs on the same host */
+    struct agent_report *report; /* zeroed by the caller; NULL = do not ask */
+};
+
+/* Questions to one etcd, or to one agent. The results must be zeroed on entry. */
+struct member_query {
+    const char *address; /* a client URL, which may lead to any member */
+    enum status_source source;
+    struct member_id about; /* read the peer metrics about this member; 0 = do not */
+    struct agent_query agent;
+
+    /* YES: the next three are filled. NO: no connection, or no response in time. UNKNOWN: any other failure. */
+    enum tri responded;
+    bool sees_leader;
+    struct etcd_status status;
+    struct peer_links links;
+    struct peer_metrics metrics;
+};
+
 struct etcd_api {
     /* Polls the endpoints with parallel linearizable reads. Returns false only on a local failure (no memory, no
      * socket); the cluster state is then LIVE_UNKNOWN. */
     USHER_MUST_CHECK bool (*poll)(void *self, const struct poll_request *request, struct deadline deadline,
                                   struct cluster_view *out_view, struct usher_error *err);
-    /* Status of several addresses in parallel. out_known[i] says whether out_statuses[i] was filled. */
-    void (*read_statuses)(void *self, const char *const *addresses, size_t count, struct deadline deadline,
-                          struct etcd_status *out_statuses, bool *out_known);
+    /* Sends all queries in one parallel round, and fills in their results. join/survey.h has the usual questions. */
+    void (*ask)(void *self, struct member_query *queries, size_t count, struct deadline deadline);
     /* Reads one member's local member list, which needs no quorum. It may be stale, so it never justifies adding or
      * removing a member. Returns false if there is no valid response. */
     USHER_MUST_CHECK bool (*read_local_members)(void *self, const char *address, struct deadline deadline,
                                                 struct cluster_id *out_cluster, struct member_id *out_from,
                                                 struct member_list *out_list);
-    /* Reads the peer metrics about `target` from /metrics of each address, in parallel. */
-    void (*read_peer_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
-                              struct deadline deadline, struct peer_metrics *out_readings);
-    /* Reads both in one round trip. The first address is that of `target`, which has no metrics about itself. */
-    void (*read_statuses_and_metrics)(void *self, const char *const *addresses, size_t count, struct member_id target,
-                                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
-                                      struct peer_metrics *out_readings);
     /* Reads the disk metrics from /metrics of one address. Leaves `out` as it is if they cannot be read. */
     void (*read_disk_counters)(void *self, const char *address, struct deadline deadline, struct disk_counters *out);
     /* Reads the cluster version, such as "3.5": the lowest that any address reports, or "" if none does. It does not

@@ -6,6 +6,7 @@
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/core/sidecar/quorum.h"
 #include "usher/io/world.h"
+#include "usher/join/survey.h"
 #include "usher/join/usher.h"
 
 enum {
@@ -13,10 +14,8 @@ enum {
     CLUSTER_POLL_MS = 5000,
     BRIEF_POLL_MS = 200, /* while clients wait for this member, and a missed response is harmless */
     RECORD_READ_MS = 1000,
-    PEER_METRICS_READ_MS = 1000,
     API_READ_MS = 1000,
     CLAIMS_READ_MS = 10 * 1000, /* one call for each PersistentVolumeClaim, once in a cluster's lifetime */
-    HEALTH_POLL_MS = 1000,
     REACHABILITY_MS = 1000,
     VERSIONS_POLL_MS = 1000,
     VERSIONS_CACHED_MS = 10 * 1000,
@@ -89,31 +88,12 @@ void observe_cluster(struct usher *usher, struct deadline deadline);
 void observe_add_address(struct poll_request *request, const char *text, bool is_remembered);
 void observe_add_known_addresses(const struct usher *usher, struct poll_request *request);
 
-/* Determines which listed members are healthy, for the quorum rule. Queries those that the poll missed, in parallel. */
-void observe_health(const struct usher *usher, struct quorum_health *out);
-/* Also marks as healthy the voters that we cannot reach, but from which the leader receives traffic. */
-void observe_peer_traffic(const struct usher *usher, struct quorum_health *health);
-
-/* Reads what the member at `address` reports about its connection to member `id`. */
-struct peer_metrics observe_peer_metrics(const struct usher *usher, const char *address, struct member_id id);
-
 /* The launcher, in etcd's container, writes etcd's version here as one line. It is more reliable than an image tag. */
 #define ETCD_VERSION_FILE "etcd-version"
 
 /* After each poll: caches the reported versions, and copies the known ones into the view's member list. Only with an
  * empty volume does it send requests: in parallel, to the members that have not reported for VERSIONS_CACHED_MS. */
 void observe_member_versions(struct usher *usher);
-
-/* Indexed like the view's member list. The addresses are borrowed from the view. */
-struct member_answers {
-    const char *address[MEMBERS_MAX]; /* where the member responded with its own ID; NULL = nowhere */
-    struct etcd_status status[MEMBERS_MAX];
-};
-
-/* Queries members for their own status. Of a member's client URLs (an internal and an external one, say), some may be
- * unreachable or lead to another member. So all are queried in parallel, and only a response with its ID counts. */
-void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
-                 struct deadline deadline, struct member_answers *out);
 
 /* Reads the peer metrics of the view's voters, except `target`, once and in parallel, and returns the verdict so far on
  * whether `target` is dead. Without a member list or memory, returns UNKNOWN and leaves the watch unchanged. */

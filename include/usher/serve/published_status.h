@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "usher/compiler.h"
+#include "usher/core/cluster/member_health.h"
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/join_facts.h"
@@ -32,20 +33,6 @@ enum {
     ROUND_KEPT_MS = 15 * 1000,
 };
 
-/* A learner's progress. */
-struct published_learner {
-    bool is_known;
-    bool is_measured; /* the next three fields hold the last measurement */
-    double fraction;  /* 0 to 1 */
-    uint64_t entries_to_go;
-    int64_t bytes_to_go;
-    enum tri is_by_bytes; /* measured by bytes on disk, not by Raft indexes; an older agent does not say */
-    int64_t left_ms;      /* estimate; -1 = none */
-    int64_t idle_ms;      /* without progress */
-    bool is_stalled;
-    int64_t learner_since_ms;
-};
-
 /* Scheduled etcd snapshots (backups). */
 struct published_schedule {
     int64_t every_ms; /* 0 = off */
@@ -53,12 +40,13 @@ struct published_schedule {
     char failure[PUBLISHED_TEXT_BYTES]; /* of our own sidecar, until a snapshot succeeds; "" = none */
 };
 
+struct etcd_status; /* io/etcd_api.h */
+
 struct published_member {
     struct member_id id;
     char name[NAME_BYTES];
     bool is_learner, is_started, is_leader;
-    enum tri is_healthy;         /* TRI_UNKNOWN = not queried, or no response yet */
-    bool has_no_quorum;          /* it responds, and is unhealthy only for lack of a quorum */
+    struct member_signs signs;   /* for published_member_health() */
     bool is_asked_by_grpc;       /* instead of through etcd's JSON gateway */
     char version[VERSION_BYTES]; /* "" = unknown */
     int64_t db_size_bytes;       /* -1 = unknown */
@@ -70,17 +58,23 @@ struct published_member {
     char peer_url[URL_BYTES];      /* the first */
     /* When it was last queried; -1 = never. The fields above date from then, except those from the member list. */
     int64_t received_at_ms;
-    struct disk_report disk; /* as its own agent reports it. A stalled member is read as unhealthy */
+    struct disk_report disk; /* as its own agent reports it */
     int64_t disk_at_ms;      /* when that agent was asked */
 
     /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;
-    uint64_t lag;                     /* entries that another member had applied, and this one had not */
-    uint64_t connections;             /* from remote clients */
-    struct published_learner learner; /* as reported by its own sidecar */
-    bool snapshot_failed;             /* likewise: it failed to take the last snapshot that was due */
-    enum tri reaches[MEMBERS_MAX];    /* whether it reaches each member's peer URL, indexed like `members` */
+    uint64_t lag;                  /* entries that another member had applied, and this one had not */
+    uint64_t connections;          /* from remote clients */
+    struct learner_report learner; /* as reported by its own sidecar */
+    bool snapshot_failed;          /* likewise: it failed to take the last snapshot that was due */
+    enum tri reaches[MEMBERS_MAX]; /* whether it reaches each member's peer URL, indexed like `members` */
 };
+
+/* Judges the member by its signs and by its agent's last report on its disk. */
+enum member_health published_member_health(const struct published_member *member);
+/* Records a survey's signs, and the status that the member reported in it, if any. */
+void published_member_take(struct published_member *member, struct member_signs signs,
+                           const struct etcd_status *status_or_null, int64_t at_ms);
 
 struct published_status {
     /* -- identity -- */
@@ -113,7 +107,7 @@ struct published_status {
     int64_t waiting_since_ms;
     char waiting_text[PUBLISHED_TEXT_BYTES];
 
-    struct published_learner learner; /* while our member is a learner */
+    struct learner_report learner; /* while our member is a learner */
 
     /* -- another member that is a learner, and so blocks the next join -- */
     struct {

@@ -5,6 +5,8 @@
 #include "usher/core/sidecar/promote_decision.h"
 #include "usher/util/message.h"
 
+enum { MEMBERS_SURVEY_EVERY_MS = 30 * 1000 };
+
 struct report {
     struct task_status status; /* published as it is; status/publish.c evaluates the other fields */
 
@@ -19,6 +21,10 @@ struct report {
     /* -- urls.c -- */
     enum reason peer_url_problem; /* why our new peer URLs are unusable (a typo, for example); UNKNOWN = no problem */
     bool has_moved;               /* there is no quorum, and the other members still use our former peer URLs */
+
+    /* -- split_brain.c -- */
+    const struct survey *survey; /* the last periodic one (join/survey.h), whose addresses are stale; NULL = none */
+    int64_t survey_at_ms;
 
     /* -- clusters.c -- */
     bool may_bootstrap_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */

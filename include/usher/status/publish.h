@@ -8,13 +8,8 @@
 /* Copies the main loop's state. `out` is zeroed, or the previous status, whose responses are kept for a while. */
 void publish_fill(const struct sidecar *sidecar, struct published_status *out);
 
-/* Records a member's status that a sidecar task got (NULL = no response), for the next published status. */
-void publish_note_status(struct published_status *out, const char *address, const struct etcd_status *status_or_null,
-                         int64_t now_ms);
-
-/* Polls all members while a client is viewing the cluster's status (`etcd-usher status`, GET / and /status).
- * Each etcd's metrics, which need no token, give its health, progress and peer connections. Each sidecar's /status
- * gives its client connections and learner progress. Polling has its own thread, so that an unresponsive member delays
+/* Surveys the members (join/survey.h) while a client is viewing the cluster's status (`etcd-usher status`, GET / and
+ * /status). It reads etcd's metrics, which need no token. It has its own thread, so that an unresponsive member delays
  * neither probes nor the main loop. The results are only displayed; no decision uses them. */
 struct cluster_poll;
 

@@ -6,6 +6,7 @@
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/member_list.h"
+#include "usher/core/cluster/taken_snapshot.h"
 
 /* The entries of `capabilities`. Agents are told apart by these, never by their version. An agent without that field
  * supports restore requests if it reports `restore`, and none of the others. */
@@ -37,12 +38,36 @@ struct member_disks {
     } of[MEMBERS_MAX];
 };
 
-/* One agent's report. `responded` is false if it did not respond. */
-struct termination_report {
-    bool responded;
+/* A learner's progress. */
+struct learner_report {
+    bool is_known;
+    bool is_measured; /* the next three fields hold the last measurement */
+    double fraction;  /* 0 to 1 */
+    uint64_t entries_to_go;
+    int64_t bytes_to_go;
+    enum tri is_by_bytes; /* measured by bytes on disk, not by Raft indexes; an older agent does not say */
+    int64_t left_ms;      /* estimate; -1 = none */
+    int64_t idle_ms;      /* without progress */
+    bool is_stalled;
+    int64_t learner_since_ms;
+};
+
+/* The report of a listed member's agent. Zeroed = no response. */
+struct agent_report {
+    /* From any agent on the member's host, which may have lost its volume and with it the member's ID. */
+    struct taken_snapshot last_snapshot; /* the latest one that it knows of, from any member */
+    bool is_taking_snapshot;
+
+    bool responded; /* with that member's ID. Only then are the following fields filled */
+    struct cluster_id cluster;
     struct pod_termination end;
     bool wants_to_lead; /* --leader-side=ours */
     struct disk_report disk;
+    struct learner_report learner;
+    bool snapshot_failed; /* it failed to take the last snapshot that was due */
+    bool has_free_bytes, has_connections;
+    int64_t free_bytes;   /* on the data volume */
+    uint64_t connections; /* from remote clients */
 };
 
 /* A summary of the data on a member's volume, used to choose a volume after a quorum loss

@@ -84,6 +84,11 @@ bool cluster_view_may_vote(const struct cluster_view *view, struct cluster_id cl
 /* Returns the endpoint that reports itself as the leader of view->cluster, or NULL if the leader did not respond. A
  * partitioned former leader may report that too, so the highest term wins. */
 const struct endpoint_view *cluster_view_leader(const struct cluster_view *view);
+/* Returns the leader that any member of view->cluster reports in the highest term; 0 = none does. */
+struct member_id cluster_view_reported_leader(const struct cluster_view *view);
+
+/* Returns the highest commit index of a member that has served a linearizable read; 0 = unknown. */
+uint64_t cluster_view_served_index(const struct cluster_view *view);
 
 /* Returns true if the responding members' Raft logs end before `applied_index`, the applied index of some member's
  * data. A removal follows every entry that the removed member had, so they cannot have removed that member: they

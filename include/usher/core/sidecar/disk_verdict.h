@@ -61,7 +61,6 @@ struct disk_report disk_judge_since_start(const struct disk_counters *counters, 
 
 /* Returns the highest fsync latency among the other voters, or 0 unless all of them report one. `reports` is indexed
  * like `list`. */
-int64_t disk_slowest_other(const struct member_list *list, const struct termination_report *reports,
-                           struct member_id ours);
+int64_t disk_slowest_other(const struct member_list *list, const struct agent_report *reports, struct member_id ours);
 
 const char *disk_state_name(enum disk_state state); /* "unknown", "ok", "slow", "stalled" */

@@ -8,8 +8,8 @@
 #include "usher/core/sidecar/cluster_facts.h"
 
 struct leader_site_facts {
-    const struct cluster_facts *seen;         /* a fresh poll of all members: view, cluster, ours, leader, health */
-    const struct termination_report *reports; /* what each member's agent reports, by index in the view's list */
+    const struct cluster_facts *seen;   /* a fresh poll of all members: view, cluster, ours, leader, health */
+    const struct agent_report *reports; /* what each member's agent reports, by index in the view's list */
     int64_t leader_stable_ms; /* how long leader and term have been unchanged while the local etcd had a quorum */
 };
 

@@ -19,6 +19,13 @@ struct peer_metrics {
     bool is_here;                       /* that address belongs to this machine */
 };
 
+/* One etcd's connections to all its peers. Zeroed = not reported. */
+struct peer_links {
+    bool is_known;
+    size_t count;
+    struct member_id connected[MEMBERS_MAX];
+};
+
 /* Both depend on our own polls. A longer --heartbeat-interval only delays a promotion until the next heartbeat. */
 enum { TRAFFIC_FRESH_MS = 1000, TRAFFIC_GAP_MS = 5000 };
 

@@ -1,9 +1,8 @@
 /* Decides whether a member can be removed without losing the quorum (docs/design.md, Quorum rule).
  *
- * A voter may be removed if a quorum of the remaining voters is healthy. A member is healthy if it responds with its
- * own ID in this cluster and has a leader or, if we cannot query it, the leader receives traffic from it
- * (join/observe.h). Adding or removing a learner does not affect the quorum, and needs only a linearizable read. The
- * last voter is never removed. etcd enforces its own 5-second rule; the agent waits if etcd refuses.
+ * A voter may be removed if a quorum of the remaining voters is healthy. core/cluster/member_health.h defines
+ * that term. Adding or removing a learner does not affect the quorum, and needs only a linearizable read. The last
+ * voter is never removed. etcd enforces its own 5-second rule; the agent waits if etcd refuses.
  *
  * Promotions need no such rule. Raft commits one with a quorum of the old voters, and those plus the healthy new voter
  * are a quorum of the new configuration. */
@@ -18,10 +17,6 @@ size_t quorum_size(size_t voters); /* voters / 2 + 1; for 0 voters that is 1, wh
 struct quorum_health {
     bool is_healthy[MEMBERS_MAX];
 };
-
-/* Marks the members whose endpoints responded in this poll, as serving voters or learners of the list's cluster.
- * observe_health() also queries the remaining members. */
-void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out);
 
 /* Counts the healthy voters other than `except` (0 = count all). */
 size_t quorum_healthy_voters(const struct member_list *list, const struct quorum_health *health,

@@ -43,8 +43,8 @@ static int set_up(void **state)
     int result = scratch_make(state);
 
     fake_world_init(&fake, *state, 4);
-    fake.world.etcd.read_statuses = statuses;
-    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    fake.members.read_statuses = statuses;
+    fake.members.read_peer_metrics = read_peer_metrics;
     fake.view.endpoint_count = 0; /* the poll returned no endpoints */
     for (unsigned i = 0; i < 4; i++) {
         struct url_list *urls = &fake.view.list.members[i].client_urls;
@@ -58,15 +58,15 @@ static int set_up(void **state)
 static void the_url_that_reaches_each_member_is_found(void **state)
 {
     static const bool all[MEMBERS_MAX] = {true, true, true, true};
-    struct member_answers answers;
+    struct survey survey;
 
     (void)state;
-    ask_members(&fake.world, &fake.view, all, deadline_in_ms(1000), &answers);
-    assert_string_equal(answers.address[0], "http://inner-1:2379");
-    assert_string_equal(answers.address[1], "http://inner-2:2379");
-    assert_null(answers.address[2]);
-    assert_string_equal(answers.address[3], "http://inner-4:2379"); /* localhost reaches another member */
-    assert_int_equal(answers.status[3].member.value, 4);
+    survey_members(&fake.world, &fake.view, all, deadline_in_ms(1000), &survey);
+    assert_string_equal(survey.of[0].address, "http://inner-1:2379");
+    assert_string_equal(survey.of[1].address, "http://inner-2:2379");
+    assert_null(survey.of[2].address);
+    assert_string_equal(survey.of[3].address, "http://inner-4:2379"); /* localhost reaches another member */
+    assert_int_equal(survey.of[3].status.member.value, 4);
 }
 
 static void peer_metrics_are_read_at_the_reachable_url(void **state)
@@ -95,7 +95,7 @@ static void a_voter_with_one_url_needs_no_search(void **state)
 
     (void)state;
     peer_connectivity_reset(&watch);
-    fake.world.etcd.read_statuses = count_statuses;
+    fake.members.read_statuses = count_statuses;
     fake.view.list.members[1].client_urls.count = 1;
     (void)connectivity_watch_read(&watch, &fake.world, &fake.view, (struct member_id){1}, deadline_in_ms(1000));
     assert_int_equal(fake.status_calls, 4);
@@ -108,5 +108,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(peer_metrics_are_read_at_the_reachable_url, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(a_voter_with_one_url_needs_no_search, set_up, scratch_remove),
     };
-    return cmocka_run_group_tests_name("ask_members", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("survey_members", tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ static bool is_healthy(void)
     struct quorum_health health;
 
     sidecar.usher.view = fake.view;
-    observe_health(&sidecar.usher, &health);
+    survey_health(sidecar.usher.world, &sidecar.usher.view, POLL_ENDED_EARLY, &health);
     assert_true(health.is_healthy[0] && health.is_healthy[1]);
     return health.is_healthy[2];
 }
@@ -61,7 +61,7 @@ static void the_position_in_the_member_list_does_not_matter(void **state)
     fake.view.endpoints[0].member.value = 0;
     fake.answers_status[0] = false;
     sidecar.usher.view = fake.view;
-    observe_health(&sidecar.usher, &health);
+    survey_health(sidecar.usher.world, &sidecar.usher.view, POLL_ENDED_EARLY, &health);
     assert_true(health.is_healthy[0]);
 }
 
@@ -96,7 +96,7 @@ static void read_peer_metrics(void *self, const char *const *addresses, size_t c
 static void a_single_burst_of_traffic_is_not_enough(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    fake.members.read_peer_metrics = read_peer_metrics;
     for (reads_with_traffic = 1; reads_with_traffic <= 3; reads_with_traffic++) { /* the first read is the baseline */
         reads = 0;
         assert_int_equal(is_healthy(), reads_with_traffic == 3);
@@ -107,7 +107,7 @@ static void a_single_burst_of_traffic_is_not_enough(void **state)
 static void the_leader_of_the_highest_term_is_queried(void **state)
 {
     (void)state;
-    fake.world.etcd.read_peer_metrics = read_peer_metrics;
+    fake.members.read_peer_metrics = read_peer_metrics;
     reads_with_traffic = 3;
     fake.view.endpoints[0].raft_term = 8;
     fake.view.endpoints[1].raft_term = 7;
@@ -177,7 +177,7 @@ static void only_started_members_that_the_poll_missed_are_queried(void **state)
     assert_false(is_healthy());
     assert_int_equal(fake.status_calls, 0);
     sidecar.usher.view.endpoints[0].member.value = 0;
-    observe_health(&sidecar.usher, &health);
+    survey_health(sidecar.usher.world, &sidecar.usher.view, POLL_ENDED_EARLY, &health);
     assert_true(health.is_healthy[0] && !health.is_healthy[2]);
     assert_true(fake.status_calls == 1 && fake.metric_reads == 0);
 }
@@ -197,5 +197,5 @@ int main(void)
         TEST(a_member_that_knows_no_leader_does_not_hide_it),
         TEST(only_started_members_that_the_poll_missed_are_queried),
     };
-    return cmocka_run_group_tests_name("observe_health", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("survey_health", tests, NULL, NULL);
 }
