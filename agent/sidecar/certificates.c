@@ -3,6 +3,8 @@
  *
  * Also warns once etcd serves a peer certificate that it does not trust itself. It reads its certificate for each
  * connection, but its CAs only at startup. So after a change of the CA, only the open connections keep working. */
+#include "certificates.h"
+
 #include <sys/stat.h>
 #include <time.h>
 
@@ -28,7 +30,6 @@ struct memory {
     int64_t reported_s; /* the expiry that was last reported */
     struct message warning;
 
-    char peer_ca_path[PLAN_PATH_BYTES];
     enum tri is_untrusted;
     struct message distrust; /* empty unless etcd distrusts its own peer certificate */
 };
@@ -103,23 +104,43 @@ static bool read_served(struct memory *memory, const struct usher *usher, enum k
     return chain.until_s != 0;
 }
 
-/* The peer certificate is verified against the launcher's copy of the CAs that etcd loaded. */
+/* Returns the path of the launcher's copy of the peer CAs that etcd loaded, or NULL if there is none. */
+static const char *loaded_peer_ca(const struct settings *settings, char path[PLAN_PATH_BYTES])
+{
+    struct stat entry;
+
+    return stat(plan_dir_path(settings, ETCD_PEER_CA_FILE, path), &entry) == 0 && entry.st_size > 0 ? path : NULL;
+}
+
+bool certificates_distrust_own(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    const struct url_list *urls = &usher->settings->join.peer_urls;
+    char path[PLAN_PATH_BYTES];
+    const char *peer_ca = loaded_peer_ca(usher->settings, path);
+    struct certificate_times chain = {0};
+
+    if (peer_ca != NULL && urls->count > 0 && iteration->own.answered)
+        chain =
+            usher->world->network.read_certificate(usher->world->self, urls->url[0], peer_ca, deadline_in_ms(ASK_MS));
+    return chain.until_s != 0 && chain.is_untrusted;
+}
+
 static void read_chains(struct memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
-    const char *peer_ca = plan_dir_path(settings, ETCD_PEER_CA_FILE, memory->peer_ca_path);
-    struct stat entry;
-    bool has_peer_ca = stat(peer_ca, &entry) == 0 && entry.st_size > 0;
+    char path[PLAN_PATH_BYTES];
+    const char *peer_ca = loaded_peer_ca(settings, path);
 
     memory->chains[KIND_AGENT] = certificate_read_chain(settings->tls.cert, settings->tls.cacert);
     if (iteration->own.port_accepts == TRI_NO)
         return;
     (void)read_served(memory, usher, KIND_SERVER, settings->local_endpoint, NULL);
     if (settings->join.peer_urls.count > 0 &&
-        read_served(memory, usher, KIND_PEER, settings->join.peer_urls.url[0], has_peer_ca ? peer_ca : NULL))
+        read_served(memory, usher, KIND_PEER, settings->join.peer_urls.url[0], peer_ca))
         judge_trust(memory, usher,
-                    !has_peer_ca                             ? TRI_UNKNOWN
+                    peer_ca == NULL                          ? TRI_UNKNOWN
                     : memory->chains[KIND_PEER].is_untrusted ? TRI_YES
                                                              : TRI_NO);
 }

@@ -29,7 +29,9 @@ struct restart_hold { /* delays a restart that would lose the quorum */
     struct message reported; /* the last text reported, to avoid repeats */
     enum reason reported_reason;
     int64_t report_again_at_ms;
-    unsigned events; /* number of RestartHeld events sent */
+    unsigned events;           /* number of RestartHeld events sent */
+    bool would_not_rejoin;     /* as of the last check of our peer certificate */
+    int64_t certificate_at_ms; /* when the next one is due */
 };
 
 /* The explanation of a leave that waits. */

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "certificates.h"
 #include "grace.h"
 #include "leave.h"
 #include "usher/core/sidecar/leave_decision.h"
@@ -144,6 +145,7 @@ static void other_pods_fill(struct other_pods *others, const struct iteration *i
 
 /* --- the hold --- */
 enum { TRANSFER_MS = 3000, POLL_AGAIN_MS = 200, EVENTS_MAX = 3 };
+enum { CERTIFICATE_AGAIN_MS = 5000 }; /* etcd logs each check of its peer port */
 
 static void begin(struct restart_hold *hold, int64_t asked_since_ms)
 {
@@ -170,7 +172,7 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
     iteration_send_progress(iteration, &message);
     iteration_note(iteration, "hold", decision->reason, &message);
     log_action(LOG_LEVEL_WARN, "hold", decision->reason, &message);
-    if (decision->reason == REASON_RESTART_QUORUM && hold->events < EVENTS_MAX) {
+    if (reason_has_remedy(decision->reason) && hold->events < EVENTS_MAX) {
         hold->events++;
         usher_event(iteration->usher, true, "RestartHeld", &message);
     }
@@ -250,6 +252,9 @@ static struct restart_decision decide(struct leaving *leaving, const struct iter
 
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
+    if (restart->has_api && iteration_is_due(iteration, &leaving->restart.certificate_at_ms, CERTIFICATE_AGAIN_MS))
+        leaving->restart.would_not_rejoin = certificates_distrust_own(iteration);
+    restart->would_not_rejoin = leaving->restart.would_not_rejoin;
     restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
     restart->has_lost_third_voter = member_list_voter_count(&leave->cluster.view->list) == 2 &&
                                     iteration->three_voters_at_ms >= 0 &&

@@ -144,8 +144,10 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
         add_tolerance(message, &facts->leave->cluster.view->list, &facts->health);
         message_seen(message, "; without this member %zu would remain, and %zu are needed", decision->left,
                      quorum_size(decision->voters));
-        add_remedy(message, decision->reason);
     }
+    if (decision->reason == REASON_PEER_CERTIFICATE_UNTRUSTED)
+        message_prepend(message, "delaying this restart: ");
+    add_remedy(message, decision->reason);
 }
 
 /* --- a leave --- */

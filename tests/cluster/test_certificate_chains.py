@@ -1,4 +1,5 @@
 """The certificate chain that is in use: renewals in place, intermediates, unused CAs, and a new issuer."""
+import contextlib
 import json
 import signal
 import subprocess
@@ -6,7 +7,9 @@ import time
 
 import pytest
 from bed.process import wait_until
+from kube_api import KubeApi
 from test_disks import metric
+from test_restart_edges import assert_stays_held, start_hook, wait_until_held
 from test_restarts import said
 
 DAY = 86400
@@ -14,11 +17,12 @@ pytestmark = pytest.mark.one_version
 
 
 class Certificate:
-    """A CA, or with `pod` a certificate for its address. It is self-signed without `signer`."""
+    """A CA, or with `pod` a certificate for the addresses of all pods. It is self-signed without `signer`."""
 
     def __init__(self, bed, name, days, signer=None, pod=None):
         self.path, self.key = bed.folder / f"{name}.crt", bed.folder / f"{name}.key"
-        extensions = ["basicConstraints=critical,CA:FALSE", f"subjectAltName=IP:{pod.ip},IP:127.0.0.1"] if pod else []
+        addresses = "".join(f"IP:{each.ip}," for each in bed.pods)
+        extensions = ["basicConstraints=critical,CA:FALSE", f"subjectAltName={addresses}IP:127.0.0.1"] if pod else []
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
                         "-nodes", "-subj", f"/O={name}", "-days", str(days), "-keyout", self.key, "-out", self.path,
                         *(["-CA", signer.path, "-CAkey", signer.key] if signer else []),
@@ -98,6 +102,24 @@ def test_a_new_issuer_is_reported_before_any_restart(bed):
     mount(bed, [old, new], [Certificate(bed, "third", 100, new, pod)])
     wait_for_expiry_in(pod, 100)
     assert metric(pod, "peer_certificate_untrusted") == 0 and len(said(pod, "peer-certificate-untrusted")) == 1
+
+
+def test_a_member_that_could_not_rejoin_is_held_until_the_certificate_is_back(bed):
+    pods = bed.set(3, leave="proven")
+    old, new = Certificate(bed, "old", 3650), Certificate(bed, "new", 3650)
+    first = Certificate(bed, "first", 90, old, pods[0])
+    mount(bed, [old], [first])
+    for pod in pods:
+        use_tls(bed, pod)
+    with contextlib.closing(KubeApi(bed, pods)) as api:
+        bed.grow(pods)
+        mount(bed, [new], [Certificate(bed, "second", 91, new, pods[0])])
+        api.delete(pods[2], 600)
+        hook = start_hook(pods[2])
+        wait_until_held(pods[2], hook, "peer-certificate-untrusted", "delaying this restart")
+        assert_stays_held(hook, 2)
+        mount(bed, [old], [first])
+        assert hook.wait(60) == 0
 
 
 def test_the_peer_ca_counts_although_the_agent_does_not_use_it(bed):

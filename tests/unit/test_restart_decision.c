@@ -65,6 +65,18 @@ static struct fixture *fixture_new(void)
 }
 
 static void plain(struct fixture *b) { (void)b; }
+static void untrusted(struct fixture *b) { b->facts.would_not_rejoin = true; }
+static void untrusted_without_api(struct fixture *b) { untrusted(b), b->facts.has_api = false; }
+static void untrusted_alone(struct fixture *b)
+{
+    untrusted(b), b->view.list.count = 1, b->leave.cluster.ours.value = 0xa0;
+}
+static void untrusted_all_terminate(struct fixture *b)
+{
+    untrusted(b);
+    for (int i = 0; i < 3; i++)
+        b->facts.others[i] = (struct other_pod){.answer = API_FOUND, .is_terminating = true, .ordinal = i};
+}
 static void down(struct fixture *b, size_t at)
 {
     b->facts.health.is_healthy[at] = false, b->view.endpoints[at].state = ENDPOINT_UNREACHABLE;
@@ -254,6 +266,10 @@ static const struct row {
 } rows[] = {
     {"all healthy: restart immediately", plain, RESTART_GO, REASON_UNKNOWN, 0},
     {"one of three is down", one_down, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"our peer certificate is untrusted", untrusted, RESTART_HOLD, REASON_PEER_CERTIFICATE_UNTRUSTED, 0},
+    {"untrusted, outside Kubernetes", untrusted_without_api, RESTART_GO, REASON_UNKNOWN, 0},
+    {"untrusted, and the only voter", untrusted_alone, RESTART_GO, REASON_UNKNOWN, 0},
+    {"untrusted, and all pods restart together", untrusted_all_terminate, RESTART_HOLD, REASON_RESTART_TURN, 0},
     {"nothing is known", one_down_zeroed, RESTART_GO, REASON_UNKNOWN, 0},
     {"one down, GET /prestop, the pod is terminating", one_down_http, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"one down, GET /prestop without proof of termination", one_down_http_unproven, RESTART_GO, REASON_UNKNOWN, 0},

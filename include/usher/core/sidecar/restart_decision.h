@@ -3,6 +3,8 @@
  * period ends. It makes no difference which site the missing voters belong to, or how long they have been missing. A
  * leader transfers the leadership before it stops.
  *
+ * A voter that could not rejoin is held too, unless all pods of our set restart together, which is the remedy.
+ *
  * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report
  * their termination in /status.
  *
@@ -30,6 +32,7 @@ struct restart_facts {
     /* etcd refuses the agent its member list, and the view holds the voters that were last seen. That is enough for a
      * hold, which changes no membership. */
     bool list_is_remembered;
+    bool would_not_rejoin;     /* the CAs that the members loaded at startup reject our present peer certificate */
     bool has_api;              /* a Kubernetes API is configured, even if it is unavailable now */
     bool set_wants_no_pods;    /* the whole StatefulSet is scaled to 0, being deleted, or gone */
     bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
