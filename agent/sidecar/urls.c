@@ -1,12 +1,13 @@
 /* Keeps our peer URLs in the member list up to date, and warns if the other members still use a former address. */
 #include <string.h>
 
+#include "usher/core/cluster/etcd_timing.h"
 #include "usher/core/sidecar/url_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
-enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000 };
+enum { AGAIN_MS = 5000, REACH_MS = 1500 };
 
 struct memory {
     int64_t again_at_ms;  /* when a stale entry is checked again */
@@ -165,9 +166,9 @@ static void report_address_change(struct memory *memory, const struct iteration 
     }
     if (memory->no_quorum_since_ms == 0)
         memory->no_quorum_since_ms = now_ms;
-    if (memory->has_moved || now_ms - memory->no_quorum_since_ms < ELECTED_BY_MS ||
-        usher->state_file_status != STATE_FILE_READ ||
-        !url_has_moved(&usher->state_file.registered, &usher->settings->join.peer_urls))
+    if (memory->has_moved || usher->state_file_status != STATE_FILE_READ ||
+        !url_has_moved(&usher->state_file.registered, &usher->settings->join.peer_urls) ||
+        now_ms - memory->no_quorum_since_ms < election_over_ms(observe_election_timeout_ms(iteration->usher)) / 2)
         return;
     if (observe_resolves_to_us(usher, &usher->state_file.registered, deadline_in_ms(REACH_MS))) {
         memory->no_quorum_since_ms = now_ms; /* same host, spelled differently: resolve again later */
