@@ -209,7 +209,7 @@ static bool add_disconnected_voters(const struct usher *usher, const char *addre
 
 void wait_details_describe_unavailable(const struct usher *usher, const char *address, struct message *out)
 {
-    message_set(out, "%s", reason_sentence(REASON_VOTER_AWAY));
+    message_set(out, "%s (etcdserver: unhealthy cluster)", reason_sentence(REASON_VOTER_AWAY));
     if (!add_unresponsive_voters(usher, address, out) && !add_disconnected_voters(usher, address, out))
         message_seen(out, "all voters respond; etcd accepts the change once they have been connected for 5 s");
 }

@@ -63,8 +63,7 @@
                 "from here"))                                                                                          \
     X(159, NAMES_UNCLEAR, "names-unclear", "J10", "waiting to join: DNS lookups for the peer URLs get no response",    \
       NO_ACTION("nothing: after 10 s the agent continues without this check"))                                         \
-    X(160, VOTER_AWAY, "voter-away", "J10",                                                                            \
-      "cannot join while a voter is unavailable (etcdserver: unhealthy cluster)",                                      \
+    X(160, VOTER_AWAY, "voter-away", "J10", "cannot join while a voter is unavailable",                                \
       "start that voter. If it is permanently gone, remove it by its ID")                                              \
     X(161, START_AWAITED, "start-awaited", "J9",                                                                       \
       "starting etcd as the unstarted voter registered at this peer URL: the quorum needs it", NO_REMEDY)              \
