@@ -1,5 +1,6 @@
 """Restart holds when the agent knows little, or the membership changes: a slow API server, no credentials, a hung etcd, a lost volume."""
 import contextlib
+import json
 import signal
 import subprocess
 import time
@@ -111,6 +112,7 @@ def test_a_hold_lasts_while_a_lost_volume_is_replaced(bed, api):  # noqa: F811
 def test_an_agent_without_credentials_holds_only_for_the_quorum(bed, api, secret):  # noqa: F811
     """Authentication was enabled, and the pods restart to get their credentials. etcd 3.5 and later refuse the member list until then."""
     pods = list(api.pods.values())
+    wait_until(lambda: all(len(json.loads((pod.data / "usher.json").read_text())["voters"]) == 3 for pod in pods), "all agents know three voters")
     enable_auth(pods[0])
     wait_until(lambda: all(said(pod, "no-user") for pod in pods), "all agents are refused")
     api.delete(pods[2], grace=300)
