@@ -116,7 +116,6 @@ static bool start(struct parts *parts, struct usher_error *err)
     parts->sidecar.take_poke = take_poke;
     parts->sidecar.take_prompt = take_prompt;
     parts->sidecar.publish_self = parts->sidecar.take_poke_self = parts;
-    footprint_release_startup_pages();
     return true;
 }
 

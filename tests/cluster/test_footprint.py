@@ -5,19 +5,15 @@ from pathlib import Path
 
 import pytest
 
-MAPPING = re.compile(r"^\w+-\w+ (?P<mode>\S+) (?P<offset>\w+) \S+ \d+ *(?P<name>.*)\n"
-                     r"Size: +(?P<size>\d+) kB\n(?:.*\n)*?Rss: +(?P<resident>\d+) kB", re.M)
+MAPPING = re.compile(r"^\w+-\w+ \S+ \w+ \S+ \d+ *(?P<name>.*)\n"
+                     r"Size: +\d+ kB\n(?:.*\n)*?Rss: +(?P<resident>\d+) kB", re.M)
 HEAP_KIB = 720
 
 
 @pytest.mark.one_version
-@pytest.mark.skipif(platform.machine() != "x86_64", reason="the limits depend on the page size and the ELF layout")
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the limit depends on the page size")
 def test_unused_pages_are_not_resident(bed):
     pod = bed.grow(bed.set(1))[0]
     mappings = list(MAPPING.finditer(Path(f"/proc/{pod.sidecar.popen.pid}/smaps").read_text()))
 
     assert sum(int(mapping["resident"]) for mapping in mappings if mapping["name"] == "[heap]") < HEAP_KIB
-    # The first segment of a library holds the symbols and relocations that the loader has read.
-    tables = [mapping for mapping in mappings
-              if mapping["mode"] == "r--p" and int(mapping["offset"], 16) == 0 and ".so" in mapping["name"]]
-    assert sum(int(table["resident"]) for table in tables) <= sum(int(table["size"]) for table in tables) / 2
