@@ -137,7 +137,7 @@ def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
 
     large[0].start()
     restart_sidecar(small)
-    wait_until(lambda: "it has no quorum" in warnings_of(small), lambda: warnings_of(small))
+    wait_until(lambda: "not known to have a quorum" in warnings_of(small), lambda: warnings_of(small))
     assert not status_of(small)["split_brain"] and metric(small, "split_brain") == 0
 
     large[1].start_and_wait()

@@ -132,7 +132,7 @@ def test_verify(bed):
     hurt, identity = pods[2], f"{pods[2].member_id:x}"
     hurt.stop(hook=False)
     told = order(pods[0], "verify", "--timeout=4s")
-    assert told.returncode == 4 and identity in told.stderr and "does not respond" in told.stderr, told
+    assert told.returncode == 4 and identity in told.stderr and "could not be compared" in told.stderr, told
     path = hurt.data / "member/snap/db"
     content = path.read_bytes()
     assert b"green-green-green" in content
