@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "usher/core/cluster/known_bad.h"
-#include "usher/io/etcd_api.h"
+#include "usher/util/deadline.h"
 
 struct status_board {
     pthread_mutex_t lock;
@@ -51,22 +51,6 @@ enum member_health published_member_health(const struct published_member *member
 
     signs.is_stalled = member->disk.state == DISK_STALLED;
     return member_health_judge(&signs);
-}
-
-void published_member_take(struct published_member *member, struct member_signs signs,
-                           const struct etcd_status *status_or_null, int64_t at_ms)
-{
-    if (member_health_judge(&signs) == MEMBER_HEALTH_UNKNOWN)
-        return;
-    member->signs = signs;
-    member->received_at_ms = at_ms;
-    if (status_or_null == NULL)
-        return;
-    memcpy(member->version, status_or_null->version, sizeof member->version);
-    member->db_size_bytes = status_or_null->db_size_bytes;
-    member->db_in_use_bytes = status_or_null->db_in_use_bytes;
-    member->raft_index = status_or_null->raft_index;
-    member->raft_applied_index = status_or_null->raft_applied_index;
 }
 
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,

@@ -74,7 +74,7 @@ static void take_member(struct round *round, size_t index, uint64_t newest, int6
     struct published_member *row = &round->seen.members[index];
     bool has_agent = agent->responded && cluster_id_equals(agent->cluster, round->seen.cluster);
 
-    published_member_take(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
+    publish_take_signs(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
     row->has_lag = member->address != NULL;
     row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
     for (size_t i = 0; i < round->survey.count; i++)

@@ -231,12 +231,28 @@ static void update_row(const struct sidecar *sidecar, struct published_member *r
     }
 }
 
+void publish_take_signs(struct published_member *member, struct member_signs signs,
+                        const struct etcd_status *status_or_null, int64_t at_ms)
+{
+    if (member_health_judge(&signs) == MEMBER_HEALTH_UNKNOWN)
+        return;
+    member->signs = signs;
+    member->received_at_ms = at_ms;
+    if (status_or_null == NULL)
+        return;
+    memcpy(member->version, status_or_null->version, sizeof member->version);
+    member->db_size_bytes = status_or_null->db_size_bytes;
+    member->db_in_use_bytes = status_or_null->db_in_use_bytes;
+    member->raft_index = status_or_null->raft_index;
+    member->raft_applied_index = status_or_null->raft_applied_index;
+}
+
 static void take_survey(const struct survey *survey_or_null, int64_t at_ms, struct published_member *row)
 {
     for (size_t i = 0; survey_or_null != NULL && i < survey_or_null->count && at_ms > row->received_at_ms; i++) {
         const struct surveyed_member *member = &survey_or_null->of[i];
         if (member_id_equals(member->id, row->id))
-            published_member_take(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
+            publish_take_signs(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
     }
 }
 

@@ -40,8 +40,6 @@ struct published_schedule {
     char failure[PUBLISHED_TEXT_BYTES]; /* of our own sidecar, until a snapshot succeeds; "" = none */
 };
 
-struct etcd_status; /* io/etcd_api.h */
-
 struct published_member {
     struct member_id id;
     char name[NAME_BYTES];
@@ -72,9 +70,6 @@ struct published_member {
 
 /* Judges the member by its signs and by its agent's last report on its disk. */
 enum member_health published_member_health(const struct published_member *member);
-/* Records a survey's signs, and the status that the member reported in it, if any. */
-void published_member_take(struct published_member *member, struct member_signs signs,
-                           const struct etcd_status *status_or_null, int64_t at_ms);
 
 struct published_status {
     /* -- identity -- */

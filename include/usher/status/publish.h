@@ -8,6 +8,10 @@
 /* Copies the main loop's state. `out` is zeroed, or the previous status, whose responses are kept for a while. */
 void publish_fill(const struct sidecar *sidecar, struct published_status *out);
 
+/* Records a survey's signs, and the status that the member reported in it, if any. */
+void publish_take_signs(struct published_member *member, struct member_signs signs,
+                        const struct etcd_status *status_or_null, int64_t at_ms);
+
 /* Surveys the members (join/survey.h) while a client is viewing the cluster's status (`etcd-usher status`, GET / and
  * /status). It reads etcd's metrics, which need no token. It has its own thread, so that an unresponsive member delays
  * neither probes nor the main loop. The results are only displayed; no decision uses them. */
