@@ -99,6 +99,8 @@ static void run_round(struct cluster_poll *poller, struct round *round)
     survey->source = STATUS_FROM_METRICS;
     survey->cluster = round->seen.cluster;
     survey->committed_index = cluster_id_equals(poller->cluster, survey->cluster) ? poller->committed_index : 0;
+    if (survey->committed_index < round->seen.committed_index) /* the last round may be long ago */
+        survey->committed_index = round->seen.committed_index;
     for (size_t i = 0; i < round->seen.member_count; i++)
         add_member(round, poller->settings, &round->seen.members[i]);
     survey_ask(survey, &world, NULL, deadline_in_ms(POLL_TIMEOUT_MS));

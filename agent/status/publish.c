@@ -203,6 +203,14 @@ static const struct endpoint_view *endpoint_at(const struct cluster_view *view, 
     return NULL;
 }
 
+/* A poll does not measure the traffic of a member that is unreachable from here, so it neither refutes nor renews it.
+ * Without a quorum there is no leader to receive any. */
+static bool replaces_signs(const struct cluster_view *view, enum member_response response, struct member_signs signs)
+{
+    return response != RESPONSE_UNKNOWN &&
+           !(response == RESPONSE_NONE && signs.has_traffic && view->live == LIVE_REACHABLE);
+}
+
 /* Updates the row from this iteration's poll. */
 static void update_row(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
 {
@@ -221,10 +229,8 @@ static void update_row(const struct sidecar *sidecar, struct published_member *r
         if (endpoint != NULL && member_id_is_known(endpoint->member) && !member_id_equals(endpoint->member, row->id))
             endpoint = NULL; /* another member responded, for example through a load balancer */
     }
-    if (endpoint != NULL && member_response_of(endpoint) != RESPONSE_UNKNOWN) {
-        /* A poll does not measure the traffic of a member that is unreachable from here. */
-        row->signs =
-            (struct member_signs){.response = member_response_of(endpoint), .has_traffic = row->signs.has_traffic};
+    if (endpoint != NULL && replaces_signs(view, member_response_of(endpoint), row->signs)) {
+        row->signs = (struct member_signs){.response = member_response_of(endpoint)};
         row->received_at_ms = now_ms;
     } else if (row->received_at_ms < 0 || now_ms - row->received_at_ms > RESPONSE_KEPT_MS) {
         row->signs = (struct member_signs){0};
@@ -278,6 +284,7 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
     int64_t now_ms = world_now_ms(usher->world);
 
     take_list(sidecar, before, before_count, out);
+    out->committed_index = sidecar->report.survey != NULL ? sidecar->report.survey->committed_index : 0;
     for (size_t i = 0; i < out->member_count; i++) {
         struct published_member *row = &out->members[i];
         const struct record_slot *slot =

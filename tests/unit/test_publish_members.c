@@ -78,6 +78,10 @@ static void a_poll_that_cannot_reach_a_member_keeps_its_traffic(void **state)
     sidecar.usher.view.endpoints[2].member = (struct member_id){0};
     publish_fill(&sidecar, &last);
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_HEALTHY);
+    fake_world_let_pass(LONG_MS); /* without another survey */
+    publish_fill(&sidecar, &last);
+    publish_fill(&sidecar, &last);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
 }
 
 /* All members advertise the same load balancer, and the poll reached the second through it. The third may be down. */
