@@ -112,7 +112,7 @@ static const char *loaded_peer_ca(const struct settings *settings, char path[PLA
     return stat(plan_dir_path(settings, ETCD_PEER_CA_FILE, path), &entry) == 0 && entry.st_size > 0 ? path : NULL;
 }
 
-bool certificates_distrust_own(const struct iteration *iteration)
+enum tri certificates_distrust_own(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct url_list *urls = &usher->settings->join.peer_urls;
@@ -123,7 +123,7 @@ bool certificates_distrust_own(const struct iteration *iteration)
     if (peer_ca != NULL && urls->count > 0 && iteration->own.answered)
         chain =
             usher->world->network.read_certificate(usher->world->self, urls->url[0], peer_ca, deadline_in_ms(ASK_MS));
-    return chain.until_s != 0 && chain.is_untrusted;
+    return chain.until_s == 0 ? TRI_UNKNOWN : chain.is_untrusted ? TRI_YES : TRI_NO;
 }
 
 static void read_chains(struct memory *memory, const struct iteration *iteration)

@@ -3,6 +3,6 @@
 
 #include "usher/sidecar/iteration.h"
 
-/* Returns true if etcd serves a peer certificate that the CAs it loaded at startup do not accept. It checks at once,
- * with one TLS handshake, because the task does not run during a leave request. False = trusted, or unknown. */
-bool certificates_distrust_own(const struct iteration *iteration);
+/* Returns whether etcd serves a peer certificate that the CAs it loaded at startup do not accept. It checks at once,
+ * with one TLS handshake, because the task does not run during a leave request. */
+enum tri certificates_distrust_own(const struct iteration *iteration);

@@ -244,6 +244,18 @@ static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, con
     return restart_decide(restart);
 }
 
+/* A check without a response leaves the last result in place. */
+static bool would_not_rejoin(struct restart_hold *hold, const struct iteration *iteration)
+{
+    enum tri is_untrusted = TRI_UNKNOWN;
+
+    if (iteration_is_due(iteration, &hold->certificate_at_ms, CERTIFICATE_AGAIN_MS))
+        is_untrusted = certificates_distrust_own(iteration);
+    if (is_untrusted != TRI_UNKNOWN)
+        hold->would_not_rejoin = is_untrusted == TRI_YES;
+    return hold->would_not_rejoin;
+}
+
 static struct restart_decision decide(struct leaving *leaving, const struct iteration *iteration,
                                       struct restart_facts *restart, struct leave_facts *leave)
 {
@@ -252,9 +264,7 @@ static struct restart_decision decide(struct leaving *leaving, const struct iter
 
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
-    if (restart->has_api && iteration_is_due(iteration, &leaving->restart.certificate_at_ms, CERTIFICATE_AGAIN_MS))
-        leaving->restart.would_not_rejoin = certificates_distrust_own(iteration);
-    restart->would_not_rejoin = leaving->restart.would_not_rejoin;
+    restart->would_not_rejoin = restart->has_api && would_not_rejoin(&leaving->restart, iteration);
     restart->set_wants_no_pods = stateful_set_wants_no_pods(&leaving->set);
     restart->has_lost_third_voter = member_list_voter_count(&leave->cluster.view->list) == 2 &&
                                     iteration->three_voters_at_ms >= 0 &&
