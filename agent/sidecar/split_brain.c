@@ -3,7 +3,8 @@
  * A check has three steps. Each takes about a second at most and has a loop iteration of its own, so that readiness
  * stays fresh:
  * 1. Poll: a survey of the other members, which also keeps their health in the metrics current. If all answer as our
- * cluster, and ours replaced none, the check ends here.
+ * cluster, and ours replaced none, the check ends here. If a member has kept it waiting, the survey's
+ * traffic is measured in the next iteration.
  * 2. Scan: a linearizable read at every address that we know, including names and the endpoints from before the last
  * restore.
  * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
@@ -24,7 +25,7 @@ enum {
     CANDIDATES_MAX = 16,
 };
 
-enum step { STEP_POLL = 0, STEP_SCAN, STEP_INSPECT };
+enum step { STEP_POLL = 0, STEP_TRAFFIC, STEP_SCAN, STEP_INSPECT };
 
 struct memory {
     enum step step;
@@ -100,18 +101,36 @@ static bool survey_others(struct memory *memory, const struct iteration *iterati
     for (size_t i = 0; i < list->count; i++)
         wanted[i] = member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, iteration->id);
     survey_ask(survey, usher->world, wanted, deadline_in_ms(STEP_MS));
-    survey_measure_traffic(survey, usher->world);
     for (size_t i = 0; i < list->count; i++)
         are_ours &= !wanted[i] || cluster_id_equals(survey->of[i].status.cluster, iteration->cluster);
     return are_ours;
 }
 
+static void finish_poll(struct memory *memory, const struct usher *usher)
+{
+    bool scans =
+        memory->members_are_suspect || cluster_id_is_known(memory->found.id) || usher->record.forgotten_count > 0;
+
+    survey_measure_traffic(&memory->survey, usher->world);
+    memory->step = scans ? STEP_SCAN : STEP_POLL;
+}
+
 static void poll_members(struct memory *memory, const struct iteration *iteration)
 {
     memory->members_are_suspect = !survey_others(memory, iteration) || !are_fixed_endpoints_ours(iteration);
-    if (memory->members_are_suspect || cluster_id_is_known(memory->found.id) ||
-        iteration->usher->record.forgotten_count > 0)
-        memory->step = STEP_SCAN;
+    memory->step = STEP_TRAFFIC;
+    if (iteration_now_ms(iteration) - memory->survey_at_ms < STEP_MS / 4)
+        finish_poll(memory, iteration->usher);
+}
+
+/* The survey has borrowed its addresses from an earlier view. */
+static void renew_addresses(struct survey *survey, const struct usher *usher)
+{
+    for (size_t i = 0; i < survey->count; i++) {
+        struct surveyed_member *member = &survey->of[i];
+        member->urls[0] = usher_address_of(usher, member->id);
+        member->address = member->address != NULL ? member->urls[0] : NULL;
+    }
 }
 
 static void add_unless_member(const struct usher *usher, struct poll_request *request, const char *address)
@@ -280,6 +299,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     if (memory->step == STEP_INSPECT) {
         inspect_next(memory, iteration, now_ms);
+    } else if (memory->step == STEP_TRAFFIC) {
+        renew_addresses(&memory->survey, iteration->usher);
+        finish_poll(memory, iteration->usher);
     } else if (memory->step == STEP_SCAN) {
         scan(memory, iteration);
     } else if (iteration_is_due(iteration, &memory->poll_at_ms, MEMBERS_SURVEY_EVERY_MS)) {
@@ -295,7 +317,7 @@ static void report(const void *own, struct report *out)
 
     out->status.other_cluster = memory->found;
     out->other_cluster_warning = &memory->warning;
-    out->survey = &memory->survey;
+    out->survey = memory->step != STEP_TRAFFIC ? &memory->survey : NULL;
     out->survey_at_ms = memory->survey_at_ms;
 }
 
