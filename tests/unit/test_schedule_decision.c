@@ -163,6 +163,10 @@ static void an_obstacle_that_lasts_is_a_failure_with_backoff(void **state)
 
 static void nothing_is_special(void) {}
 static void second_is_unresponsive(void) { cluster.health.is_healthy[1] = false; }
+static void second_only_has_traffic(void)
+{
+    view->endpoints[1] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
+}
 static void second_lags(void) { view->endpoints[1].raft_applied_index = 10; }
 static void second_has_corrupt_alarm(void)
 {
@@ -193,6 +197,7 @@ static void members_start_in_order_with_the_leader_last(void **state)
         {"the follower with the lowest ID is first, the leader last", nothing_is_special, {2 * P, 0, P}},
         {"another member is the leader", second_leads, {0, 2 * P, P}},
         {"a member is unresponsive, but may be running", second_is_unresponsive, {P + 1, -1, 1}},
+        {"a member is healthy, but unreachable from here", second_only_has_traffic, {P + 1, -1, 1}},
         {"a member lags behind", second_lags, {P, -1, 0}},
         {"a member has a CORRUPT alarm", second_has_corrupt_alarm, {-1, -1, -1}},
         {"a CORRUPT alarm names no member", corrupt_alarm_names_no_member, {-1, -1, -1}},

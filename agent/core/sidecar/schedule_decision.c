@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/etcd_timing.h"
+#include "usher/core/cluster/member_health.h"
 #include "usher/core/operate/snapshot_decision.h"
 
 enum {
@@ -95,7 +96,10 @@ static int64_t head_start_ms(const struct cluster_facts *cluster, const struct m
         return 0;
     if (snapshot_is_eligible(cluster, member))
         return part_of(every_ms);
-    return cluster->health.is_healthy[member - cluster->view->list.members] ? 0 : part_of(every_ms) / SCHEDULE_PARTS;
+    if (cluster->health.is_healthy[member - cluster->view->list.members] &&
+        member_signs_in_view(cluster->view, member->id).response == RESPONSE_SERVES)
+        return 0;
+    return part_of(every_ms) / SCHEDULE_PARTS;
 }
 
 /* Exponential backoff, capped at the snapshot interval. */
