@@ -269,7 +269,7 @@ static const struct row {
     {"our peer certificate is untrusted", untrusted, RESTART_HOLD, REASON_PEER_CERTIFICATE_UNTRUSTED, 0},
     {"untrusted, outside Kubernetes", untrusted_without_api, RESTART_GO, REASON_UNKNOWN, 0},
     {"untrusted, and the only voter", untrusted_alone, RESTART_GO, REASON_UNKNOWN, 0},
-    {"untrusted, and all pods restart together", untrusted_all_terminate, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"untrusted, and all pods restart together", untrusted_all_terminate, RESTART_HOLD, REASON_PEER_CERTIFICATE_UNTRUSTED, 0},
     {"nothing is known", one_down_zeroed, RESTART_GO, REASON_UNKNOWN, 0},
     {"one down, GET /prestop, the pod is terminating", one_down_http, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"one down, GET /prestop without proof of termination", one_down_http_unproven, RESTART_GO, REASON_UNKNOWN, 0},

@@ -191,7 +191,7 @@ static struct restart_decision decide_by_voters(const struct restart_facts *fact
     /* The quorum exists without us, and the pod whose turn it is may be waiting for our restart. */
     if (facts->leave->has_lost_quorum && !facts->health.is_healthy[ours - list->members])
         return (struct restart_decision){0};
-    if (facts->would_not_rejoin && facts->has_api && hold.voters > 1 && !all_our_pods_terminate(facts))
+    if (facts->would_not_rejoin && facts->has_api && hold.voters > 1)
         return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_PEER_CERTIFICATE_UNTRUSTED};
     hold.left = back = hold.voters - 1;
     for (size_t i = 0; i < list->count; i++) {

@@ -3,7 +3,7 @@
  * period ends. It makes no difference which site the missing voters belong to, or how long they have been missing. A
  * leader transfers the leadership before it stops.
  *
- * A voter that could not rejoin is held too, unless all pods of our set restart together, which is the remedy.
+ * A voter that could not rejoin is held too. A short grace period lets all pods restart together, which is a remedy.
  *
  * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report
  * their termination in /status.
