@@ -84,6 +84,8 @@ void report_etcd_limits(char **argv);
 void stop_socket_open(void);
 /* Right before exec: from now on, a datagram on those sockets sends SIGTERM or SIGKILL to the calling process. */
 void stop_socket_arm(void);
+/* True if a datagram has arrived on ETCD_KILL_SOCKET. Consumes it. */
+bool kill_socket_was_used(void);
 /* Binds ETCD_RESTART_SOCKET: a datagram sends SIGIO to the calling process, which must have blocked it. Best effort. */
 void restart_socket_open(void);
 /* After SIGIO: closes that socket. False if it was not open, so that etcd is restarted at most once. */

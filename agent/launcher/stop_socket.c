@@ -47,6 +47,13 @@ void stop_socket_arm(void)
     signal_on_datagram(kill_socket, SIGKILL);
 }
 
+bool kill_socket_was_used(void)
+{
+    char byte;
+
+    return recv(kill_socket, &byte, 1, MSG_DONTWAIT) > 0;
+}
+
 void restart_socket_open(void)
 {
     restart_socket = open_socket(ETCD_RESTART_SOCKET, SOCK_CLOEXEC);

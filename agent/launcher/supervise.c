@@ -113,7 +113,8 @@ static int take_exits(struct supervisor *self)
         exit_log_save_status(status);
     if (has_hook_run && !self->is_stopping)
         await_stop_signal();
-    return exit_code_of(status);
+    /* The sidecar kills an etcd that it has removed. The pod must not end as Failed for that. */
+    return (has_hook_run || self->is_stopping) && kill_socket_was_used() ? EXIT_DONE : exit_code_of(status);
 }
 
 static void begin_restart(struct supervisor *self)

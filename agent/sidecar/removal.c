@@ -5,6 +5,7 @@
 #include "leave.h"
 #include "usher/core/sidecar/removal_steps.h"
 #include "usher/join/apply.h"
+#include "usher/join/launcher_link.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
@@ -31,8 +32,17 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
         leaving_report_step(leaving, iteration, reason_sentence(reason));
 }
 
+/* A removed etcd fails every request for a second. After SIGTERM it also waits for open watches, for 7 s. Closing its
+ * connections sends its clients to the other members at once, and nothing will read its data again. */
+static void kill_removed_etcd(const struct iteration *iteration, const struct leave_facts *leave)
+{
+    if (removal_kills_etcd(leave) && etcd_kill_request(iteration->usher->settings->plan_dir))
+        log_info("killed the removed etcd, so that its clients reconnect to the other members");
+}
+
 /* Sends the removal through another member while our etcd runs: with two voters, there is no quorum once it stops. */
-static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration)
+static void remove_ourselves(struct leaving *leaving, const struct iteration *iteration,
+                             const struct leave_facts *leave)
 {
     struct usher *usher = iteration->usher;
     const char *address = usher_some_voter(usher, iteration->id);
@@ -54,6 +64,7 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         /* Mark the data before our etcd learns of the removal, because the pod may terminate when etcd exits. */
         if (!apply_state_left(usher, iteration->cluster, iteration->id, &err))
             log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
+        kill_removed_etcd(iteration, leave);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
         leaving->removal.has_awaited_turn = false; /* the members ahead were probably refused too, and are not stuck */
         leaving_report_step(leaving, iteration,
@@ -101,5 +112,5 @@ void leaving_remove(struct leaving *leaving, const struct iteration *iteration, 
     if (removal_awaits_turn(leave, waited_ms))
         await_turn(leaving, iteration, leave);
     else
-        remove_ourselves(leaving, iteration);
+        remove_ourselves(leaving, iteration, leave);
 }

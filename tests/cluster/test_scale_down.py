@@ -1,4 +1,6 @@
 """Scale-downs as etcd sees them. The agent's waits are bounded by time, so these tests are slow ones."""
+import signal
+
 import pytest
 from bed.kube_api import KubeApi
 from test_leave_by_api import cluster, end_together
@@ -25,6 +27,15 @@ def test_no_removal_is_dropped_and_no_etcd_panics(bed, api, size, remaining):
     bed.check(pods[:remaining])
     assert not logged(pods, "ignoring conf change {ConfChangeRemoveNode")
     assert not logged(pods, "failed to find local ID")
+
+
+def test_a_removed_etcd_is_killed_and_a_restarting_one_is_not(bed, api):
+    pods = cluster(bed, api, 4)
+    api.replicas = 3
+    api.end(pods[3])
+    bed.check(pods[:3])
+    api.end(pods[2])
+    assert [pod.etcd.wait(0) for pod in pods[2:]] == [-signal.SIGTERM, -signal.SIGKILL]
 
 
 def test_a_stuck_agent_does_not_block_the_next_removal(bed, api):

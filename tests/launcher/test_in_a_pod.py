@@ -56,6 +56,19 @@ def test_it_outlives_an_etcd_that_exits_during_the_hook(container):
     assert container.stop() == 0
 
 
+@pytest.mark.parametrize("by_sidecar, code", [(True, 0), (False, 128 + signal.SIGKILL)])
+def test_a_kill_during_the_hook_is_a_failure_unless_the_sidecar_sent_it(container, by_sidecar, code):
+    container.start()
+    container.run_hook()
+    if by_sidecar:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sidecar:
+            sidecar.sendto(b"\0", f"{container.env['USHER_PLAN_DIR']}/etcd-kill.sock")
+    else:
+        launcher = subprocess.check_output(["pgrep", "-P", str(container.process.pid)], text=True).strip()
+        os.kill(int(subprocess.check_output(["pgrep", "-P", launcher])), signal.SIGKILL)
+    assert container.stop() == code
+
+
 def test_a_crash_ends_the_container_at_once(container):
     container.run_hook()  # for an earlier container of the same pod
     container.start()

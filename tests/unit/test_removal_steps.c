@@ -113,9 +113,26 @@ static void the_timeout_starts_at_an_election_timeout_and_doubles(void **state)
     assert_int_equal(removal_timeout_ms(50000, 0, 7000), 7000);
 }
 
+static void only_a_follower_in_a_terminating_pod_is_killed(void **state)
+{
+    struct leave_facts facts = {
+        .asked = LEAVE_ASKED_HOOK, .pod_is_deleted = TRI_YES, .cluster = {.ours = {1}, .leader = {2}}};
+    struct leave_facts spared[] = {facts, facts, facts, facts};
+
+    (void)state;
+    assert_true(removal_kills_etcd(&facts));
+    spared[0].asked = LEAVE_ASKED_ADMIN;
+    spared[1].pod_is_deleted = TRI_UNKNOWN;
+    spared[2].cluster.leader = facts.cluster.ours;
+    spared[3].cluster.leader = (struct member_id){0};
+    for (size_t i = 0; i < sizeof spared / sizeof spared[0]; i++)
+        assert_false(removal_kills_etcd(&spared[i]));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_gets_its_step),
+                                       cmocka_unit_test(only_a_follower_in_a_terminating_pod_is_killed),
                                        cmocka_unit_test(the_timeout_starts_at_an_election_timeout_and_doubles)};
     return cmocka_run_group_tests_name("removal_steps", tests, NULL, NULL);
 }

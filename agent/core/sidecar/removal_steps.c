@@ -47,3 +47,11 @@ bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms)
     return cluster_has_member_list(&facts->cluster) && facts->asked != LEAVE_ASKED_ADMIN && !facts->is_deadline_over &&
            waited_ms < count_members_ahead(facts) * election_timeout_or_default_ms(facts->election_timeout_ms);
 }
+
+/* Only in a terminating pod does nothing restart etcd, or report its exit as a crash. A leader is spared, because the
+ * others may still need it to learn that the removal is committed. */
+bool removal_kills_etcd(const struct leave_facts *facts)
+{
+    return facts->asked == LEAVE_ASKED_HOOK && facts->pod_is_deleted == TRI_YES &&
+           member_id_is_known(facts->cluster.leader) && !member_id_equals(facts->cluster.leader, facts->cluster.ours);
+}

@@ -12,7 +12,7 @@ bool etcd_stop_is_possible(const char *plan_dir);
 /* Has the kernel send SIGTERM to that etcd. Write a plan that holds etcd back first, or it starts again. False if
  * nothing holds the socket: no etcd runs, or it was started without the launcher, or by an older one. */
 bool etcd_stop_request(const char *plan_dir);
-/* The same with SIGKILL. */
+/* The same with SIGKILL. In a terminating pod, no plan is needed. */
 bool etcd_kill_request(const char *plan_dir);
 
 /* True if a launcher is etcd's parent, and has not restarted it yet. */

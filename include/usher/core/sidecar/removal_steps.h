@@ -15,3 +15,6 @@ bool removal_awaits_leader(const struct leave_facts *facts);
  * commits any other within an election timeout unless its disks are slow. So the timeout starts there, and doubles with
  * each of the `unanswered` calls before. `election_timeout_ms` is 0 if unknown. */
 int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms);
+
+/* True if our etcd is killed once another member has acknowledged its removal. `facts` have led to LEAVE_REMOVE. */
+bool removal_kills_etcd(const struct leave_facts *facts);
