@@ -1,5 +1,6 @@
 /* The commands that the charts' init containers, Jobs and helper pods run. */
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,8 @@
 #include "usher/command/commands.h"
 #include "usher/etcd/maintenance.h"
 #include "usher/kube/kube_data.h"
+#include "usher/serve/control.h"
+#include "usher/serve/control_protocol.h"
 #include "usher/util/text_file.h"
 
 /* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which containers share. */
@@ -50,13 +53,35 @@ static bool install(const char *directory, struct usher_error *err)
         to, directory);
 }
 
+/* The launcher must not start from the plan of an earlier run, which the sidecar discards before its first request to
+ * any server. The wait has a limit because the kubelet cannot stop a pod during a postStart hook. */
+static bool await_sidecar(const char *plan_dir, struct usher_error *err)
+{
+    enum { SIDECAR_START_MS = 60 * 1000, ASK_EVERY_MS = 10 };
+    struct deadline deadline = deadline_in_ms(SIDECAR_START_MS);
+    struct control_verdict verdict;
+
+    while (!control_ask(plan_dir, CONTROL_STARTED, deadline, NULL, NULL, &verdict, NULL, NULL) ||
+           verdict.exit != USHER_EXIT_DONE) {
+        if (deadline_is_over(deadline))
+            return usher_error_set(err, "no sidecar has started with --plan-dir=%s within %d s", plan_dir,
+                                   SIDECAR_START_MS / 1000);
+        poll(NULL, 0, ASK_EVERY_MS);
+    }
+    return true;
+}
+
 enum usher_exit command_install(int argc, char *argv[])
 {
     struct usher_error err = {0};
+    bool waits = argc == 3 && strcmp(argv[1], "--wait") == 0;
+    const char *directory = argv[argc - 1];
+    bool is_done;
 
-    if (argc != 2 || argv[1][0] == '-')
+    if ((argc != 2 && !waits) || directory[0] == '-')
         return help_usage_error("install");
-    return command_end("install", install(argv[1], &err) ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
+    is_done = install(directory, &err) && (!waits || await_sidecar(directory, &err));
+    return command_end("install", is_done ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
 }
 
 /* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/kube_data.h). */

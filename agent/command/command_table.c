@@ -235,8 +235,9 @@ const struct command command_table[] = {
      .group = internal,
      .summary = "copy the launcher into a shared directory",
      .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that "
-                    "etcd's container also mounts.",
-     .usage = "DIR",
+                    "etcd's container also mounts. With --wait, then wait up to 60 s until the sidecar with that plan "
+                    "directory has started, as its postStart hook must.",
+     .usage = "[--wait] DIR",
      .examples = "etcd-usher install /usher"},
     {.name = "secrets",
      .group = internal,

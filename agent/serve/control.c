@@ -102,6 +102,11 @@ static void answer_line(struct control *control, struct client *client)
         answer_status(control, client);
         return;
     }
+    if (strcmp(client->line, CONTROL_STARTED) == 0) { /* only the main loop publishes, and it starts last */
+        bool has_started = status_board_version(control->parts.board) != 0;
+        finish(client, has_started ? USHER_EXIT_DONE : USHER_EXIT_FAILED, "started", has_started ? "yes" : "no");
+        return;
+    }
     bool is_admin = strcmp(client->line, CONTROL_LEAVE_ADMIN) == 0;
     if (!is_admin && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
         finish(client, USHER_EXIT_USAGE, "unknown",

@@ -12,6 +12,7 @@ etcdctlEnv: true
 
 autoCompaction: {mode: periodic, retention: 1h}
 usher:
+  installBy: hook
   leaderDisk: fast
   shrinkAt: 02:00-04:00   # the window for defragmentation, in UTC. Override it with usher.defragAt, or with this older name
 # Keep the volume at four times the quota: a defragmentation and a restore each need space for a second database.

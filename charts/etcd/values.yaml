@@ -59,6 +59,9 @@ usher:
   # Which pod may bootstrap a new cluster. record: the first pod, if the set record names no cluster. never: none. once:NAME: that pod.
   # Empty: record, or never with `join.endpoints`
   bootstrap: ""
+  # What copies the launcher. container: the init container usher-install. hook: a postStart hook of the native sidecar, so that a pod starts
+  # about 2 s sooner; plain mode ignores it
+  installBy: container
   # When a member leaves the cluster. proven: when the Kubernetes API shows that its pod will not return, as in a scale-down. always:
   # whenever its pod is deleted. asked: only on `etcd-usher leave`. never: not even then
   leave: proven

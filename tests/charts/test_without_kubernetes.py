@@ -88,11 +88,18 @@ class Pod:
             assert time.monotonic() < until, f"{what}: not within {seconds} s\n" + "".join(self.log(name)[-3000:] for name in self.containers)
             time.sleep(0.1)
 
+    def start_hook(self):
+        return self.start({"name": "hook", **self.containers["usher"]["lifecycle"]["postStart"]["exec"]})
+
     def up(self):
         """In the order in which the kubelet goes."""
-        assert self.finish(self.containers["usher-install"]) == 0, self.log("usher-install")
+        if "usher-install" in self.containers:
+            assert self.finish(self.containers["usher-install"]) == 0, self.log("usher-install")
         usher = self.containers["usher"]
-        if "usher-init" in self.containers:
+        if "lifecycle" in usher:
+            self.start(usher)
+            assert self.start_hook().wait(60) == 0, self.log("hook")
+        elif "usher-init" in self.containers:
             assert self.finish(self.containers["usher-init"]) == 0, self.log("usher-init")
         else:
             self.start(usher)
@@ -119,9 +126,10 @@ class Pod:
         return pod["initContainers"] + pod["containers"]
 
 
-@pytest.fixture(params=["native", "plain", "leave-first"])
+@pytest.fixture(params=["native", "plain", "leave-first", "hook"])
 def pod(request, tmp_path):
-    words = {"native": [], "plain": ["--set", "usher.mode=plain"], "leave-first": ["--set", "usher.leaveBy=leave-first"]}[request.param]
+    words = {"native": [], "plain": ["--set", "usher.mode=plain"], "leave-first": ["--set", "usher.leaveBy=leave-first"],
+             "hook": ["--set", "usher.installBy=hook"]}[request.param]
     one = Pod(tmp_path, *words)
     yield one
     one.down()
@@ -156,6 +164,27 @@ def test_the_hook_reaches_the_sidecar(pod):
         assert etcd.poll() is None
     assert "stay-not-ordered" in pod.log("usher")
     assert "stay-not-ordered" in pod.log("etcd" if hook is None else "hook")
+
+
+def test_the_hook_holds_etcd_back_until_an_earlier_plan_is_discarded(tmp_path):
+    pod, plan = Pod(tmp_path, "--set", "usher.installBy=hook"), tmp_path / "plan/launch"
+    try:
+        assert list(pod.containers) == ["usher", "etcd"] and "startupProbe" not in pod.containers["usher"]
+        plan.write_text("an earlier plan\n")
+        with plan.open() as earlier:
+            hook = pod.start_hook()
+            pod.wait_for("the launcher", (tmp_path / "plan/etcd-usher-exec").exists)
+            with pytest.raises(subprocess.TimeoutExpired):
+                hook.wait(0.5)
+            pod.start(pod.containers["usher"])
+            assert hook.wait(60) == 0
+            assert os.fstat(earlier.fileno()).st_nlink == 0
+    finally:
+        pod.down()
+
+
+def test_plain_mode_keeps_the_install_container():
+    assert charts.objects("--set", "usher.mode=plain,usher.installBy=hook") == charts.objects("--set", "usher.mode=plain")
 
 
 def test_a_step_of_the_chart_that_is_wrong_is_seen(tmp_path):

@@ -26,3 +26,17 @@ def test_two_join_during_an_upgrade(release):
     assert not release.events("Left")
     images = {container["image"] for pod in release.pods().values() for container in pod["spec"]["containers"] if container["name"] == "etcd"}
     assert images == {"quay.io/coreos/etcd:v3.6.18"}
+
+
+def test_from_the_install_container_to_the_hook(lab, namespace):
+    """Afterwards the hook also runs beside a running etcd, when the sidecar alone restarts."""
+    release = Release(lab, namespace).install(3)
+    writer, before = release.write(), release.ids()
+    release.helm("upgrade", 3, usher__installBy="hook")
+    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s", limit=320)
+    assert all([container["name"] for container in pod["spec"]["initContainers"]] == ["usher"] for pod in release.pods().values())
+    release.signal("etcd-1", "usher", "SIGKILL")
+    lab.wait(lambda: release.restarts("etcd-1", "usher") == 1 and release.container("etcd-1", "usher")["ready"], "the sidecar is back")
+    release.check(3, writer)
+    assert release.ids() == before and release.restarts("etcd-1", "etcd") == 0
+    assert not release.events("FailedPostStartHook")

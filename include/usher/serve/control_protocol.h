@@ -8,6 +8,7 @@
  * - `leave asked`: the admin command `etcd-usher leave`.
  * - `leave evaluate exec-hook`: the same evaluation as GET /prestop, for an exec hook or --leave-first.
  * - `status`: the sidecar's status.
+ * - `started`: exit code 0 once the sidecar has discarded the start plan of an earlier run, and 1 before.
  *
  * Responses:
  * - `progress <text>`: any number of times.
@@ -23,6 +24,7 @@
 #define CONTROL_LEAVE_ADMIN "leave asked"
 #define CONTROL_LEAVE_HOOK "leave evaluate exec-hook"
 #define CONTROL_STATUS "status"
+#define CONTROL_STARTED "started"
 #define CONTROL_PROGRESS "progress "
 #define CONTROL_DONE "done "
 

@@ -168,24 +168,36 @@ volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
 {{- end }}
 
 {{- /* Init and sidecar in one container. etcd starts when the startup probe succeeds, which it does once the current
-start plan is written. */}}
+start plan is written. The kubelet notices a probe's success, like the exit of an init container, only once a second. It awaits a
+postStart hook directly, so with installBy=hook one hook replaces both. */}}
 {{- define "etcd-usher.nativeSidecar" -}}
 - name: usher
   restartPolicy: Always
   command: [etcd-usher]
   args: [sidecar, --with-init]
   {{- include "etcd-usher.sidecarBody" . | nindent 2 }}
+  {{- if include "etcd-usher.installsByHook" . }}
+  lifecycle:
+    postStart:
+      exec:
+        command: [etcd-usher, install, --wait, {{ (include "etcd-usher.settings" . | fromYaml).planDir | quote }}]
+  {{- else }}
   startupProbe: {{- include "etcd-usher.startupProbe" . | nindent 4 }}
+  {{- end }}
 {{- end }}
 
 {{- /* The entries for initContainers. */}}
 {{- define "etcd-usher.initContainers" -}}
 {{- include "etcd-usher.check" . -}}
+{{- if include "etcd-usher.installsByHook" . -}}
+{{ include "etcd-usher.nativeSidecar" . }}
+{{- else -}}
 {{ include "etcd-usher.installContainer" . }}
 {{- if include "etcd-usher.isNative" . }}
 {{ include "etcd-usher.nativeSidecar" . }}
 {{- else }}
 {{ include "etcd-usher.initContainer" . }}
+{{- end }}
 {{- end }}
 {{- end }}
 

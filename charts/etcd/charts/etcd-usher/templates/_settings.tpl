@@ -11,6 +11,8 @@ Strings may contain templates ({{ .Release.Name }}) and variables of the pod: $(
 image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.2.0, digest: "", pullPolicy: IfNotPresent}
 # auto = native sidecar where Kubernetes has it (1.29 and later), else plain.
 mode: auto
+# container = an init container copies the launcher; hook = a postStart hook of the native sidecar does, which starts etcd sooner.
+installBy: container
 # The name of the StatefulSet. The names of the set record and the Role are derived from it.
 statefulSet: "{{ .Release.Name }}"
 serviceAccount: "{{ .Release.Name }}"
@@ -121,6 +123,9 @@ securityContext:
 {{- if and (contains "$(POD_INDEX)" (print $s.name $s.peerUrl $s.clientUrl)) (semverCompare "<1.28.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $problems = append $problems (printf "the member's name or URLs contain $(POD_INDEX), which is empty before Kubernetes 1.28; this is %s. Use $(POD_NAME)" .Capabilities.KubeVersion.Version) }}
 {{- end }}
+{{- if not (has $s.installBy (list "container" "hook")) }}
+{{- $problems = append $problems (printf "usher.installBy is %q: expected container or hook" $s.installBy) }}
+{{- end }}
 {{- if not (has $s.leaveBy (list "hook" "leave-first")) }}
 {{- $problems = append $problems (printf "usher.leaveBy is %q: expected hook or leave-first" $s.leaveBy) }}
 {{- end }}
@@ -146,6 +151,10 @@ securityContext:
 {{- define "etcd-usher.isNative" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- if or (eq $s.mode "native") (and (eq $s.mode "auto") (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version)) }}true{{ end -}}
+{{- end }}
+
+{{- define "etcd-usher.installsByHook" -}}
+{{- if eq (include "etcd-usher.settings" . | fromYaml).installBy "hook" }}{{ include "etcd-usher.isNative" . }}{{ end -}}
 {{- end }}
 
 {{- /* Takes (list $ IMAGE DEFAULT-REPOSITORY). global.imageRegistry applies unless the user has named a registry for this image, or
