@@ -66,6 +66,7 @@ usher_values() { # the agent's image, schedule and leader policy, if the source 
     [ -n "$hours" ] || hours=$(agent_setting SHRINK_AT)
     disk=$(agent_setting LEADER_DISK)
     settings=${hours:+, defragAt: $(quoted "$hours")}${disk:+, leaderDisk: $(quoted "$disk")}
+    [ "$(value_part hook)" != install ] || settings="$settings, installBy: hook"
     case ${usher##*/} in
         '' | *@*)
             say "# Set usher.image.repository to the image of etcd-usher in your registry."

@@ -50,6 +50,7 @@ paths() {
 facts {.metadata.namespace}|{.spec.serviceName}|{.spec.replicas}|{.spec.ordinals.start}|{.spec.volumeClaimTemplates[0].metadata.name}|{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}|{.spec.volumeClaimTemplates[0].spec.storageClassName}
 chart {.metadata.annotations.etcd-usher\\.io/replica-count}
 agent {range $usher.env[*]}{.name}={.value}{"\n"}{end}
+hook {$usher.lifecycle.postStart.exec.command[1]}
 resources {$own.resources}
 words {range $own.command[*]}{@}{"\n"}{end}{range $own.args[*]}{@}{"\n"}{end}
 env {range $own.env[*]}{.name}={.value}{"\n"}{end}
