@@ -12,7 +12,7 @@ from production import Production
 IMAGE = "usher-lab-apiserver:1"
 HEADERS = {"Authorization": "Bearer writer", "Content-Type": "application/json"}
 FLAGS = ["--etcd-cafile=/keys/ca.crt", "--etcd-certfile=/keys/root.crt", "--etcd-keyfile=/keys/root.key", "--tls-cert-file=/keys/root.crt",
-         "--tls-private-key-file=/keys/root.key", "--service-account-key-file=/keys/root.key", "--service-account-signing-key-file=/keys/root.key",
+         "--tls-private-key-file=/keys/root.key", "--service-account-key-file=/keys/root.crt", "--service-account-signing-key-file=/keys/root.key",
          "--service-account-issuer=https://tests", "--token-auth-file=/keys/tokens", "--authorization-mode=RBAC",
          "--service-cluster-ip-range=192.0.2.0/24", "--advertise-address=$(POD_IP)"]
 
