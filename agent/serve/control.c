@@ -103,7 +103,8 @@ static void answer_line(struct control *control, struct client *client)
         return;
     }
     if (strcmp(client->line, CONTROL_STARTED) == 0) { /* only the main loop publishes, and it starts last */
-        bool has_started = status_board_version(control->parts.board) != 0;
+        (void)status_board_read(control->parts.board, &control->status);
+        bool has_started = control->status.published_at_ms > 0;
         finish(client, has_started ? USHER_EXIT_DONE : USHER_EXIT_FAILED, "started", has_started ? "yes" : "no");
         return;
     }
