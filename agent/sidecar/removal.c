@@ -32,7 +32,7 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
         leaving_report_step(leaving, iteration, reason_sentence(reason));
 }
 
-/* A removed etcd fails every request for a second. After SIGTERM it also waits for open watches, for 7 s. Closing its
+/* A removed etcd fails every request for up to a second, and after SIGTERM it waits for open watches. Closing its
  * connections sends its clients to the other members at once, and nothing will read its data again. */
 static void kill_removed_etcd(const struct iteration *iteration, const struct leave_facts *leave)
 {

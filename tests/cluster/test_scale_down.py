@@ -1,5 +1,6 @@
 """Scale-downs as etcd sees them. The agent's waits are bounded by time, so these tests are slow ones."""
-import signal
+import select
+import socket
 
 import pytest
 from bed.kube_api import KubeApi
@@ -29,13 +30,22 @@ def test_no_removal_is_dropped_and_no_etcd_panics(bed, api, size, remaining):
     assert not logged(pods, "failed to find local ID")
 
 
+def is_killed(api, pod):
+    """Ends the pod. The test takes over the kill socket, because a removed etcd may exit by itself before the signal."""
+    path = next(pod.folder.rglob("etcd-kill.sock"))
+    path.unlink()
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
+        launcher.bind(str(path))
+        api.end(pod)
+        return bool(select.select([launcher], [], [], 0)[0])
+
+
 def test_a_removed_etcd_is_killed_and_a_restarting_one_is_not(bed, api):
     pods = cluster(bed, api, 4)
     api.replicas = 3
-    api.end(pods[3])
+    assert is_killed(api, pods[3])
     bed.check(pods[:3])
-    api.end(pods[2])
-    assert [pod.etcd.wait(0) for pod in pods[2:]] == [-signal.SIGTERM, -signal.SIGKILL]
+    assert not is_killed(api, pods[2])
 
 
 def test_a_stuck_agent_does_not_block_the_next_removal(bed, api):
