@@ -15,7 +15,7 @@
 #include "usher/serve/control_protocol.h"
 #include "usher/util/text_file.h"
 
-/* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which containers share. */
+/* `etcd-usher install`: copies the launcher from this program's directory to one that containers share. */
 enum { LAUNCHER_BYTES = 4 * 1024 * 1024, INSTALLED_MODE = 0755 };
 
 static bool install(const char *directory, struct usher_error *err)

@@ -75,7 +75,7 @@ static void errors_are_reported_with_a_remedy(void **state)
         const char *message;
     } rows[] = {
         {command_version, "x", USHER_EXIT_USAGE, "usage: etcd-usher version"},
-        {command_install, "", USHER_EXIT_USAGE, "usage: etcd-usher install DIR"},
+        {command_install, "", USHER_EXIT_USAGE, "usage: etcd-usher install [--wait] DIR"},
         {command_install, "@/file", USHER_EXIT_FAILED, "/file is not a directory"},
         {command_explain, "", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
         {command_explain, "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
