@@ -218,10 +218,11 @@ void survey_peer_metrics(const struct world *world, const char *const *addresses
 {
     struct member_query queries[MEMBERS_MAX];
 
+    if (count == 0)
+        return;
     for (size_t i = 0; i < count; i++)
         queries[i] = (struct member_query){.address = addresses[i], .about = about};
-    if (count > 0)
-        world->etcd.ask(world->self, queries, count, deadline);
+    world->etcd.ask(world->self, queries, count, deadline);
     for (size_t i = 0; i < count; i++)
         out_readings[i] = queries[i].metrics;
 }

@@ -43,7 +43,7 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
 
     for (size_t i = 0; i < preflight->finding_count; i++) {
         const struct finding *finding = &preflight->findings[i];
-        struct texts texts;
+        struct texts texts = {.seen = ""};
         describe(preflight, finding, &texts);
         counts[finding->severity]++;
         (void)bounded_text_printf(out, "%s  %s (%s)\n", severity_name(finding->severity), finding->sentence,
@@ -82,7 +82,7 @@ bool preflight_report_json(const struct preflight *preflight, struct bounded_tex
 
     for (size_t i = 0; i < preflight->finding_count; i++) {
         const struct finding *finding = &preflight->findings[i];
-        struct texts texts;
+        struct texts texts = {.seen = ""};
         describe(preflight, finding, &texts);
         (void)json_array_append_new(findings,
                                     json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", finding->name,

@@ -126,6 +126,7 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
     for (size_t k = 0; k < row_count; k++) {
         struct finding finding = reach_rows[k].finding;
         finding.seen = SEEN_REACH_URLS;
+        finding.about = 0;
         for (size_t i = 0; i < facts->count; i++) {
             bool fits = facts->reach[i] == reach_rows[k].reach &&
                         (reach_rows[k].result == PORT_UNKNOWN || reach_rows[k].result == facts->result[i]);
