@@ -118,11 +118,11 @@ enum tri certificates_distrust_own(const struct iteration *iteration)
     const struct url_list *urls = &usher->settings->join.peer_urls;
     char path[PLAN_PATH_BYTES];
     const char *peer_ca = loaded_peer_ca(usher->settings, path);
-    struct certificate_times chain = {0};
+    struct certificate_times chain;
 
-    if (peer_ca != NULL && urls->count > 0 && iteration->own.answered)
-        chain =
-            usher->world->network.read_certificate(usher->world->self, urls->url[0], peer_ca, deadline_in_ms(ASK_MS));
+    if (peer_ca == NULL || urls->count == 0 || !iteration->own.answered)
+        return TRI_UNKNOWN;
+    chain = usher->world->network.read_certificate(usher->world->self, urls->url[0], peer_ca, deadline_in_ms(ASK_MS));
     return chain.until_s == 0 ? TRI_UNKNOWN : chain.is_untrusted ? TRI_YES : TRI_NO;
 }
 
