@@ -436,8 +436,8 @@ def test_certificates_name_what_is_dialled(rendered):
 
 
 def test_alerts_speak_of_metrics_that_there_are(rendered, tmp_path):
-    with open(os.path.join(charts.ROOT, "agent", "serve", "metrics_text.c"), encoding="utf-8") as source:
-        written = {"etcd_usher_" + name for name in re.findall(r'(?:gauge|counter|family|age)\((?:out_)?text, "([a-z_]+)"', source.read())}
+    with open(os.path.join(charts.ROOT, "docs", "reference", "metrics.md"), encoding="utf-8") as reference:  # generated from /metrics
+        written = set(re.findall(r"^\| `(etcd_usher_\w+)`", reference.read(), re.M))
     rule = charts.only(rendered["monitoring"], "PrometheusRule")
     used = set(re.findall(r"\betcd_usher_\w+", str(rule)))
     assert len(used) >= 7 and used <= written, used - written
