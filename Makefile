@@ -73,7 +73,7 @@ TEST_FLAGS := -DUSHER_WIRE_DIR=\"$(CURDIR)/tests/wire\" -DUSHER_TESTS_DIR=\"$(CU
 TEST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
 # --- build ---
-DIRECTORIES := core util settings record disk http store etcd kube join sidecar serve operate import world status command
+DIRECTORIES := core util settings record disk http store etcd kube join sidecar serve operate import history world status command
 SOURCES := $(foreach name,$(DIRECTORIES),$(sort $(wildcard agent/$(name)/*.c agent/$(name)/*/*.c)))
 OBJECTS := $(SOURCES:%.c=$(BUILD)/%.o) $(BUILD)/etcd_calls.pb-c.o
 LIBRARY := $(BUILD)/libusher.a

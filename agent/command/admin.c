@@ -72,6 +72,8 @@ static const struct {
     [SETTINGS_FOR_RESTORE] = {"restore", &admin_restore_ops},
     [SETTINGS_FOR_IMPORT_V2] = {"import-v2", &admin_import_v2_ops},
     [SETTINGS_FOR_VERIFY] = {"verify", &admin_verify_ops},
+    [SETTINGS_FOR_UNDELETE] = {"undelete", &admin_undelete_ops},
+    [SETTINGS_FOR_CHANGES] = {"changes", &admin_changes_ops},
 };
 
 static enum usher_exit run_command(const struct settings *settings, const char *name)

@@ -162,15 +162,48 @@ const struct command command_table[] = {
                     "from a caught-up voter, preferably a follower.",
      .usage = "[FLAGS] FILE|LOCATION [MEMBER]\n"
               "[FLAGS] --list LOCATION\n"
-              "[FLAGS] --check FILE|LOCATION",
+              "[FLAGS] --check FILE|LOCATION\n"
+              "[FLAGS] --write=FILE FILE|LOCATION",
      .examples = "etcd-usher snapshot backup.db\n"
                  "etcd-usher snapshot s3://backups/prod\n"
                  "# Keep the newest seven snapshots in a directory\n"
                  "etcd-usher snapshot file:/backups --snapshot-keep=7\n"
                  "# Verify the newest snapshot in a bucket\n"
-                 "etcd-usher snapshot --check s3://backups/prod",
+                 "etcd-usher snapshot --check s3://backups/prod\n"
+                 "# Write the keys of revision 4710 to a new snapshot, without a cluster\n"
+                 "etcd-usher snapshot s3://backups/prod --to-revision=4710 --write=before.db",
      .settings = SETTINGS_FOR_SNAPSHOT,
-     .flags = "check list from-volume scheduled snapshot-keep output"},
+     .flags = "check list write to-revision to-time from-volume scheduled snapshot-keep output"},
+    {.name = "changes",
+     .group = backup,
+     .summary = "list the puts and deletes of each revision, to find a mistake",
+     .description =
+         "List the changes of KEY, of the keys under a prefix, or of all keys, by revision. The command reads "
+         "etcd's history, or a backup with --from. Times are known only from continuous backup.",
+     .usage = "[FLAGS] [KEY]",
+     .examples = "# When were the keys under /app/ deleted?\n"
+                 "etcd-usher changes --prefix=/app/\n"
+                 "# Each key of one revision\n"
+                 "etcd-usher changes --from-revision=4711 --to-revision=4711 --keys\n"
+                 "# From a backup, with times\n"
+                 "etcd-usher changes --prefix=/app/ --from=s3://backups/prod",
+     .settings = SETTINGS_FOR_CHANGES,
+     .flags = "prefix from from-revision to-revision to-time keys output"},
+    {.name = "undelete",
+     .group = backup,
+     .summary = "bring back deleted keys, while the cluster runs",
+     .description = "Recreate KEY, or the keys under a prefix, as they were at a revision. The command reads etcd's "
+                    "history, or a backup if that revision is compacted. Keys that exist are not changed, unless you "
+                    "add --overwrite. No key is deleted.",
+     .usage = "[FLAGS] KEY\n"
+              "[FLAGS] --prefix=PREFIX",
+     .examples = "# Undo a delete at revision 4711\n"
+                 "etcd-usher undelete --prefix=/app/ --to-revision=4710 --dry-run\n"
+                 "etcd-usher undelete --prefix=/app/ --to-revision=4710\n"
+                 "# Take one key from a snapshot\n"
+                 "etcd-usher undelete /app/config --from=backup.db --overwrite",
+     .settings = SETTINGS_FOR_UNDELETE,
+     .flags = "prefix to-revision to-time from overwrite yes dry-run output"},
     {.name = "restore",
      .group = backup,
      .summary = "replace the cluster's data with a snapshot or the newest volume",
@@ -185,7 +218,8 @@ const struct command command_table[] = {
                  "# After a loss of quorum, in the pod that `etcd-usher rescue` names\n"
                  "etcd-usher restore --from-volume",
      .settings = SETTINGS_FOR_RESTORE,
-     .flags = "from-volume gone allow-older reset-root-password again join cancel yes expect-plan dry-run output"},
+     .flags = "to-revision to-time from-volume gone allow-older reset-root-password again join cancel yes expect-plan "
+              "dry-run output"},
     {.name = "rescue",
      .group = backup,
      .summary = "find the volume with the newest data after a permanent loss of quorum",

@@ -33,6 +33,8 @@ static const struct {
     [SETTINGS_FOR_SECRETS] = {FOR_SECRETS, 0, ""},
     [SETTINGS_FOR_CHECK_AUTH] = {FOR_READER, 0, ""},
     [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
+    [SETTINGS_FOR_UNDELETE] = {FOR_READER | FOR_UNDELETE, 1, " [KEY]"},
+    [SETTINGS_FOR_CHANGES] = {FOR_READER | FOR_CHANGES, 1, " [KEY]"},
 };
 
 bool setting_is_for(enum settings_command command, const struct setting *setting)

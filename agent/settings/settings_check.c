@@ -1,6 +1,7 @@
 /* Checks that involve several settings. */
 #include <string.h>
 
+#include "settings_history.h"
 #include "settings_parse.h"
 
 static bool is_inside(const char *path, const char *directory)
@@ -135,6 +136,10 @@ void settings_check(enum settings_command command, const struct settings *settin
         settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
     if (settings->enables_auth && settings->tls.user[0] == '\0')
         settings_problem(problems, "--enable-auth needs --user and --password-file");
+    if (command == SETTINGS_FOR_IMPORT_V2 && settings->prefix[0] != '\0' && settings->prefix[0] != '/')
+        settings_problem(problems, "--prefix: invalid value \"%s\": expected a v2 key, which starts with \"/\"",
+                         settings->prefix);
+    check_history(command, settings, problems);
     if (command == SETTINGS_FOR_SECRETS)
         check_secrets(&settings->secrets, problems);
     if (command == SETTINGS_FOR_REMOVE_MEMBER)

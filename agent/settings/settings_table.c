@@ -1,6 +1,7 @@
 /* Each setting's name, parser, default and unit (docs/design.md, Settings). The help is in settings_help.c. */
 #include <string.h>
 
+#include "settings_history.h"
 #include "settings_parse.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/sidecar/schedule_decision.h"
@@ -147,8 +148,7 @@ static bool set_snapshot_to(struct settings *settings, const char *text, struct 
 /* A prefix without the leading slash would match no key, and the import would still report success. */
 static bool set_prefix(struct settings *settings, const char *text, struct usher_error *err)
 {
-    if (text[0] != '\0' && text[0] != '/')
-        return usher_error_set(err, "a v2 key, which starts with \"/\"");
+    settings->has_prefix = true;
     return parse_text(text, settings->prefix, sizeof settings->prefix, err);
 }
 
@@ -297,22 +297,34 @@ const struct setting settings_table[] = {
      "ADDR",
      FOR_AGENT | FOR_REMOVE_MEMBER | FOR_PREFLIGHT | FOR_DEFRAG | FOR_RESCUE},
     {"timeout", {NULL}, DURATION(timeout_ms), "0", "DURATION", FOR_ETCD},
-    {"dry-run", {NULL}, SWITCH(is_dry_run), "false", NULL, FOR_ADMIN | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE},
+    {"dry-run",
+     {NULL},
+     SWITCH(is_dry_run),
+     "false",
+     NULL,
+     FOR_ADMIN | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE | FOR_UNDELETE},
     {"other-side", {NULL}, SWITCH(other_side), "false", NULL, FOR_REMOVE_MEMBER},
     {"gone", {NULL}, CUSTOM(set_gone), NULL, "MEMBERS", FOR_RESCUE | FOR_RESTORE},
     {"from-volume", {NULL}, SWITCH(from_volume), "false", NULL, FOR_SNAPSHOT | FOR_RESTORE},
     {"check", {NULL}, SWITCH(only_checks), "false", NULL, FOR_SNAPSHOT},
     {"list", {NULL}, SWITCH(only_lists), "false", NULL, FOR_SNAPSHOT},
     {"scheduled", {NULL}, SWITCH(is_scheduled), "false", NULL, FOR_SNAPSHOT},
-    {"yes", {NULL}, SWITCH(restore.is_confirmed), "false", NULL, FOR_RESTORE},
+    {"yes", {NULL}, SWITCH(restore.is_confirmed), "false", NULL, FOR_RESTORE | FOR_UNDELETE},
     {"allow-older", {NULL}, SWITCH(restore.allows_older), "false", NULL, FOR_RESTORE},
     {"again", {NULL}, SWITCH(restore.is_again), "false", NULL, FOR_RESTORE},
     {"join", {NULL}, CUSTOM(set_join), "false", NULL, FOR_RESTORE},
     {"cancel", {NULL}, SWITCH(restore.cancels), "false", NULL, FOR_RESTORE},
     {"expect-plan", {NULL}, TEXT(restore.expected), NULL, "ID", FOR_RESTORE | FOR_REPLACE},
+    {"to-revision", {NULL}, CUSTOM(set_to_revision), NULL, "N", FOR_RESTORE | FOR_SNAPSHOT | FOR_HISTORY},
+    {"to-time", {NULL}, CUSTOM(set_to_time), NULL, "TIME", FOR_RESTORE | FOR_SNAPSHOT | FOR_HISTORY},
+    {"from-revision", {NULL}, CUSTOM(set_from_revision), NULL, "N", FOR_CHANGES},
+    {"from", {NULL}, TEXT(history.from), NULL, "SOURCE", FOR_HISTORY},
+    {"write", {NULL}, TEXT(history.write_to), NULL, "FILE", FOR_SNAPSHOT},
+    {"overwrite", {NULL}, SWITCH(history.overwrites), "false", NULL, FOR_UNDELETE},
+    {"keys", {NULL}, SWITCH(history.lists_keys), "false", NULL, FOR_CHANGES},
     {"new-volume", {NULL}, SWITCH(has_new_volume), "false", NULL, FOR_REPLACE},
     {"keep", {NULL}, CUSTOM(set_keep_revisions), NULL, "N", FOR_DEFRAG},
-    {"prefix", {NULL}, CUSTOM(set_prefix), NULL, "KEY", FOR_IMPORT},
+    {"prefix", {NULL}, CUSTOM(set_prefix), NULL, "KEY", FOR_IMPORT | FOR_HISTORY},
     {"dest-prefix", {NULL}, CUSTOM(set_dest_prefix), NULL, "KEY", FOR_IMPORT},
     {"transformer", {NULL}, TEXT(transformer), NULL, "PROGRAM", FOR_IMPORT},
     {"writers-moved", {NULL}, SWITCH(writers_moved), "false", NULL, FOR_IMPORT},
@@ -331,7 +343,11 @@ const struct setting settings_table[] = {
     {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
     {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},
     {"snapshot-every", {NULL}, CUSTOM(set_snapshot_every), NULL, "DURATION", FOR_SIDECAR},
-    {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE},
+    {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE | FOR_HISTORY},
+    {"snapshot-changes", {NULL}, CUSTOM(set_snapshot_changes), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"snapshot-compress", {NULL}, SWITCH(encoding.compresses), "false", NULL, FOR_SIDECAR | FOR_SNAPSHOT},
+    {"snapshot-recipients", {NULL}, TEXT(encoding.recipients), NULL, "KEYS", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"decryption-key", {NULL}, TEXT(encoding.key_file), NULL, "FILE", FOR_STORE},
     {"snapshot-keep", {NULL}, NUMBER(snapshot_keep, 1000000), "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
     {"defrag-at", {NULL}, CUSTOM(set_defrag_at), "off", "WINDOW", FOR_SIDECAR},
     {"s3-endpoint", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, TRIMMED(s3.endpoint), NULL, "URL", FOR_STORE},

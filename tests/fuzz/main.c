@@ -244,7 +244,7 @@ static void run_target(const struct fuzz_target *target)
 
 int main(int argc, char **argv)
 {
-    const struct fuzz_target *const all[] = {fuzz_etcd, fuzz_host, fuzz_kube};
+    const struct fuzz_target *const all[] = {fuzz_etcd, fuzz_host, fuzz_kube, fuzz_age, fuzz_fold, fuzz_segment};
     const char *seed = getenv("FUZZ_SEED");
 
     rng_state = (seed == NULL ? 1 : strtoull(seed, NULL, 10)) * 0x9e3779b97f4a7c15ULL | 1;

@@ -14,7 +14,8 @@ struct fuzz_target {
     const char *only;      /* only corpus files with this name prefix; NULL = all */
 };
 
-extern const struct fuzz_target fuzz_etcd[], fuzz_host[], fuzz_kube[]; /* terminated by a NULL name */
+extern const struct fuzz_target fuzz_etcd[], fuzz_host[], fuzz_kube[], fuzz_age[], fuzz_fold[],
+    fuzz_segment[]; /* terminated by a NULL name */
 
 /* Unless `holds`, prints the violated contract and exits. */
 void fuzz_require(bool holds, const char *promise);

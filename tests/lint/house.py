@@ -7,7 +7,7 @@ import sys
 
 # Floors from the ground. A room includes its own headers and those of rooms that stand lower, never those of a neighbour on its own floor.
 FLOOR = {"core": 1, "util": 2, "settings": 3, "record": 3, "disk": 4, "io": 5, "http": 5, "store": 5, "serve": 5, "join": 6, "sidecar": 7, "operate": 7,
-         "etcd": 7, "kube": 7, "import": 8, "world": 8, "status": 8, "command": 9, "main": 10}
+         "etcd": 7, "kube": 7, "import": 8, "history": 8, "world": 8, "status": 8, "command": 9, "main": 10}
 # The launcher links libc alone; these words are all that it shares with the sidecar.
 LAUNCHER_MAY_INCLUDE = {"usher/core/net/url.h",
                         "usher/serve/control_protocol.h", "usher/compiler.h", "usher/core/cluster/version.h", "usher/core/cluster/etcd_releases.h", "usher/core/cluster/etcd_flags.h",
@@ -15,7 +15,8 @@ LAUNCHER_MAY_INCLUDE = {"usher/core/net/url.h",
 # These know etcd and Kubernetes only as `struct world`, and http not at all.
 BASE = {"core", "util", "settings", "record", "disk"}
 MAY_INCLUDE = {"join": BASE | {"io"}, "serve": BASE, "sidecar": BASE | {"io", "join"}, "operate": BASE | {"io", "join", "store"},
-               "import": BASE | {"io", "join", "operate"}, "store": BASE}
+               "import": BASE | {"io", "join", "operate"}, "store": BASE,
+               "history": BASE | {"io", "join", "operate", "store", "etcd", "http"}}
 
 CORE_MAY_INCLUDE = {"stdbool.h", "stdint.h", "stddef.h", "string.h", "assert.h", "limits.h", "usher/compiler.h"}
 

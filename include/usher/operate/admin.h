@@ -140,6 +140,8 @@ extern const struct admin_ops admin_replace_ops;         /* `etcd-usher replace 
 extern const struct admin_ops admin_snapshot_ops;        /* `etcd-usher snapshot FILE [MEMBER]` */
 extern const struct admin_ops admin_rescue_ops;          /* `etcd-usher rescue` */
 extern const struct admin_ops admin_restore_ops;         /* `etcd-usher restore [SNAPSHOT]` */
+extern const struct admin_ops admin_undelete_ops;        /* `etcd-usher undelete` */
+extern const struct admin_ops admin_changes_ops;         /* `etcd-usher changes` */
 extern const struct admin_ops admin_verify_ops;          /* `etcd-usher verify` */
 extern const struct admin_ops admin_import_v2_ops;       /* `etcd-usher import-v2` */
 extern const struct admin_ops admin_defrag_ops;          /* `etcd-usher defrag` */

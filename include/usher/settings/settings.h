@@ -47,6 +47,29 @@ struct s3_settings {
     enum s3_identity_kind identity;
 };
 
+/* A moment in a cluster's history. At most one field is set; with neither, it is the newest change. */
+struct history_target {
+    uint64_t revision; /* includes that revision */
+    int64_t time_ms;   /* Unix time; excludes the changes that were received at or after it */
+};
+
+/* The commands that read a cluster's history: undelete, changes, restore and snapshot --write. */
+struct history_settings {
+    struct history_target to;
+    uint64_t from_revision;    /* changes: the first revision to list; 0 = not set */
+    char from[PATH_BYTES];     /* undelete, changes: a snapshot or a backup location; "" = not set */
+    char write_to[PATH_BYTES]; /* snapshot --write; "" = not set */
+    bool overwrites;           /* undelete --overwrite */
+    bool lists_keys;           /* changes --keys */
+};
+
+/* How snapshots and segments are written to a backup location, and read from it. */
+struct encoding_settings {
+    bool compresses;
+    char recipients[PATH_BYTES]; /* age public keys, unparsed; "" = no encryption */
+    char key_file[PATH_BYTES];   /* of age private keys; "-" = standard input, "" = none */
+};
+
 /* Settings of `etcd-usher restore`. */
 struct restore_settings {
     bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
@@ -115,8 +138,8 @@ struct settings {
     bool has_new_volume;                              /* replace --new-volume */
     bool only_lists;                                  /* snapshot --list */
     bool is_scheduled;                                /* snapshot --scheduled */
-    char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: `dest_prefix` replaces `prefix` in the keys */
-    bool has_dest_prefix;                             /* true even if it is set to "" */
+    char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2 replaces `prefix` with `dest_prefix` */
+    bool has_prefix, has_dest_prefix;                 /* true even if it is set to "" */
     char transformer[PATH_BYTES];                     /* import-v2: a program; "" = none */
     bool writers_moved;                               /* import-v2 --writers-moved */
     size_t gone_count;
@@ -125,6 +148,9 @@ struct settings {
     int64_t snapshot_every_ms;          /* 0 = off */
     struct day_span defrag_at;          /* both 0 = off */
     char snapshot_to[PATH_BYTES];       /* backup location of scheduled snapshots, unparsed */
+    int64_t snapshot_changes_ms;        /* interval of the continuous backup; 0 = off */
+    struct encoding_settings encoding;
+    struct history_settings history;
     struct s3_settings s3;
     struct restore_settings restore;
     struct secrets_settings secrets;
@@ -160,6 +186,8 @@ enum settings_command {
     SETTINGS_FOR_REPLACE,
     SETTINGS_FOR_SECRETS,
     SETTINGS_FOR_CHECK_AUTH,
+    SETTINGS_FOR_UNDELETE,
+    SETTINGS_FOR_CHANGES,
 };
 
 /* Reads the settings of `command` from argv, which starts with the subcommand's name, and from `environment`, a

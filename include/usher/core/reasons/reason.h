@@ -42,8 +42,11 @@
 #include "usher/core/reasons/reason_restore.h"
 #include "usher/core/reasons/reason_retired.h"
 #include "usher/core/reasons/reason_schedule.h"
+#include "usher/core/reasons/reason_shipping.h"
 #include "usher/core/reasons/reason_snapshot.h"
 #include "usher/core/reasons/reason_store.h"
+#include "usher/core/reasons/reason_timeline.h"
+#include "usher/core/reasons/reason_undelete.h"
 #include "usher/core/reasons/reason_versions.h"
 
 /* The sentence is what an operator reads first, so it states one fact. Explanations belong in the remedy. */
@@ -75,6 +78,9 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_STORE(X)                                                                                             \
     USHER_REASONS_SCHEDULE(X)                                                                                          \
     USHER_REASONS_IMPORT(X)                                                                                            \
+    USHER_REASONS_UNDELETE(X)                                                                                          \
+    USHER_REASONS_TIMELINE(X)                                                                                          \
+    USHER_REASONS_SHIPPING(X)                                                                                          \
     X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                     \
       "the outcome of a membership change is unknown: reading the member list again", NO_REMEDY)
 
