@@ -314,8 +314,10 @@ static bool uses_record(enum settings_command command, const struct settings *se
     const char *target = settings->operand_count > 0 ? settings->operands[0] : "";
     char token[PATH_BYTES + 16];
 
+    if (command == SETTINGS_FOR_CHANGES || (is_snapshot && settings->history.write_to[0] != '\0'))
+        return false;
     if (!is_snapshot && command != SETTINGS_FOR_TRANSFER_LEADER && command != SETTINGS_FOR_DEFRAG &&
-        command != SETTINGS_FOR_IMPORT_V2)
+        command != SETTINGS_FOR_IMPORT_V2 && command != SETTINGS_FOR_UNDELETE)
         return true;
     if (is_snapshot && (settings->only_checks || settings->only_lists ||
                         (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))
