@@ -31,3 +31,34 @@ USHER_MUST_CHECK bool segment_parser_add(struct segment_parser *parser, const vo
 /* Call once, after the last piece. Fails if the content is incomplete. */
 USHER_MUST_CHECK bool segment_parser_end(struct segment_parser *parser, struct usher_error *err);
 void segment_parser_free(struct segment_parser *parser); /* accepts NULL */
+
+/* --- writing ------------------------------------------------------------------------------------------------------ */
+/* A segment is closed at the first end of a revision after this size. */
+enum { SEGMENT_FULL_BYTES = 8 * 1024 * 1024 };
+
+struct segment_writer;
+
+/* Writes one segment after another, unpacked, to a file without a name in `directory`. Returns NULL, and sets err, on
+ * failure. After any other call has failed, only segment_writer_free() may follow. */
+USHER_MUST_CHECK struct segment_writer *segment_writer_new(struct cluster_id cluster, const char *directory,
+                                                           struct usher_error *err);
+void segment_writer_free(struct segment_writer *writer); /* accepts NULL */
+/* Add a lease to each segment that uses it, before the first such change. */
+USHER_MUST_CHECK bool segment_writer_add_lease(struct segment_writer *writer, int64_t lease, int64_t ttl_s,
+                                               struct usher_error *err);
+/* Reads `revision`, `is_delete` and `time_ms`, and a delete's `key` or a put's `record`. Fails if a revision is
+ * skipped, or rather than leave less than ATOMIC_FILE_SPARE_BYTES free on the volume. */
+USHER_MUST_CHECK bool segment_writer_add(struct segment_writer *writer, const struct change *change,
+                                         struct usher_error *err);
+uint64_t segment_writer_bytes(const struct segment_writer *writer); /* so far; 0 = the segment is empty */
+
+/* The segment is the first `bytes` of `fd`, until the writer's next call. */
+struct segment_file {
+    struct segment_name name; /* `is_encrypted` is left to the caller */
+    int fd;                   /* borrowed */
+    uint64_t bytes;
+};
+
+/* Closes a segment that has a change, and whose last revision is complete. The next call begins another. */
+USHER_MUST_CHECK bool segment_writer_end(struct segment_writer *writer, struct segment_file *out,
+                                         struct usher_error *err);
