@@ -42,6 +42,7 @@ void etcd_send_write(struct etcd_client *client, const char *address, struct etc
 json_t *etcd_reply_json(const struct http_reply *reply, size_t json_flags);
 /* Classifies the error in a response. `out_message` receives its text. */
 enum etcd_refusal etcd_reply_refusal(const struct http_reply *reply, char out_message[PROBLEM_BYTES]);
+enum etcd_refusal etcd_refusal_of(const char *message); /* the same, for a text that certainly is etcd's */
 /* Returns true if etcd rejected a call for a missing or invalid token, and so did not execute it. */
 bool etcd_refusal_is_about_token(enum etcd_refusal refusal);
 

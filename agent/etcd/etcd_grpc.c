@@ -47,6 +47,7 @@ static const struct {
     CALL("/v3/kv/range", "KV/Range", range_request, range_response, false),
     CALL("/v3/kv/txn", "KV/Txn", txn_request, txn_response, false),
     CALL("/v3/kv/compaction", "KV/Compact", compaction_request, header_response, false),
+    {"/v3/watch", {"/etcdserverpb.Watch/Watch", "token", true, TYPE(watch_request), NULL, encode, NULL, needs_grpc}},
     CALL("/v3/lease/grant", "Lease/LeaseGrant", lease_grant_request, lease_grant_response, false),
     CALL("/v3/kv/lease/revoke", "Lease/LeaseRevoke", lease_request, header_response, false),
     CALL("/v3/kv/lease/timetolive", "Lease/LeaseTimeToLive", lease_request, lease_time_to_live_response, false),

@@ -62,6 +62,14 @@ static const char *message_of(const json_t *root)
     return message != NULL ? message : json_string_value(error);
 }
 
+enum etcd_refusal etcd_refusal_of(const char *message)
+{
+    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
+        if (strstr(message, table[i].part) != NULL)
+            return table[i].refusal;
+    return REFUSAL_UNKNOWN;
+}
+
 enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *out_message, size_t message_bytes)
 {
     json_t *root = json_loadb(text, bytes, 0, NULL);

@@ -29,7 +29,7 @@ size_t transfer_on_body(char *data, size_t size, size_t count, void *self)
     long status = 0;
 
     (void)curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (transfer->speaks_grpc && status == 200)
+    if (transfer->speaks_grpc && status == 200 && request->grpc->decode != NULL)
         return on_grpc_data(transfer, data, size * count) ? size * count : 0;
     if (request->take_piece != NULL && status == 200)
         return request->take_piece(request->tag, data, size * count) ? size * count : 0;

@@ -36,6 +36,7 @@ struct http_grpc {
     /* Opaque message types, passed to the two functions below. Each appends one message, or returns false. */
     const void *request_type, *response_type;
     bool (*encode)(const void *request_type, const char *json, struct bounded_text *out_message);
+    /* NULL = `take_piece` receives the stream undecoded, with its framing. */
     bool (*decode)(const void *response_type, const char *message, size_t bytes, struct bounded_text *out_json);
     /* Returns true if the call should be retried over gRPC. A write is retried only if it certainly had no effect. */
     bool (*is_wanted)(const struct http_reply *reply, bool is_write);
