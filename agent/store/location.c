@@ -47,11 +47,23 @@ static const char *path_problem(const char *path)
     return NULL;
 }
 
-static bool names_single_snapshot(const char *path)
+static const char *const suffixes[] = {
+    [SNAPSHOT_PLAIN] = ".db", [SNAPSHOT_GZIP] = ".db.gz", [SNAPSHOT_AGE] = ".db.gz.age"};
+
+static bool has_suffix(const char *path, enum snapshot_encoding encoding)
 {
-    size_t length = strlen(path);
-    return length > 3 && strcmp(path + length - 3, ".db") == 0;
+    size_t length = strlen(path), suffix_length = strlen(suffixes[encoding]);
+    return length > suffix_length && strcmp(path + length - suffix_length, suffixes[encoding]) == 0;
 }
+
+enum snapshot_encoding snapshot_encoding_of(const char *path)
+{
+    return has_suffix(path, SNAPSHOT_AGE)    ? SNAPSHOT_AGE
+           : has_suffix(path, SNAPSHOT_GZIP) ? SNAPSHOT_GZIP
+                                             : SNAPSHOT_PLAIN;
+}
+
+static bool names_single_snapshot(const char *path) { return has_suffix(path, snapshot_encoding_of(path)); }
 
 /* Validates `path`, and stores it without a trailing slash. */
 static bool set_path(const char *text, const char *path, struct store_location *out, struct usher_error *err)
@@ -148,14 +160,14 @@ static const char shape[] = "etcd-DDDDDDDDTDDDDDDZ-";
 
 void snapshot_name_write(const struct snapshot_name *name, char out_text[SNAPSHOT_NAME_BYTES])
 {
-    snprintf(out_text, SNAPSHOT_NAME_BYTES, "etcd-%08" PRIu64 "T%06" PRIu64 "Z-%" PRIu64 "-%016" PRIx64 ".db",
-             name->time / 1000000, name->time % 1000000, name->revision, name->cluster.value);
+    snprintf(out_text, SNAPSHOT_NAME_BYTES, "etcd-%08" PRIu64 "T%06" PRIu64 "Z-%" PRIu64 "-%016" PRIx64 "%s",
+             name->time / 1000000, name->time % 1000000, name->revision, name->cluster.value, suffixes[name->encoding]);
 }
 
 /* The parsed name is formatted again and must match exactly, so that another tool's similar name is not accepted. */
 bool snapshot_name_read(const char *text, struct snapshot_name *out)
 {
-    struct snapshot_name name = {0};
+    struct snapshot_name name = {.encoding = snapshot_encoding_of(text)};
     char again[SNAPSHOT_NAME_BYTES], *end = NULL;
 
     for (size_t i = 0; shape[i] != '\0'; i++) {

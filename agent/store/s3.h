@@ -6,6 +6,7 @@
 
 /* The largest single PUT: 5 GiB at AWS, 5 MiB less at Cloudflare R2. */
 #define S3_SINGLE_BYTES ((uint64_t)(5 * 1024 - 5) * 1024 * 1024)
+#define S3_UNKNOWN_BYTES UINT64_MAX /* the size of a write that is compressed on its way */
 enum { S3_PART_BYTES = 8 * 1024 * 1024, S3_SMALL_BYTES = 1024 * 1024 };
 
 /* What failed attempts have revealed about the server. It outlives a write, so that a restarted write can adapt. */
@@ -44,6 +45,7 @@ struct s3 {
     size_t part_bytes;     /* S3_PART_BYTES */
     int64_t backoff_ms;    /* S3_BACKOFF_MS */
     long status;           /* HTTP status of the last request of s3_execute() or s3_read(); 0 = no response */
+    CURLM *downloads;      /* keeps the connection of s3_read() open; NULL before the first */
     struct s3_write_mode mode;
     struct s3_write write;
 };
@@ -70,4 +72,4 @@ USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_location *folder
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                               struct folder_item *out, struct usher_error *err);
 USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_location *from, const struct store_limits *limits,
-                              struct snapshot_reader *to, struct usher_error *err);
+                              const struct source_sink *to, struct usher_error *err);

@@ -315,7 +315,7 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
                              .socket = CURL_SOCKET_BAD,
                              .last_progress_ms = monotonic_ms()};
     bounded_text_init(&call->reply, request->max_reply_bytes);
-    call->multi = curl_multi_init();
+    call->multi = request->connections != NULL ? request->connections : curl_multi_init();
     call->easy = curl_easy_init();
     call->has_local_error = call->multi == NULL || call->easy == NULL || !set_transport_options(call) ||
                             !set_url_and_headers(call) || !set_method(call) ||
@@ -328,7 +328,8 @@ void s3_call_end(struct s3_call *call)
     if (call->multi != NULL && call->easy != NULL)
         curl_multi_remove_handle(call->multi, call->easy);
     curl_easy_cleanup(call->easy);
-    curl_multi_cleanup(call->multi);
+    if (call->request.connections == NULL)
+        curl_multi_cleanup(call->multi);
     for (struct curl_slist *header = call->headers; header != NULL; header = header->next)
         OPENSSL_cleanse(header->data, strlen(header->data));
     curl_slist_free_all(call->headers);

@@ -2,8 +2,8 @@
  *
  * Streamed: one PUT, straight from etcd. It needs no memory and the fewest permissions, but it cannot be replayed, so
  * after a failure the caller restarts the whole snapshot. Buffered: from memory, with Content-MD5, as a multipart
- * upload if it exceeds one part. Each request is retried by itself. This is for small and very large snapshots, for
- * servers that reject the streamed PUT, and for connections that keep breaking. */
+ * upload if it exceeds one part. Each request is retried by itself. This is for small, very large and compressed
+ * snapshots, for servers that reject the streamed PUT, and for connections that keep breaking. */
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -166,7 +166,8 @@ static bool add_to_buffer(struct s3 *s3, const unsigned char *data, size_t bytes
 
     while (bytes > 0) {
         size_t now;
-        if (write->buffered_bytes == s3->part_bytes && !send_buffer(s3, err))
+        if (write->buffered_bytes == s3->part_bytes &&
+            !((write->upload[0] != '\0' || begin_parts(s3, err)) && send_buffer(s3, err)))
             return false;
         now = s3->part_bytes - write->buffered_bytes < bytes ? s3->part_bytes - write->buffered_bytes : bytes;
         memcpy(write->buffer + write->buffered_bytes, data, now);
@@ -214,10 +215,12 @@ static void abort_parts(struct s3 *s3)
 
 static bool begin_buffered(struct s3 *s3, struct usher_error *err)
 {
+    bool may_fit = s3->write.bytes <= s3->part_bytes || s3->write.bytes == S3_UNKNOWN_BYTES;
+
     s3->write.buffer = malloc(s3->part_bytes);
     if (s3->write.buffer == NULL)
         return usher_error_set(err, "out of memory");
-    return (s3->write.bytes <= s3->part_bytes && !s3->access.host_may_be_bucket) || begin_parts(s3, err);
+    return (may_fit && !s3->access.host_may_be_bucket) || begin_parts(s3, err);
 }
 
 /* --- streamed ----------------------------------------------------------------------------------------------------- */

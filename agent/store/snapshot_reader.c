@@ -12,8 +12,10 @@ static bool fail(struct snapshot_reader *reader, enum reason reason)
     return false;
 }
 
-bool snapshot_reader_expect(struct snapshot_reader *reader, uint64_t source_bytes, struct usher_error *err)
+bool snapshot_reader_expect(void *self, uint64_t source_bytes, struct usher_error *err)
 {
+    struct snapshot_reader *reader = self;
+
     return reader->file.path == NULL || atomic_file_has_space(&reader->file, source_bytes, err) ||
            fail(reader, REASON_STORE_NO_SPACE);
 }
@@ -53,9 +55,10 @@ bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, con
            (path == NULL || atomic_file_begin(&reader->file, path, err));
 }
 
-bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size_t bytes, struct usher_error *err)
+bool snapshot_reader_add(void *self, const void *piece, size_t bytes, struct usher_error *err)
 {
-    reader->source_bytes += bytes;
+    struct snapshot_reader *reader = self;
+
     return unpack_add(reader->unpack, piece, bytes, err) || fail(reader, unpack_failure(reader->unpack));
 }
 

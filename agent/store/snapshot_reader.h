@@ -8,9 +8,8 @@
 #include "usher/util/atomic_file.h"
 
 struct snapshot_reader {
-    const char *name;      /* for messages; borrowed */
-    bool needs_checksum;   /* set by the caller if the source cannot be a bare database */
-    uint64_t source_bytes; /* received so far, before unpacking */
+    const char *name;    /* for messages; borrowed */
+    bool needs_checksum; /* set by the caller if the source cannot be a bare database */
     struct store_result result;
     struct unpack *unpack;
     struct bolt_stream *structure;
@@ -25,11 +24,9 @@ struct snapshot_reader {
 USHER_MUST_CHECK bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name,
                                             const struct store_limits *limits, const char *path,
                                             struct usher_error *err);
-/* Fails early if a source of this size cannot fit on the volume. */
-USHER_MUST_CHECK bool snapshot_reader_expect(struct snapshot_reader *reader, uint64_t source_bytes,
-                                             struct usher_error *err);
-USHER_MUST_CHECK bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size_t bytes,
-                                          struct usher_error *err);
+/* These two are the functions of a struct source_sink. The first fails early if the source cannot fit on the volume. */
+USHER_MUST_CHECK bool snapshot_reader_expect(void *self, uint64_t source_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_reader_add(void *self, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input, verifies it, and fills in the result. */
 USHER_MUST_CHECK bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *err);
 /* Commits the verified file by renaming it to `path`. */

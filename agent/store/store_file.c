@@ -19,7 +19,7 @@ static void directory_of(const char *path, char out[STORE_PATH_BYTES])
     snprintf(out, STORE_PATH_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
 }
 
-static bool directory_error(const char *directory, int number, struct usher_error *err)
+bool store_file_directory_error(const char *directory, int number, struct usher_error *err)
 {
     usher_error_set(err, "%s cannot be used as a directory", directory);
     usher_error_seen(err, "%s", strerror(number));
@@ -38,7 +38,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
 
     directory_of(path, directory);
     if (access(directory, W_OK | X_OK) != 0)
-        return directory_error(directory, errno, err);
+        return store_file_directory_error(directory, errno, err);
     if (lstat(path, &entry) == 0) {
         usher_error_set(err, "%s already exists, and was not overwritten", path);
         return usher_error_next(err, "give the new snapshot another name");
@@ -71,7 +71,7 @@ bool store_file_walk(const char *directory, const struct folder_visitor *visitor
     bool is_done = true;
 
     if (entries == NULL)
-        return directory_error(directory, errno, err);
+        return store_file_directory_error(directory, errno, err);
     while (is_done && (errno = 0, entry = readdir(entries)) != NULL)
         is_done = visit_entry(entries, entry->d_name, visitor, err);
     if (is_done && errno != 0) /* a partial listing could omit the newest snapshot */
@@ -113,7 +113,7 @@ static bool wait_for_input(int fd, const char *label, const struct store_limits 
     return false;
 }
 
-bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_reader *to, struct usher_error *err)
+bool store_file_copy(int fd, const struct store_limits *limits, const struct source_sink *to, struct usher_error *err)
 {
     char *piece = malloc(PIECE_BYTES);
     bool is_good = piece != NULL || usher_error_set(err, "out of memory");
@@ -122,7 +122,7 @@ bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_
     while (is_good && bytes != 0 && (is_good = wait_for_input(fd, to->name, limits, err))) {
         bytes = read(fd, piece, PIECE_BYTES);
         if (bytes > 0)
-            is_good = snapshot_reader_add(to, piece, (size_t)bytes, err);
+            is_good = to->take(to->self, piece, (size_t)bytes, err);
         else if (bytes < 0 && errno != EINTR && errno != EAGAIN)
             is_good = usher_error_errno(err, errno, "cannot read %s", to->name);
     }
@@ -130,18 +130,19 @@ bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_
     return is_good;
 }
 
-bool store_file_read(const struct store *store, const char *path, struct snapshot_reader *to, struct usher_error *err)
+bool store_file_read(const char *path, const struct store_limits *limits, const struct source_sink *to,
+                     struct usher_error *err)
 {
     struct folder_item file = {0};
     bool is_done;
     int from;
 
-    if (!store_file_stat(path, &file, err) || !snapshot_reader_expect(to, file.bytes, err))
+    if (!store_file_stat(path, &file, err) || (to->expect != NULL && !to->expect(to->self, file.bytes, err)))
         return false;
     from = open(path, O_RDONLY | O_CLOEXEC);
     if (from < 0)
         return usher_error_errno(err, errno, "cannot read %s", path);
-    is_done = store_file_copy(from, &store->limits, to, err);
+    is_done = store_file_copy(from, limits, to, err);
     close(from);
     return is_done;
 }

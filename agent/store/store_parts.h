@@ -1,6 +1,7 @@
 /* Internal declarations shared by the files in agent/store. */
 #pragma once
 
+#include "encoder.h"
 #include "snapshot_reader.h"
 
 /* A growable list of the snapshot names in a folder. */
@@ -23,6 +24,15 @@ struct folder_visitor {
     void *self;
 };
 
+/* Receives a file or object as it is stored. */
+struct source_sink {
+    const char *name; /* for messages */
+    /* Learns the size before the first piece; 0 = unknown. May be NULL. */
+    bool (*expect)(void *self, uint64_t bytes, struct usher_error *err);
+    bool (*take)(void *self, const void *piece, size_t bytes, struct usher_error *err);
+    void *self;
+};
+
 struct s3;
 
 struct store {
@@ -31,15 +41,24 @@ struct store {
     char written[STORE_TEXT_BYTES], fetched[STORE_TEXT_BYTES]; /* locations, formatted as text */
     struct store_location target;                              /* of the current write */
     struct store_result result;                                /* of the last read */
-    uint64_t announced_bytes, given_bytes;
-    struct atomic_file file; /* used if the location is a directory */
-    struct s3 *s3;           /* NULL unless the location is in S3 */
+    struct encoding_settings encoding;
+    uint64_t announced_bytes, given_bytes; /* before encoding */
+    struct encoder *encoder;               /* of the current write; NULL = it is stored as given */
+    struct atomic_file file;               /* used if the location is a directory */
+    struct s3 *s3;                         /* NULL unless the location is in S3 */
 };
 
 /* Sets err to a usage error, and returns false. */
 bool store_refuse(struct usher_error *err, const char *what, const char *next);
 /* Returns true, and sets err, if the call was cancelled or its deadline has passed. */
 bool store_should_abort(const struct store_limits *limits, struct usher_error *err);
+
+/* Like store_write_begin(), for store->target and with store->limits. `is_new_name` is that of s3_write_begin(). */
+USHER_MUST_CHECK bool store_begin_target(struct store *store, bool is_new_name, bool is_encoded, uint64_t bytes,
+                                         struct usher_error *err);
+USHER_MUST_CHECK bool store_read(const struct store *store, const struct store_location *from,
+                                 const struct store_limits *limits, const struct source_sink *to,
+                                 struct usher_error *err);
 
 /* --- resolving a location to a snapshot (store_find.c) ------------------------------------------------------------ */
 /* The location of the file or object `name` in `folder`. */
@@ -63,12 +82,14 @@ USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_list
 USHER_MUST_CHECK bool store_find(struct store *store, struct store_location *out, struct usher_error *err);
 
 /* --- directories (store_file.c) ----------------------------------------------------------------------------------- */
+/* Sets err to the advice for the errno value `number`, and returns false. */
+bool store_file_directory_error(const char *directory, int number, struct usher_error *err);
 USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder_visitor *visitor,
                                       struct usher_error *err);
 USHER_MUST_CHECK bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err);
 /* Feeds `to` with everything up to the end of `fd`. Fails if nothing arrives for the silence limit. */
-USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_reader *to,
+USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, const struct source_sink *to,
                                       struct usher_error *err);
-USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct snapshot_reader *to,
+USHER_MUST_CHECK bool store_file_read(const char *path, const struct store_limits *limits, const struct source_sink *to,
                                       struct usher_error *err);

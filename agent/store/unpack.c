@@ -35,6 +35,7 @@ struct unpack {
     enum reason failure;
     const struct format *format; /* of the input; NULL until its head is complete */
     const struct format *nested; /* of a member that is packed again */
+    bool is_object;              /* see unpack_expect_object() */
     bool has_database;
     bool is_complete; /* the input may end here */
     z_stream inflater;
@@ -49,9 +50,11 @@ struct unpack {
 static bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_INCOMPLETE;
-    usher_error_set(err, "%s is no whole snapshot (it is truncated or corrupt)", unpack->label);
+    usher_error_set(
+        err, unpack->is_object ? "%s is truncated or corrupt" : "%s is no whole snapshot (it is truncated or corrupt)",
+        unpack->label);
     usher_error_seen(err, "%s data: %s", unpack->format->name, seen);
-    return usher_error_next(err, "transfer it again, or use another snapshot");
+    return !unpack->is_object && usher_error_next(err, "transfer it again, or use another snapshot");
 }
 
 static bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err)
@@ -96,6 +99,8 @@ static bool unpack_member_add(struct unpack *unpack, const unsigned char *data, 
     struct unpack_member *member = &unpack->member;
     bool is_zip = unpack->format->kind == FORMAT_ZIP;
 
+    if (unpack->is_object)
+        return bytes == 0 || unpack->sink.take(unpack->sink.self, data, bytes, err);
     if (is_zip)
         member->crc = crc32_z(member->crc, data, bytes);
     if (member->format == NULL) {
@@ -378,6 +383,8 @@ static bool identify_input(struct unpack *unpack, struct usher_error *err)
 {
     const struct format *format = unpack->format = format_detect(unpack->window, unpack->end);
 
+    if (unpack->is_object && format->kind != FORMAT_DEFLATE)
+        return unpack_corrupt(unpack, "it is not in gzip format", err);
     if (format->kind == FORMAT_FOREIGN)
         return unpack_unsupported(unpack, format->name, format->command, err);
     if (!is_container(format))
@@ -412,6 +419,8 @@ struct unpack *unpack_new(const char *label, const struct store_limits *limits, 
     return unpack;
 }
 
+void unpack_expect_object(struct unpack *unpack) { unpack->is_object = true; }
+
 bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err)
 {
     const unsigned char *data = piece;
@@ -436,7 +445,8 @@ bool unpack_end(struct unpack *unpack, struct usher_error *err)
         return true;
     if (!unpack->is_complete)
         return unpack_corrupt(unpack, "unexpected end of file", err);
-    return unpack_member_end(unpack, err) && (unpack->has_database || unpack_lacks_database(unpack, err));
+    return unpack->is_object ||
+           (unpack_member_end(unpack, err) && (unpack->has_database || unpack_lacks_database(unpack, err)));
 }
 
 enum reason unpack_failure(const struct unpack *unpack) { return unpack->failure; }

@@ -50,6 +50,7 @@ class S3Server:
         self.clock_s, self.region, self.page, self.knows_conditions, self.locks = 0, "us-east-1", 1000, True, False
         self.refuse = self.room = self.stall_after = self.cut_after = self.bytes_a_second = None
         self.faults, self.buffers, self.domain, self.encryption, self.list_version, self.modified = [], False, None, None, 2, {}
+        self.connections = 0
         self.lock, self.ends, self.stands = threading.Lock(), threading.Event(), 0
         self.server = http.server.ThreadingHTTPServer((address, port), type("Handler", (Handler,), {"s3": self}))
         self.server.daemon_threads = True
@@ -79,7 +80,12 @@ class S3Server:
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # on a reused connection, each response would wait for a delayed ACK
     s3 = body = None
+
+    def setup(self):
+        self.s3.connections += 1
+        super().setup()
 
     def log_message(self, *args):
         pass

@@ -8,6 +8,10 @@
  *   store_tool fetch LOCATION FILE
  *       Downloads as a restore does.
  *   store_tool newest LOCATION
+ *   store_tool put LOCATION FOLDER NAME <FILE
+ *       Writes an object. The suffix is added to NAME.
+ *   store_tool get LOCATION FOLDER FILE
+ *       Lists FOLDER, prints each name, and appends the content of each object to FILE.
  *
  * The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a server that stalls or fails. */
 #include <stdio.h>
@@ -18,6 +22,7 @@
 #include <unistd.h>
 
 #include "../../agent/store/s3.h"
+#include "usher/store/objects.h"
 
 enum { PIECE_BYTES = 32 * 1024 /* the size of etcd's snapshot chunks */, ATTEMPTS_MAX = 10 };
 
@@ -25,7 +30,7 @@ static struct store_limits limits = {.deadline = {INT64_MAX}};
 
 static bool write_once(struct store *store, unsigned attempt, const char *more_bytes, struct usher_error *err)
 {
-    const struct snapshot_name name = {snapshot_time_from_unix(time(NULL) + attempt), 7, {0xc1}};
+    const struct snapshot_name name = {snapshot_time_from_unix(time(NULL) + attempt), 7, {0xc1}, SNAPSHOT_PLAIN};
     char piece[PIECE_BYTES];
     struct stat file;
     ssize_t bytes;
@@ -60,6 +65,47 @@ static bool write_all(struct store *store, const char *part_bytes, const char *m
     return false;
 }
 
+static bool put_object(struct store *store, const char *folder, const char *stem, struct usher_error *err)
+{
+    char name[256];
+
+    snprintf(name, sizeof name, "%s%s", stem, store_object_suffix(store));
+    return store_object_write(store, folder, name, STDIN_FILENO, (uint64_t)lseek(STDIN_FILENO, 0, SEEK_END), &limits,
+                              err);
+}
+
+struct objects {
+    struct store *store;
+    const char *folder;
+    FILE *to;
+};
+
+static bool append(void *self, const void *piece, size_t bytes, struct usher_error *err)
+{
+    return fwrite(piece, 1, bytes, self) == bytes || usher_error_set(err, "cannot write the content");
+}
+
+static bool get_object(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
+{
+    const struct objects *objects = self;
+    const struct object_reader reader = {objects->to, append};
+
+    printf("%s%s\n", name, is_folder ? "/" : "");
+    return is_folder || bytes == 0 || store_object_read(objects->store, objects->folder, name, &reader, &limits, err);
+}
+
+static bool get_objects(struct store *store, const char *folder, const char *path, struct usher_error *err)
+{
+    struct objects objects = {store, folder, fopen(path, "we")};
+    const struct object_visitor visitor = {&objects, get_object};
+    bool is_done;
+
+    if (objects.to == NULL)
+        return usher_error_set(err, "cannot write %s", path);
+    is_done = store_object_list(store, folder, &visitor, &limits, err);
+    return fclose(objects.to) == 0 && is_done;
+}
+
 int main(int argc, char *argv[])
 {
     struct settings *settings = calloc(1, sizeof *settings);
@@ -78,6 +124,10 @@ int main(int argc, char *argv[])
         is_done = store_find_newest(store, &limits, found, &err);
     else if (is_done && strcmp(argv[1], "fetch") == 0 && argc == 4)
         is_done = store_fetch(store, &limits, argv[3], &err);
+    else if (is_done && strcmp(argv[1], "put") == 0 && argc == 5)
+        is_done = put_object(store, argv[3], argv[4], &err);
+    else if (is_done && strcmp(argv[1], "get") == 0 && argc == 5)
+        is_done = get_objects(store, argv[3], argv[4], &err);
     else if (is_done)
         is_done = argc >= 4 && write_all(store, argv[3], argc > 4 ? argv[4] : "0", &err);
     if (is_done)

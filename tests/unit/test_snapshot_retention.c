@@ -40,7 +40,7 @@ static int set_up(void **state)
 static void check_at(const struct row *row, uint64_t verified_time)
 {
     struct snapshot_retention retention = {.keep = row->keep,
-                                           .verified = {FIRST_TIME + 90000, 1000, {'c'}},
+                                           .verified = {FIRST_TIME + 90000, 1000, {'c'}, SNAPSHOT_PLAIN},
                                            .record = &record,
                                            .is_space_short = is_space_short};
     struct snapshot_name names[NAMES_MAX] = {0};
@@ -52,7 +52,8 @@ static void check_at(const struct row *row, uint64_t verified_time)
         bool is_verified = row->series[i] == 'C';
         names[i] = (struct snapshot_name){is_verified && verified_time > 0 ? verified_time : FIRST_TIME + 10000 * i,
                                           row->revisions[i] > 0 ? row->revisions[i] : 10 * (i + 1),
-                                          {is_verified ? 'c' : (uint64_t)row->series[i]}};
+                                          {is_verified ? 'c' : (uint64_t)row->series[i]},
+                                          SNAPSHOT_PLAIN};
         if (is_verified)
             retention.verified = names[i];
     }
@@ -184,9 +185,11 @@ static void only_our_own_record_counts(void **state)
 
 static void cluster_ids_are_compared_in_full(void **state)
 {
-    const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}}, {FIRST_TIME + 1, 20, {'c'}}};
-    const struct snapshot_name without_verified[] = {
-        {FIRST_TIME, 10, {'c'}}, {FIRST_TIME + 1, 20, {'z'}}, {FIRST_TIME + 2, 30, {'c'}}};
+    const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}, SNAPSHOT_PLAIN},
+                                          {FIRST_TIME + 1, 20, {'c'}, SNAPSHOT_PLAIN}};
+    const struct snapshot_name without_verified[] = {{FIRST_TIME, 10, {'c'}, SNAPSHOT_PLAIN},
+                                                     {FIRST_TIME + 1, 20, {'z'}, SNAPSHOT_PLAIN},
+                                                     {FIRST_TIME + 2, 30, {'c'}, SNAPSHOT_PLAIN}};
     const struct snapshot_retention retention = {
         .keep = 1, .verified = names[1], .record = &record, .is_space_short = true};
     bool deletes[3];
@@ -248,7 +251,8 @@ static void an_empty_cluster_does_not_follow_another_clusters_backups(void **sta
         for (size_t n = 0; n < count; n++) {
             int letter = (unsigned char)rows[i].series[n];
             if (letter != '-')
-                names[n] = (struct snapshot_name){n, isupper(letter) ? 1 : 2, {(uint64_t)tolower(letter)}};
+                names[n] =
+                    (struct snapshot_name){n, isupper(letter) ? 1 : 2, {(uint64_t)tolower(letter)}, SNAPSHOT_PLAIN};
         }
         if (snapshot_series_judge(&facts, names, count, &at) != rows[i].verdict || at != rows[i].at)
             fail_msg("%s", rows[i].what);

@@ -34,7 +34,7 @@ static struct store *open_store(const char *format, void **state)
 /* Writes a snapshot with the checksum that etcd appends. Commits it only if `is_kept`. */
 static bool write_one(struct store *store, uint64_t time, uint64_t cluster, const char *keys, bool is_kept)
 {
-    const struct snapshot_name name = {time, 7, {cluster}};
+    const struct snapshot_name name = {time, 7, {cluster}, SNAPSHOT_PLAIN};
     unsigned char sum[SHA256_DIGEST_LENGTH];
     uint8_t pages[BOLT_BYTES] = {0};
     bool is_done;

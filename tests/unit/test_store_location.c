@@ -103,7 +103,7 @@ static void names_survive_a_round_trip(void **state)
                                               "etcd-20261231T235959Z--1-cdf818194e3a8c32.db",
                                               "etcd-20261231T23595",
                                               ""};
-    const struct snapshot_name name = {20261231235959, 4711, {0xcdf818194e3a8c32}};
+    const struct snapshot_name name = {20261231235959, 4711, {0xcdf818194e3a8c32}, SNAPSHOT_PLAIN};
     struct snapshot_name again = {0};
     char text[SNAPSHOT_NAME_BYTES];
 
@@ -141,7 +141,7 @@ static void interleaved_clusters_make_the_newest_ambiguous(void **state)
         enum snapshot_newest verdict;
 
         for (size_t at = 0; at < count; at++)
-            names[at] = (struct snapshot_name){20261231000000 + at, 7, {(uint64_t)rows[i].series[at]}};
+            names[at] = (struct snapshot_name){20261231000000 + at, 7, {(uint64_t)rows[i].series[at]}, SNAPSHOT_PLAIN};
         verdict = snapshot_series_newest(names, count, &newest, &other);
         if (verdict != rows[i].verdict || (int)newest != rows[i].newest || (int)other != rows[i].other)
             fail_msg("%s: %d %d %d", rows[i].series, (int)verdict, (int)newest, (int)other);
@@ -172,8 +172,8 @@ static void a_newest_snapshot_that_lacks_writes_is_reported(void **state)
         enum snapshot_newest verdict;
 
         for (size_t at = 0; at < count; at++)
-            names[at] =
-                (struct snapshot_name){20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}};
+            names[at] = (struct snapshot_name){
+                20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}, SNAPSHOT_PLAIN};
         verdict = snapshot_series_newest(names, count, &newest, &other);
         if (verdict != cases[i].verdict || (int)newest != cases[i].newest || (int)other != cases[i].other)
             fail_msg("%s: %d %d %d", cases[i].what, (int)verdict, (int)newest, (int)other);
@@ -182,7 +182,10 @@ static void a_newest_snapshot_that_lacks_writes_is_reported(void **state)
 
 static void names_are_sorted_by_time(void **state)
 {
-    struct snapshot_name names[] = {{3, 1, {1}}, {1, 9, {1}}, {2, 6, {1}}, {2, 5, {1}}};
+    struct snapshot_name names[] = {{3, 1, {1}, SNAPSHOT_PLAIN},
+                                    {1, 9, {1}, SNAPSHOT_PLAIN},
+                                    {2, 6, {1}, SNAPSHOT_PLAIN},
+                                    {2, 5, {1}, SNAPSHOT_PLAIN}};
 
     (void)state;
     qsort(names, 4, sizeof names[0], snapshot_name_compare);

@@ -33,8 +33,8 @@ struct store_limits {
 void store_note_progress(const struct store_limits *limits);
 
 /* Opens the location `text`. This validates its syntax and checks that credentials are configured, but does not access
- * the location. Only the S3 fields of `settings` are used. Secrets come from `environment` (a NULL-terminated KEY=VALUE
- * array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
+ * the location. Only `s3` and `encoding` of `settings` are used. Secrets come from `environment` (a NULL-terminated
+ * KEY=VALUE array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
  * AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each use. Without static
  * credentials, the first request obtains temporary ones for the pod's identity, and later requests renew them. A
  * metadata service is contacted only if settings->s3.identity selects it. Release the store with store_close(). */
@@ -44,7 +44,11 @@ void store_close(struct store *store); /* erases the secrets from memory; accept
 const struct store_location *store_location(const struct store *store);
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
-/* Starts writing a snapshot of exactly `bytes` bytes; S3 needs the size in advance. The file name is generated from
+/* How snapshots will be stored: by the settings in a folder, and by its name for a single snapshot. Fails with a usage
+ * error if that name contradicts --snapshot-recipients. */
+USHER_MUST_CHECK bool store_choose_encoding(const struct store *store, enum snapshot_encoding *out,
+                                            struct usher_error *err);
+/* Starts writing a snapshot of exactly `bytes` bytes, before any compression. The file name is generated from
  * `name`, whose cluster and time must be set, unless the location names a single snapshot. An existing snapshot of that
  * name is preserved, and the write fails, at the latest in store_write_commit(). */
 USHER_MUST_CHECK bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes,

@@ -4,10 +4,14 @@
 
 #include "usher/core/cluster/set_record.h"
 
+/* The suffixes .db, .db.gz and .db.gz.age. Snapshots of all three form one series. */
+enum snapshot_encoding { SNAPSHOT_PLAIN = 0, SNAPSHOT_GZIP, SNAPSHOT_AGE };
+
 struct snapshot_name {
     uint64_t time; /* when reading began, UTC, as digits: 20261231235959 */
     uint64_t revision;
     struct cluster_id cluster;
+    enum snapshot_encoding encoding;
 };
 
 enum snapshot_newest {
