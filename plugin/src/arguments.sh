@@ -40,7 +40,7 @@ look_up_flag() { # WORD TABLE
     case $name in --from-context | --to-context) name=${name%-context} ;; esac
     while read -r flag short flag_kind _; do
         [ "$name" = "$flag" ] || [ "$name" = "$short" ] || continue
-        case $flag_kind/$has_value/$flag_value in *']//' | *']/yes/true' | *']/yes/false') flag_kind=. ;; esac
+        case $flag_kind in *']') case $has_value/$flag_value in / | yes/true | yes/false) flag_kind=. ;; esac ;; esac
         return 0
     done <<<"$2"
     flag=$name
@@ -88,7 +88,7 @@ resolve_alias() { if [ "$1" = move ]; then say migrate; else say "$1"; fi; } # W
 
 choose_command() { # WORD
     local meant=$1
-    case $1 in backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; esac
+    case $1 in backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; undo) meant=undelete ;; history) meant=changes ;; esac
     is_command "$(resolve_alias "$1")" || usage_error "unknown command \"$1\".$({ commands; say move; } | suggest "$meant")"
     command=$(resolve_alias "$1")
 }

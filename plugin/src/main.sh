@@ -20,6 +20,8 @@ commands:
   defrag     defragment the members one at a time
   replace    replace a pod's member with a new one, on the same volume or a new one
   approve    show why a pod waits for a permit (a one-time approval), and grant it
+  changes    list the puts and deletes of each revision, to find a mistake
+  undelete   bring back deleted keys, while the cluster runs
   restore    restore the cluster from a snapshot
   rescue     recover from permanent quorum loss, using the newest remaining volume
   values     print Helm values for the target of a migration

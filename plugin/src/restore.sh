@@ -54,8 +54,12 @@ await_restore_pod() {
 fail_for_usage() { # FLAGS...
     local flag
     for flag in "$@"; do
-        case $flag in --join=* | --reset-root-password) ;; *) continue ;; esac
-        case $answer_text in *"${flag%%=*}"[:=]*) fail "etcd-usher in $pod is too old for $flag. Upgrade etcd-usher in all pods of $to_set first. Nothing was changed." 3 ;; esac
+        case $flag in
+            --join=* | --reset-root-password) [[ $answer_text == *"${flag%%=*}"[:=]* ]] || continue ;;
+            --to-* | --decryption-key=*) flag=${flag%%=*}; [[ $answer_text == *"$flag: no such flag"* ]] || continue ;;
+            *) continue ;;
+        esac
+        fail "etcd-usher in $pod is too old for $flag. Upgrade etcd-usher in all pods of $to_set first. Nothing was changed." 3
     done
     fail "etcd-usher in $pod rejected the command: $answer_text"$'\n'"$state" 2
 }
@@ -81,13 +85,13 @@ exec_restore() { new exec -i "$pod" -c "$container" -- etcd-usher restore --outp
 # The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
     local keys
-    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"}
+    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
     progress "waiting for the checks of etcd-usher in $pod"
     case $what in
         '') call_restore "$@" "${action:---from-volume}${join_id:+=$join_id}" </dev/null ;;
-        s3://*) keys=$(current_s3_credentials) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
-        file:/*) call_restore "$@" "$what" </dev/null ;;
-        *) say "uploading $what to $pod"; call_restore "$@" - <"$what" ;;
+        s3://*) keys=$(current_s3_credentials) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(print_decryption_key; say "$keys") ;;
+        file:/*) call_restore "$@" "$what" < <(print_decryption_key) ;;
+        *) say "uploading $what to $pod"; call_restore "$@" - < <(print_decryption_key; cat -- "$what") ;;
     esac
 }
 
@@ -204,6 +208,8 @@ check_in_helper_pod() {
         ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
         [ "$(field_of snapshot_ok)" = true ] || { say "$answer_text"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
+    elif [ -n "$moment$key_file" ]; then
+        needs_newer_agent "$(backup_flag_name)"
     fi
     delete_helper_pod
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }

@@ -28,13 +28,17 @@ are lost. All checks run before any member stops. After an interruption, the sam
 the restore or verifies it.
 
 SNAPSHOT is a local file, s3://BUCKET/PREFIX (the newest snapshot there), or file:/PATH in the pods.
+With continuous backup, a location is restored up to its newest change.
 
 examples:
   kubectl usher restore --from etcd.db -n prod --dry-run
   kubectl usher restore --from s3://backups/etcd -n prod
+  kubectl usher restore --from s3://backups/etcd --to-revision 4710 --decryption-key backup.key
 
 flags:
   --from SNAPSHOT              the snapshot to restore
+$(moment_help)
+$(decryption_key_help)
 $(restore_common_help)
 TEXT
 }
@@ -69,7 +73,7 @@ restore_flag() { # FLAG VALUE
             action=$action$1 join_id=$2
             ;;
         --wait | --cancel) action=$action$1 ;;
-        *) target_flag "$@" ;;
+        *) backup_option "$@" ;;
     esac
 }
 
@@ -95,6 +99,11 @@ check_restore_flags() {
         *) fail "use only one of --from, --join, --wait and --cancel" 2 ;;
     esac
     [ -z "$reset_password" ] || [ -z "$action" ] || fail "--reset-root-password cannot be combined with $action, which restores no data itself" 2
+    [ -z "$moment$key_file" ] || [ -n "$what" ] || fail "$(backup_flag_name) cannot be combined with $action, which reads no backup. Give it to the command with --from" 2
     case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
+    read_decryption_key
     to=$(current_context) || exit
 }
+
+# Prints a given flag that an older agent does not know, or nothing.
+backup_flag_name() { if [ -n "$moment" ]; then say "${moment%%=*}"; else say "${key_file:+--decryption-key}"; fi; }

@@ -23,12 +23,13 @@ examples:
 
 flags:
   -y, --yes                    overwrite FILE without asking
+$(decryption_key_help)
 
 $(shared_help 'the only one that runs etcd-usher')
 TEXT
 }
 
-snapshot_flag() { target_flag "$@"; }
+snapshot_flag() { backup_option "$@"; }
 snapshot_actions() { printf '%s\n' save list verify; }
 snapshot_operands() { if [ $# -eq 0 ]; then say 'save|list|verify'; elif [ $# -eq 1 ] && [ "$1" != list ]; then say FILE; fi; }
 
@@ -41,6 +42,8 @@ snapshot_command() {
     [ $# -le 2 ] || usage_error "\"$3\": snapshot $1 takes one file or location."
     state='Nothing was changed.' location=${2:-}
     case $location in s3://*) ;; - | *://*) usage_error "\"$location\" is neither a file, s3://BUCKET/PREFIX nor file:DIR." ;; esac
+    [ -z "$key_file" ] || [ "$1" = verify ] || usage_error "snapshot $1 needs no private key: --decryption-key is only for verify."
+    read_decryption_key
     if is_location "$location"; then
         "${1}_in_location"
         return
@@ -109,7 +112,7 @@ enter_for_location() {
 read_location() { # FLAG
     local keys=''
     case $location in s3://*) keys=$(current_s3_credentials) || keys='' ;; esac
-    call_agent snapshot "$location" "$1" ${keys:+--s3-credentials=-} < <(say "$keys") || agent_failed "$state"
+    call_agent snapshot "$location" "$1" ${keys:+--s3-credentials=-} ${key_file:+--decryption-key=-} < <(print_decryption_key; say "$keys") || agent_failed "$state"
     result=$answer
 }
 
@@ -137,6 +140,7 @@ list_in_location() {
 verify_in_location() {
     local warning
     enter_for_location
+    [ -z "$key_file" ] || has_command undelete || needs_newer_agent --decryption-key # both came with the same release
     is_first_release && { check_in_old_pod "$location"; return; }
     read_location --check
     say "$(json_field "$answer" place): $(json_field "$answer" bytes) bytes, SHA-256 $(json_field "$answer" sha256)"

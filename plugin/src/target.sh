@@ -77,7 +77,7 @@ enter_target() { find_target; enter_any $target_pods; }
 # incomplete, and `agent_exit`. Standard input is passed on. True only if the result says "ok".
 call_agent() { # COMMAND [FLAGS...]
     make_scratch
-    new exec -i "$pod" -c "$container" -- etcd-usher "$@" --output=json 2>&1 >"$scratch/answer" | agent_text
+    new exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
     agent_exit=${PIPESTATUS[0]} answer=$(<"$scratch/answer")
     is_json "$answer" || answer=''
     [ "$(json_field "$answer" ok)" = true ]

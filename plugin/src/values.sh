@@ -135,9 +135,15 @@ refuse_partial_tls() {
 }
 
 backups() {
-    local backup_url
-    backup_url=$(agent_setting SNAPSHOT_TO)
-    [ -z "$backup_url" ] || lacks "snapshots: the source saves backups to $backup_url. The target saves none until you set snapshots.to and its credentials"
+    local backup_url changes recipients lines=''
+    backup_url=$(agent_setting SNAPSHOT_TO) changes=$(agent_setting SNAPSHOT_CHANGES) recipients=$(agent_setting SNAPSHOT_RECIPIENTS)
+    [ "$changes" != off ] || changes=''
+    [ -z "$backup_url" ] ||
+        lacks "snapshots: the source saves backups to $backup_url. The target saves none until you set snapshots.to and its credentials${changes:+. With snapshots.changes, the chart requires them}"
+    [ -z "$changes" ] || lines=$lines$'\n'"  changes: $(quoted "$changes")"
+    [ "$(agent_setting SNAPSHOT_COMPRESS)" != true ] || lines=$lines$'\n  compress: true'
+    [ -z "$recipients" ] || lines=$lines$'\n'"  recipients: [${recipients//,/, }]"
+    [ -z "$lines" ] || say "snapshots:   # add to this block: a second one would replace it$lines"
 }
 
 old_name() { # keeps the name of the source's client Service, unless both sites share a namespace

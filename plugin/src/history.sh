@@ -1,0 +1,129 @@
+# `kubectl usher changes` and `undelete`. The agent decides; this part passes on the keys, the source and the secrets.
+history_flags=() history_source='' has_prefix=''
+
+history_source_help() {
+    cat <<'TEXT'
+  --from SNAPSHOT              read a backup: a local file, s3://BUCKET/PREFIX, or file:/PATH
+TEXT
+    decryption_key_help
+}
+
+changes_help() {
+    cat <<TEXT
+usage: kubectl usher changes [KEY | --prefix PREFIX] [-n NAMESPACE] [FLAGS]
+
+Lists the puts and deletes of each revision: of KEY, of the keys under a prefix, or of all keys.
+Reads etcd's history, or a backup with --from. Times are known only from continuous backup.
+
+examples:
+  kubectl usher changes --prefix /app/ -n prod
+  kubectl usher changes --from-revision 4711 --to-revision 4711 --keys -n prod
+  kubectl usher changes --prefix /app/ --from s3://backups/etcd -n prod
+
+flags:
+  --prefix PREFIX              only the keys that start with PREFIX
+  --from-revision N            start the list at revision N
+  --to-revision N              end the list at revision N
+  --to-time TIME               end the list before TIME, such as 2026-12-31T23:59:00Z
+  --keys                       list each changed key, instead of one line for each revision
+$(history_source_help)
+
+$(shared_help 'the only one that runs etcd-usher')
+TEXT
+}
+
+undelete_help() {
+    cat <<TEXT
+usage: kubectl usher undelete KEY | --prefix PREFIX [-n NAMESPACE] [FLAGS]
+
+Recreates deleted keys as they were at a revision, while the cluster runs. Reads etcd's history, or
+a backup if that revision is compacted. Keys that exist are not changed, unless you add --overwrite.
+No key is deleted. After an interruption, run the same command again.
+
+Put -- before a KEY that starts with a dash.
+
+examples:
+  kubectl usher undelete --prefix /app/ --to-revision 4710 -n prod
+  kubectl usher undelete /app/config --from etcd.db --overwrite -n prod
+
+flags:
+  --prefix PREFIX              the keys that start with PREFIX
+$(moment_help)
+$(history_source_help)
+  --overwrite                  also reset the keys that exist and have another value
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    print the plan, and change nothing
+
+$(shared_help 'the only one that runs etcd-usher')
+TEXT
+}
+
+changes_flag() { # FLAG VALUE
+    case $1 in
+        --prefix) has_prefix=yes; require_text "$2"; history_flags+=("$1=$2") ;;
+        --from) history_source=$2; [ -n "$2" ] || usage_error "--from needs a value." ;;
+        --from-revision) require_revision "$@"; history_flags+=("$1=$2") ;;
+        --keys | --overwrite) history_flags+=("$1") ;;
+        *) backup_option "$@" ;;
+    esac
+}
+undelete_flag() { changes_flag "$@"; }
+changes_operands() { say KEY; }
+undelete_operands() { say KEY; }
+
+# The container runtime replaces bytes that are not UTF-8, so the agent would get another key.
+require_text() { # KEY
+    ! command -v iconv >/dev/null || printf %s "$1" | iconv -f UTF-8 -t UTF-8 >/dev/null 2>&1 ||
+        usage_error "kubectl cannot pass a key that is not valid UTF-8. Use --prefix with the part before those bytes."
+}
+
+prepare_history() { # [KEY]
+    [ $# -le 1 ] || usage_error "$command takes one key. For several keys, use --prefix."
+    [ $# -eq 0 ] || [ -z "$has_prefix" ] || usage_error "KEY and --prefix cannot be combined."
+    [ $# -eq 0 ] || require_text "$1"
+    [ -z "$history_source" ] || is_location "$history_source" || [ -f "$history_source" ] ||
+        usage_error "$history_source: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods."
+    state='Nothing was changed.'
+    read_decryption_key
+    find_target
+    # shellcheck disable=SC2086 # one word for each pod
+    enter_if knows_command $target_pods || enter_any $target_pods
+    has_command "$command" || needs_newer_agent "$command"
+}
+knows_command() { run_in_either_container "$1" "$command" --help; } # POD
+
+# Runs the agent's command of the same name, like call_agent. Without --from, the agent may read the location of the scheduled backups.
+call_history() { # FLAGS...
+    local credentials=''
+    set -- "$@" ${history_flags[@]+"${history_flags[@]}"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
+    [ ${#operands[@]} -eq 0 ] || set -- "$@" -- "${operands[0]}"
+    if [ -n "$history_source" ] && ! is_location "$history_source"; then
+        say "uploading $history_source to $pod"
+        call_agent "$command" --from=- "$@" < <(print_decryption_key; cat -- "$history_source")
+        return
+    fi
+    case $history_source in '' | s3://*) credentials=$(current_s3_credentials) || credentials='' ;; esac
+    call_agent "$command" ${history_source:+--from="$history_source"} ${credentials:+--s3-credentials=-} "$@" < <(print_decryption_key; say "$credentials")
+}
+
+changes_command() {
+    prepare_history "$@"
+    progress "reading the history in $pod"
+    call_history || agent_failed "$state"
+    result=$answer
+}
+
+undelete_command() {
+    [ $# -gt 0 ] || [ -n "$has_prefix" ] || usage_error "undelete needs a key, or --prefix PREFIX."
+    prepare_history "$@"
+    if [ -z "$yes" ] || [ -n "$dry" ]; then
+        progress "comparing the keys in $pod"
+        call_history --dry-run || agent_failed "$state"
+        [ -z "$dry" ] || { result=$answer; return; }
+        confirm "Write these keys to $to_set in $(namespace_text)?"
+    fi
+    state="Some keys may have been written, and the command may still be running in $pod. To finish it: $(same_command)"
+    progress "writing the keys from $pod"
+    call_history --yes || agent_failed "Keys that were written remain. It is safe to run the same command again."
+    result=$answer
+}

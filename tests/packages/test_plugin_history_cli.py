@@ -1,0 +1,117 @@
+"""What `changes`, `undelete` and the flags for backups pass to the agent. kubectl is a script that records it."""
+import json
+import shlex
+
+import pytest
+from test_plugin_cli import shipped  # noqa: F401
+from test_plugin_restore_cli import COMPLETES, OTHER_MEMBER, requests, user_with  # noqa: F401
+
+PRIVATE_KEY = "AGE-SECRET-KEY-1" + "Q" * 58
+RECORD = """printf '%s\\0' "$@" >"$HOME/words"; cat >"$HOME/received"; env >"$HOME/environment"; """
+RECORDS_RESTORE = "*' restore --output=json'*) " + RECORD + COMPLETES.split(") ", 1)[1]
+RECORDS = "*' exec -i '*) " + RECORD + """echo '{"ok":true}' ;;"""
+S3_SECRET = "*secretKeyRef*) echo AWS_ACCESS_KEY_ID s3 id ;;\n*' get secret s3 '*) echo reader ;;"
+
+
+def agent_words(user):
+    words = (user.home / "words").read_bytes().decode().split("\0")[:-1]
+    return words[words.index("etcd-usher") + 1:]
+
+
+def with_key(user, text=f"\ufeff# public key: age1...\r\n\r\n {PRIVATE_KEY}\r\n# end"):
+    (user.home / "backup.key").write_bytes(text.encode())
+    return user
+
+
+@pytest.mark.parametrize("key", ["", "--yes", "-h", "help", "a[0]//", "x]/yes/false", " it's \"$HOME\" * `id`\\n=ü\n"])
+def test_a_key_reaches_the_agent_unchanged(user_with, key):  # noqa: F811
+    user = user_with(RECORDS)
+    assert user.run(f"changes --prefix={shlex.quote(key)} --keys")[0] == 0
+    assert agent_words(user) == ["changes", "--output=json", f"--prefix={key}", "--keys"]
+    assert user.run(f"undelete -y --to-revision 7 -- {shlex.quote(key)}")[0] == 0
+    assert agent_words(user) == ["undelete", "--output=json", "--yes", "--to-revision=7", "--", key]
+
+
+@pytest.mark.parametrize("flags, code", [("", 2), ("--dry-run", 0), ("--dry-run -y", 0)])
+def test_undelete_writes_nothing_without_a_confirmation(user_with, flags, code):  # noqa: F811
+    user = user_with(RECORDS)
+    assert user.run(f"undelete /a --to-revision 7 {flags}")[0] == code
+    assert "--dry-run" in agent_words(user) and not [call for call in user.calls if "--yes" in call]
+
+
+@pytest.mark.parametrize("line", ["changes", "undelete /a -y"])
+def test_a_truncated_answer_is_no_success(user_with, line):  # noqa: F811
+    code, out, _ = user_with().run(f"{line} -o json", ANSWER='{"ok":true,"written":')
+    assert code == 1 and not json.loads(out)["ok"]
+
+
+@pytest.mark.parametrize("line, follows", [
+    ("restore -y --from etcd.db", "snapshot"), ("restore -y --from file:/backups", ""),
+    ("restore -y --from s3://b/p", "AWS_ACCESS_KEY_ID = reader\n"), ("undelete /a -y --from etcd.db", "snapshot"),
+    ("changes", "AWS_ACCESS_KEY_ID = reader\n"), ("snapshot verify s3://b/p", "AWS_ACCESS_KEY_ID = reader\n")])
+def test_the_private_key_goes_only_to_standard_input(user_with, line, follows):  # noqa: F811
+    """Also if the shell traces all commands and exports all variables."""
+    user = with_key(user_with(S3_SECRET, RECORDS_RESTORE, RECORDS))
+    code, out, err = user.run(f"{line} --decryption-key backup.key", SHELLOPTS="xtrace:allexport", private_key="exported")
+    assert code == 0 and "--decryption-key=-" in agent_words(user)
+    assert (user.home / "received").read_bytes().decode() == f"{PRIVATE_KEY}\n{follows}"
+    assert PRIVATE_KEY not in out + err + "".join(user.calls) + (user.home / "environment").read_text()
+
+
+def test_the_member_that_the_agent_chooses_gets_the_target_and_the_key(user_with):  # noqa: F811
+    user = with_key(user_with(OTHER_MEMBER, RECORDS_RESTORE))
+    assert user.run("restore --from etcd.db -y --to-time '2026-12-31 23:59:00Z' --decryption-key backup.key")[0] == 0
+    assert [pod for pod, _ in requests(user)] == ["etcd-0", "etcd-2"]
+    assert "--to-time=2026-12-31 23:59:00Z" in agent_words(user)
+    assert (user.home / "received").read_text() == f"{PRIVATE_KEY}\nsnapshot"
+
+
+@pytest.mark.parametrize("line, hint", [
+    ("undelete", "needs a key"), ("undelete /a /b", "one key"), ("undelete /a --prefix /b", "cannot be combined"),
+    ("undelete /a --from none.db", "no such file"), ("undelete /a --from=", "needs a value"),
+    ("changes --prefix \udcff", "UTF-8"), ("changes --from-revision 0", "takes a revision"),
+    ("restore --from etcd.db --to-revision=", "needs a value"), ("restore --from etcd.db --to-time=", "needs a value"),
+    ("restore --from etcd.db --to-revision 4,711", "takes a revision"),
+    ("restore --from etcd.db --to-revision 7 --to-time 2026-12-31T23:59:00Z", "cannot be combined"),
+    ("restore --join --to-revision 7", "reads no backup"), ("restore --wait --decryption-key etcd.db", "reads no backup"),
+    ("rescue --to-revision 7", "no such flag"), ("snapshot save --decryption-key backup.key", "only for verify"),
+    ("changes --decryption-key none.key", "no such file"), ("changes --decryption-key etcd.db", "has no line"),
+    ("changes --decryption-key -", "has no line"), (f"changes --decryption-key {PRIVATE_KEY}", "not the key itself"),
+    ("changes --decryption-key backup.key", "several private keys")])
+def test_wrong_input_reaches_no_cluster(user_with, line, hint):  # noqa: F811
+    user = with_key(user_with(), f"{PRIVATE_KEY}\n{PRIVATE_KEY[:-1]}P\n")
+    code, _, err = user.run(line)
+    assert code == 2 and hint in err and PRIVATE_KEY not in err and not user.calls
+
+
+def lacks_commands(*names):
+    return "\n".join(f"*' etcd-usher {name} '*) echo 'etcd-usher: no such command: {name}' >&2; exit 2 ;;" for name in names)
+
+
+@pytest.mark.parametrize("flag", ["--to-revision=7", "--to-time=2026-12-31T23:59:00Z", "--decryption-key=backup.key"])
+@pytest.mark.parametrize("agent", ["first release", "first release, no pod runs", "knows restore"])
+def test_an_older_agent_does_not_restore_without_the_flag(user_with, flag, agent):  # noqa: F811
+    name = flag.split("=")[0]
+    rejects = f"*' restore --output=json'*) echo 'etcd-usher restore: {name}: no such flag (see --help)' >&2; exit 2 ;;"
+    user = with_key(user_with("*' get pods '*) ;;" if "no pod" in agent else "",
+                              rejects if agent == "knows restore" else lacks_commands("restore")))
+    code, _, err = user.run(f"restore --from etcd.db -y {flag}")
+    assert code == 3 and name in err and "Nothing was changed" in err
+    assert not [call for call in user.calls if " scale " in call or " annotate " in call]
+
+
+def test_an_invalid_time_is_not_blamed_on_the_version(user_with):  # noqa: F811
+    user = user_with("*' restore --output=json'*) echo 'etcd-usher restore: --to-time: invalid value' >&2; exit 2 ;;")
+    code, _, err = user.run("restore --from etcd.db -y --to-time noon")
+    assert code == 2 and "invalid value" in err and "too old" not in err
+
+
+@pytest.mark.parametrize("line", ["changes", "undelete /a -y", "snapshot verify s3://b/p --decryption-key backup.key"])
+def test_an_older_agent_is_named(user_with, line):  # noqa: F811
+    code, _, err = with_key(user_with(lacks_commands("changes", "undelete"))).run(line)
+    assert code == 3 and "needs a newer etcd-usher" in err
+
+
+def test_one_current_agent_is_enough(user_with):  # noqa: F811
+    user = user_with("*' etcd-'[01]' '*' undelete '*) echo 'etcd-usher: no such command: undelete' >&2; exit 2 ;;")
+    assert user.run("undelete /a -y")[0] == 0 and " exec -i etcd-2 " in user.calls[-1]
