@@ -99,7 +99,7 @@ bool atomic_file_begin(struct atomic_file *file, const char *path, struct usher_
     if (file->directory < 0)
         return usher_error_errno(err, errno, "cannot write %s", path);
     if (access("/proc/self/fd", X_OK) == 0) /* atomic_file_commit() links the file through /proc */
-        file->fd = openat(file->directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+        file->fd = openat(file->directory, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     if (file->fd < 0)
         file->fd = create_temporary(file);
     if (file->fd >= 0)

@@ -13,7 +13,7 @@
 #define ATOMIC_FILE_TEMP_PREFIX "etcd-usher-part-"
 
 struct atomic_file {
-    int fd, directory; /* -1 = none */
+    int fd, directory; /* -1 = none; `fd` can also be read */
     const char *path;  /* borrowed */
     char temporary[4096];
     uint64_t unsynced_bytes;
