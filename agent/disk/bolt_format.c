@@ -4,8 +4,6 @@
 
 #include "usher/core/fnv1a.h"
 
-static const uint32_t META_MAGIC = 0xED0CDAED;
-
 static bool parse_meta(const uint8_t page[HEADER_BYTES + META_BYTES], struct bolt_meta *out)
 {
     const uint8_t *meta = page + HEADER_BYTES;

@@ -1,4 +1,4 @@
-/* The bbolt file format, as far as the readers in this directory share it. Numbers are little-endian.
+/* The bbolt file format, as far as the files in this directory share it. Numbers are little-endian.
  *
  * Pages 0 and 1 are meta pages; the valid one with the higher transaction ID names the root. Every other page in use
  * starts with a header and a table of elements, and may continue into overflow pages. */
@@ -10,7 +10,8 @@
 
 enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_FREELIST = 0x10, ELEMENT_IS_BUCKET = 1 };
 enum { HEADER_BYTES = 16, ELEMENT_BYTES = 16, META_BYTES = 64, BUCKET_HEADER_BYTES = 16 };
-enum { PAGE_BYTES_MIN = 512, PAGE_BYTES_MAX = 65536, DEPTH_MAX = 40 };
+enum { PAGE_BYTES_MIN = 512, PAGE_BYTES_MAX = 65536, KEY_BYTES_MAX = 32768, DEPTH_MAX = 40 };
+#define META_MAGIC 0xED0CDAEDU
 
 struct bolt_meta {
     uint64_t page_bytes, root, page_count, transaction;

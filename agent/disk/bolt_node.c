@@ -2,11 +2,9 @@
 
 #include <string.h>
 
+#include "mvcc_format.h"
 #include "protobuf.h"
 #include "usher/core/fnv1a.h"
-
-enum { REVISION_BYTES = 17 };
-enum { FIELD_KEY = 1, FIELD_VALUE = 5, FIELD_LEASE = 6 };
 
 static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
 

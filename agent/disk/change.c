@@ -1,9 +1,7 @@
 #include "usher/disk/change.h"
 
+#include "mvcc_format.h"
 #include "protobuf.h"
-
-/* The field numbers of mvccpb.KeyValue. */
-enum { FIELD_KEY = 1, FIELD_CREATE_REVISION, FIELD_MOD_REVISION, FIELD_VERSION, FIELD_VALUE, FIELD_LEASE };
 
 static bool take_bytes(struct span *rest, const struct protobuf_field *field, struct change *change)
 {

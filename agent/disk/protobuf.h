@@ -1,4 +1,4 @@
-/* Reads protobuf fields, as far as etcd's files need it. A field is a tag (number and wire type) and a varint, which is
+/* Reads and writes protobuf fields for etcd's files. A field is a tag (number and wire type) and a varint, which is
  * either its value or the length of the payload that follows. After a failure, the span's position is unspecified. */
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 enum wire_type { WIRE_VARINT = 0, WIRE_BYTES = 2 };
-enum { VARINT_BYTES_MAX = 10 };
+enum { VARINT_BYTES_MAX = 10, FIELD_BYTES_MAX = 1 + VARINT_BYTES_MAX };
 
 /* The bytes that have not been read yet. */
 struct span {
@@ -60,4 +60,17 @@ static inline bool protobuf_expect(struct span *span, unsigned number, enum wire
         return false;
     *out = field.value;
     return true;
+}
+
+/* Writes a field with a number below 16, without its payload. Returns its size. */
+static inline size_t protobuf_write_field(uint8_t out[FIELD_BYTES_MAX], unsigned number, enum wire_type wire,
+                                          uint64_t value)
+{
+    size_t bytes = 1;
+
+    out[0] = (uint8_t)(number << 3 | wire);
+    for (; value >= 0x80; value >>= 7)
+        out[bytes++] = (uint8_t)(value | 0x80);
+    out[bytes] = (uint8_t)value;
+    return bytes + 1;
 }
