@@ -136,6 +136,8 @@ void settings_check(enum settings_command command, const struct settings *settin
         settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
     if (settings->enables_auth && settings->tls.user[0] == '\0')
         settings_problem(problems, "--enable-auth needs --user and --password-file");
+    if (command == SETTINGS_FOR_IMPORT_V2 && !parse_text(settings->prefix, (char[PATH_BYTES]){""}, PATH_BYTES, NULL))
+        settings_problem(problems, "--prefix: invalid value: expected one line of valid UTF-8");
     if (command == SETTINGS_FOR_IMPORT_V2 && settings->prefix[0] != '\0' && settings->prefix[0] != '/')
         settings_problem(problems, "--prefix: invalid value \"%s\": expected a v2 key, which starts with \"/\"",
                          settings->prefix);

@@ -1,4 +1,5 @@
 /* Each setting's name, parser, default and unit (docs/design.md, Settings). The help is in settings_help.c. */
+#include <stdio.h>
 #include <string.h>
 
 #include "settings_history.h"
@@ -145,11 +146,12 @@ static bool set_snapshot_to(struct settings *settings, const char *text, struct 
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
 }
 
-/* A prefix without the leading slash would match no key, and the import would still report success. */
+/* A v3 key need not be text. */
 static bool set_prefix(struct settings *settings, const char *text, struct usher_error *err)
 {
     settings->has_prefix = true;
-    return parse_text(text, settings->prefix, sizeof settings->prefix, err);
+    return (size_t)snprintf(settings->prefix, sizeof settings->prefix, "%s", text) < sizeof settings->prefix ||
+           usher_error_set(err, "at most %zu bytes", sizeof settings->prefix - 1);
 }
 
 static bool set_dest_prefix(struct settings *settings, const char *text, struct usher_error *err)
