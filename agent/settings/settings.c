@@ -324,6 +324,8 @@ static bool uses_record(enum settings_command command, const struct settings *se
         return false;
     if (is_snapshot && settings->snapshot_keep > 0 && !settings->from_volume) /* retention needs it */
         return true;
+    if (command == SETTINGS_FOR_UNDELETE && strncmp(settings->set_record, "file:", 5) == 0) /* to choose a backup */
+        return true;
     snprintf(token, sizeof token, "%s/token", settings->service_account_dir);
     return strncmp(settings->set_record, "configmap:", 10) == 0 && settings->in_kubernetes && access(token, R_OK) == 0;
 }
