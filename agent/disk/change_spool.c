@@ -32,6 +32,13 @@ void change_spool_add(struct change_spool *spool, const struct change *change)
         work_file_close(file);
 }
 
+bool change_spool_finish(struct change_spool *spool)
+{
+    if (spool->file.is_open && !work_file_flush(&spool->file, NULL))
+        work_file_close(&spool->file);
+    return spool->file.is_open;
+}
+
 /* Delivers the whole changes in the block, and advances *at past them. *out_bytes is what the next block needs. */
 static bool replay_block(struct byte_view block, const struct change_sink *sink, uint64_t *at, size_t *out_bytes,
                          struct usher_error *err)

@@ -14,8 +14,8 @@ struct change_spool {
 /* The temporary file is created in the directory of `path`. */
 void change_spool_open(struct change_spool *spool, const char *path);
 void change_spool_add(struct change_spool *spool, const struct change *change);
-/* Requires an open `file`. Of each change, it delivers the revision, the position, and a put's record or a delete's
- * key.
- */
+/* Call after the last change. Returns true if the copy is complete. */
+USHER_MUST_CHECK bool change_spool_finish(struct change_spool *spool);
+/* Requires a complete copy. A change has only its revision and position, and a put's record or a delete's key. */
 USHER_MUST_CHECK bool change_spool_replay(struct change_spool *spool, const struct change_sink *sink,
                                           struct usher_error *err);

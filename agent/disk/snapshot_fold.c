@@ -122,10 +122,11 @@ static bool write_keys(struct fold *fold, struct usher_error *err)
 {
     const struct change_sink sink = {.self = fold, .take = write_change};
     const struct record_place target = {.revision = fold->request->revision};
+    bool is_spooled = change_spool_finish(&fold->spool);
     uint8_t bytes[REVISION_BYTES + 1];
 
     if (!replay_base(fold, &sink, err) ||
-        !(fold->spool.file.is_open ? change_spool_replay(&fold->spool, &sink, err) : replay_later(fold, &sink, err)))
+        !(is_spooled ? change_spool_replay(&fold->spool, &sink, err) : replay_later(fold, &sink, err)))
         return false;
     if (disk_sort_peek(&fold->plan.live) != NULL)
         return usher_error_set(err, "the snapshot or its later changes were modified while they were being read");
