@@ -1,35 +1,167 @@
 """Snapshots that were rewound or folded, restored in a real etcd and compared with the original's keys at that revision."""
 import random
+import struct
 import subprocess
 
 import pytest
 
+import snapshot_files
+from bed import client
 from bed.bed import USHER, built_tool
-from bed.client import call
-from history_workload import UNKNOWN_TTL, Workload, assert_snapshot, leases_of, restored, state_at
+from bed.client import call, post
+from history_workload import EVERYTHING, UNKNOWN_TTL, State, Workload, assert_keys, assert_snapshot, b64, leases_of, restored, state_at
+
+BRANCH_CHILDREN = 123  # keys of 17 bytes in a page of 4096
+LEAF_VALUE = b64(b"x" * 3900)  # one such record fills a leaf
 
 
 def save(address, file):
-    subprocess.run([USHER, "snapshot", file, f"--endpoints=http://{address}"], check=True, timeout=120)
+    subprocess.run([USHER, "snapshot", file, f"--endpoints=http://{address}"], check=True, timeout=300)
     return file
 
 
-def rewind(file, revision):
-    out = file.with_name("out.db")
-    subprocess.run([built_tool("fold_tool"), file, file, str(revision), out], check=True, timeout=120)
+def write(source, revision, out):
+    return subprocess.run([built_tool("fold_tool"), source, source, str(revision), out], capture_output=True, text=True, timeout=300)
+
+
+def rewind(source, revision):
+    out = source.with_name(f"revision-{revision}.db")
+    done = write(source, revision, out)
+    assert done.returncode == 0, done.stdout + done.stderr
     return out
+
+
+def assert_unreachable(source, revision, oldest):
+    out = source.with_name("refused.db")
+    done = write(source, revision, out)
+    assert done.returncode != 0 and str(oldest) in done.stdout + done.stderr and not out.exists(), done
 
 
 def bump_of(bed):
     return 0 if bed.version == "3.4" else 1_000_000
 
 
-def test_rewind_to_random_revisions(bed):
+def check_random_revisions(bed, seed, requests, count):
     pod, = bed.grow(bed.set(1))
-    workload, chance = Workload(pod.client, seed=1), random.Random(1)
-    newest = workload.run(250)
+    workload, chance = Workload(pod.client, seed), random.Random(seed)
+    compacted = workload.run(requests // 4)
+    call(pod.client, "/v3/kv/compaction", {"revision": compacted, "physical": True})
+    newest = workload.run(requests)
     file, granted = save(pod.client, bed.folder / "base.db"), leases_of(pod.client)
-    for revision, bump in (chance.randrange(2, newest), 0), (chance.choice(workload.delete_revisions), bump_of(bed)), (newest, 0):
+    deletes = [revision for revision in workload.delete_revisions if revision > compacted]
+    targets = [chance.choice(deletes), chance.randrange(compacted, newest), compacted, newest, *chance.sample(range(compacted, newest), count)]
+    for number, revision in enumerate(targets[:count]):
         expected = state_at(pod.client, revision)
         ended = {record.lease: UNKNOWN_TTL for record in expected.keys.values() if record.lease in workload.revoked}
-        assert assert_snapshot(bed, rewind(file, revision), expected, bump=bump) == {**granted, **ended}
+        assert assert_snapshot(bed, rewind(file, revision), expected, bump=0 if number % 2 else bump_of(bed)) == {**granted, **ended}
+    assert_unreachable(file, compacted - 1, compacted)
+
+
+def test_a_rewind_equals_the_original(bed):
+    check_random_revisions(bed, seed=1, requests=160, count=2)
+
+
+@pytest.mark.slow
+def test_a_rewind_equals_the_original_at_many_revisions(bed):
+    check_random_revisions(bed, seed=2, requests=800, count=10)
+
+
+@pytest.mark.slow
+def test_a_database_without_keys(bed):
+    """First one that was never written to, and then one whose last delete was compacted. etcd 3.4 keeps no record of that."""
+    pod, = bed.grow(bed.set(1))
+    assert_snapshot(bed, rewind(save(pod.client, bed.folder / "new.db"), 1), State(1, {}))
+    Workload(pod.client, seed=3).run(20)
+    assert_snapshot(bed, rewind(save(pod.client, bed.folder / "used.db"), 1), State(1, {}))
+    deleted = int(call(pod.client, "/v3/kv/deleterange", EVERYTHING)["header"]["revision"])
+    call(pod.client, "/v3/kv/compaction", {"revision": deleted, "physical": True})
+    file = rewind(save(pod.client, bed.folder / "emptied.db"), deleted)
+    assert_snapshot(bed, file, State(deleted, {}))
+    assert_snapshot(bed, file, State(deleted, {}), bump=1000, version="3.5" if bed.version == "3.4" else None)
+
+
+@pytest.mark.slow
+def test_the_snapshot_of_a_restored_cluster(bed):
+    """It has etcdutl's empty record, and no revisions between the restored one and that record."""
+    pod, = bed.grow(bed.set(1))
+    target = Workload(pod.client, seed=4).run(60) - 5
+    with restored(bed, rewind(save(pod.client, bed.folder / "first.db"), target), bump_of(bed)) as address:
+        start = state_at(address)
+        middle = state_at(address, Workload(address, seed=5).run(60) - 5)
+        file = save(address, bed.folder / "second.db")
+    assert_keys(start, state_at(pod.client, target))
+    assert_unreachable(file, start.revision - 1, start.revision)
+    for expected in start, middle:
+        assert_snapshot(bed, rewind(file, expected.revision), expected, bump=bump_of(bed))
+    once = rewind(file, middle.revision).rename(bed.folder / "once.db")
+    assert rewind(once, middle.revision).read_bytes() == once.read_bytes()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("page_bytes", [16384, 65536])
+def test_other_page_sizes(bed, page_bytes):
+    """bbolt keeps the page size of an existing file, as an arm64 machine would have created it."""
+    pod, = bed.grow(bed.set(1))
+    seed = bed.folder / "seed.db"
+    seed.write_bytes(snapshot_files.with_pages_of(page_bytes, rewind(save(pod.client, seed), 1).read_bytes()))
+    with restored(bed, seed) as address:
+        expected = state_at(address, Workload(address, seed=6).run(150) - 10)
+        file = save(address, bed.folder / "base.db")
+    assert struct.unpack_from("<I", file.read_bytes(), 24) == (page_bytes,)
+    assert_snapshot(bed, rewind(file, expected.revision), expected)
+
+
+def check_leaf_counts(bed, counts):
+    """bbolt panics at a compaction below a branch with one child. Each key here is one leaf."""
+    pod, = bed.grow(bed.set(1))
+    revisions, written = [], 0
+    for count in counts:
+        while written < count:
+            numbers = range(written, min(written + 100, count))
+            puts = [{"request_put": {"key": b64(b"%06d" % number), "value": LEAF_VALUE}} for number in numbers]
+            revision, written = int(call(pod.client, "/v3/kv/txn", {"success": puts}, 60)["header"]["revision"]), numbers.stop
+        revisions.append(revision)
+    file = save(pod.client, bed.folder / "base.db")
+    for revision in revisions:
+        out = rewind(file, revision)
+        assert_snapshot(bed, out, state_at(pod.client, revision))
+        out.unlink()
+
+
+def test_one_leaf_more_than_a_branch_holds(bed):
+    check_leaf_counts(bed, [BRANCH_CHILDREN + 1, BRANCH_CHILDREN + 2])
+
+
+@pytest.mark.slow
+def test_the_boundaries_of_the_lower_levels(bed):
+    check_leaf_counts(bed, [1, 2, 3, *(branches * BRANCH_CHILDREN + more for branches in (1, 2) for more in range(3))])
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_the_boundaries_of_the_third_level(bed):
+    check_leaf_counts(bed, [branches * BRANCH_CHILDREN + more for branches in (BRANCH_CHILDREN, BRANCH_CHILDREN + 1) for more in (1, 2)])
+
+
+@pytest.mark.slow
+def test_a_cluster_bootstraps_from_a_rewind_with_a_new_root_password(bed, monkeypatch):
+    bed.etcd_of(bed.version, "etcdutl")
+    source, = bed.grow(bed.set(1, "source"))
+    expected = state_at(source.client, Workload(source.client, seed=7).run(60) - 5)
+    for user in "root", "app":
+        call(source.client, "/v3/auth/user/add", {"name": user, "password": f"old {user}"}, 20)
+    for number in range(150):  # several pages of users
+        call(source.client, "/v3/auth/user/add", {"name": f"{number:0100}", "options": {"no_password": True}}, 20)
+    call(source.client, "/v3/auth/user/grant", {"user": "root", "role": "root"}, 20)
+    call(source.client, "/v3/auth/enable", timeout=20)
+    source.stop(hook=False)
+    subprocess.run([USHER, "snapshot", bed.folder / "base.db", "--from-volume", f"--data-dir={source.data}"], check=True, timeout=60)
+    (bed.folder / "password").write_text("new\n")
+    monkeypatch.setattr(client, "ROOT_PASSWORD", ["new"])
+    monkeypatch.setattr(client, "HEADERS_OF", {})
+    pod, = bed.set(1, user="root", password_file=bed.folder / "password")
+    pod.env_extra = {"USHER_RESTORE_FROM": f"file:{rewind(bed.folder / 'base.db', expected.revision)}", "USHER_RESET_ROOT_PASSWORD": "true"}
+    pod.start_and_wait()
+    assert_keys(state_at(pod.client), expected)
+    assert post(pod.client, "/v3/auth/authenticate", {"name": "app", "password": "old app"}, 20)["token"]
+    assert len(call(pod.client, "/v3/auth/user/list")["users"]) == 152
