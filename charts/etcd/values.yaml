@@ -123,6 +123,9 @@ restore:
   from: ""
   # With `from`: in the restored data, give root (and `auth.user`) the password of the current Secret. Needed if the snapshot's password is lost
   resetRootPassword: false
+  # With `from`, for an encrypted backup: a Secret with the age private key in `key`. Create it before you install, and delete it once the
+  # cluster runs. The pods start without it
+  decryptionKeySecret: ""
 
 join:
   # Client URLs of an existing cluster to join, as the target of a migration does. The pods then never bootstrap a cluster
@@ -475,6 +478,13 @@ snapshots:
   to: ""
   # Number of snapshots to keep in file:/DIR. Empty: all. For a bucket, use lifecycle rules instead
   keep: null
+  # Continuous backup: upload all changes to `to` at this interval, from 1s to 1h, such as 10s. Needs scheduled snapshots. Empty: off
+  changes: ""
+  # Compress new snapshots with gzip
+  compress: false
+  # age public keys (age1...). New backups are compressed, and encrypted for each key. A restore needs one of the private keys: keep them
+  # outside the cluster
+  recipients: []
   # A ReadWriteMany PersistentVolumeClaim, which all pods mount at /DIR
   existingClaim: ""
   s3:

@@ -12,6 +12,7 @@ from pathlib import Path
 import charts
 import pytest
 import yaml
+from test_backup_encryption import RECIPIENTS
 
 PLUGIN = Path(charts.ROOT, "plugin/kubectl-usher")
 PRODUCTION = str(Path(charts.CHART, "values-production.yaml"))
@@ -183,6 +184,16 @@ def test_what_cannot_be_copied_is_reported(sites):
     sites.west.forbidden = {"cronjobs", "networkpolicies"}
     sites.values()
     assert "CronJob etcd-secrets" in sites.warnings and "NetworkPolicies" in sites.warnings and "generate" not in yaml.safe_load(sites.text)["tls"]
+
+
+def test_encrypted_continuous_backup_is_carried_over(sites):
+    location = ("--set", "snapshots.to=s3://backups/etcd,snapshots.s3.secretName=s3")
+    sites.install_source(*location, "--set", f"snapshots.changes=10s,snapshots.compress=true,snapshots.recipients={{{RECIPIENTS}}}")
+    done = charts.run(PLUGIN, "values", "--from", "west", "-n", "prod", env=sites.env)
+    assert yaml.safe_load(done.stdout)["snapshots"] == {"changes": "10s", "compress": True, "recipients": RECIPIENTS.split(",")}
+    assert "snapshots.changes" in done.stderr and "snapshots.changes" in charts.helm("template", charts.CHART, "-f", "-", input=done.stdout).stderr
+    target = charts.objects("-f", "-", *location, input=done.stdout)
+    assert charts.env_of(charts.containers_of(charts.pod_of(target))["usher"])["USHER_SNAPSHOT_RECIPIENTS"] == RECIPIENTS
 
 
 def test_a_certificate_of_the_user_beside_a_generated_one(sites):

@@ -179,6 +179,11 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if not (regexMatch "^(|off|[0-9]+(s|m|h))$" $v.snapshots.every) }}
 {{- $problems = append $problems (printf "snapshots.every is %q: expected a duration such as 6h" $v.snapshots.every) }}
 {{- end }}
+{{- $changes := $v.snapshots.changes | default "off" }}
+{{- $changesSeconds := mul (regexFind "^[0-9]+" $changes | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexReplaceAll "^[0-9]+" $changes "") | default 0) }}
+{{- if and (ne $changes "off") (or (lt $changesSeconds 1) (gt $changesSeconds 3600)) }}
+{{- $problems = append $problems (printf "snapshots.changes is %q: expected a duration from 1s to 1h, such as 10s" $changes) }}
+{{- end }}
 {{- if not (regexMatch "^(|s3://[^/]+(/.*)?|file:/.+)$" $to) }}
 {{- $problems = append $problems (printf "snapshots.to is %q: expected s3://BUCKET/PREFIX or file:/DIR" $to) }}
 {{- end }}

@@ -338,9 +338,13 @@ bootstrap: {{ ternary "record" "never" (empty .Values.join.endpoints) }}
 snapshotEvery: {{ .Values.snapshots.every | default (ternary "" "6h" (empty .Values.snapshots.to)) | quote }}
 snapshotTo: {{ .Values.snapshots.to | quote }}
 snapshotKeep: {{ .Values.snapshots.keep | toJson }}
+snapshotChanges: {{ .Values.snapshots.changes | default "" | quote }}
+snapshotCompress: {{ .Values.snapshots.compress | default false }}
+snapshotRecipients: {{ .Values.snapshots.recipients | default list | toJson }}
 env: {{- include "etcd.s3Env" . | nindent 2 }}
 restoreFrom: {{ .Values.restore.from | quote }}
 resetRootPassword: {{ .Values.restore.resetRootPassword | default false }}
+decryptionKeySecret: {{ .Values.restore.decryptionKeySecret | default "" | quote }}
 volumeMounts:
   {{- include "etcd.clientTlsMounts" . | nindent 2 }}
   {{- include "etcd.snapshotMounts" . | nindent 2 }}

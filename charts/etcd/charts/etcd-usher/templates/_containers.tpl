@@ -45,6 +45,7 @@ defaults apply. */}}
     (list "BOOTSTRAP" $s.bootstrap)
     (list "RESTORE_FROM" $s.restoreFrom)
     (list "RESET_ROOT_PASSWORD" (ternary "true" "" $s.resetRootPassword))
+    (list "DECRYPTION_KEY" (ternary "" "/etc/etcd-usher/decryption/key" (empty $s.decryptionKeySecret)))
     (list "EXPECT_CLUSTER_ID" $s.expectClusterId)
     (list "SET_RECORD" (ternary (printf "configmap:%s" (include "etcd-usher.setRecordName" .)) "" $s.api))
     (list "CACERT" $s.tls.cacert)
@@ -79,6 +80,9 @@ defaults apply. */}}
     (list "SNAPSHOT_EVERY" $s.snapshotEvery)
     (list "SNAPSHOT_TO" $s.snapshotTo)
     (list "SNAPSHOT_KEEP" (ternary "" (toString $s.snapshotKeep) (kindIs "invalid" $s.snapshotKeep)))
+    (list "SNAPSHOT_CHANGES" $s.snapshotChanges)
+    (list "SNAPSHOT_COMPRESS" (ternary "true" "" $s.snapshotCompress))
+    (list "SNAPSHOT_RECIPIENTS" (join "," $s.snapshotRecipients | nospace))
     (list "LOG_FORMAT" $s.logFormat)
     (list "LOG_LEVEL" $s.logLevel) -}}
 {{ include "etcd-usher.podEnv" . }}
@@ -105,6 +109,11 @@ defaults apply. */}}
 {{- if $s.api }}
 - name: usher-token
   mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+  readOnly: true
+{{- end }}
+{{- if $s.decryptionKeySecret }}
+- name: usher-decryption
+  mountPath: /etc/etcd-usher/decryption
   readOnly: true
 {{- end }}
 {{- with concat ($s.volumeMounts | default list) ($s.extraVolumeMounts | default list) }}
@@ -160,10 +169,18 @@ readinessProbe: {{- include "etcd-usher.readinessProbe" . | nindent 2 }}
 volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
 {{- end }}
 
+{{- /* An older agent ignores unknown variables, and would write backups that are not encrypted or not continuous. It
+refuses unknown flags. The variables remain for the commands that `kubectl exec` runs. */}}
+{{- define "etcd-usher.requiredFlags" -}}
+{{- $s := include "etcd-usher.settings" . | fromYaml -}}
+{{- if and $s.snapshotChanges (ne $s.snapshotChanges "off") }}, "--snapshot-changes=$(USHER_SNAPSHOT_CHANGES)"{{ end -}}
+{{- if $s.snapshotRecipients }}, "--snapshot-recipients=$(USHER_SNAPSHOT_RECIPIENTS)"{{ end -}}
+{{- end }}
+
 {{- define "etcd-usher.sidecar" -}}
 - name: usher
   command: [etcd-usher]
-  args: [sidecar]
+  args: [sidecar{{ include "etcd-usher.requiredFlags" . }}]
   {{- include "etcd-usher.sidecarBody" . | nindent 2 }}
 {{- end }}
 
@@ -174,7 +191,7 @@ postStart hook directly, so with installBy=hook one hook replaces both. */}}
 - name: usher
   restartPolicy: Always
   command: [etcd-usher]
-  args: [sidecar, --with-init]
+  args: [sidecar, --with-init{{ include "etcd-usher.requiredFlags" . }}]
   {{- include "etcd-usher.sidecarBody" . | nindent 2 }}
   {{- if include "etcd-usher.installsByHook" . }}
   lifecycle:

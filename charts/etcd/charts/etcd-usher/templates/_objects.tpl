@@ -12,6 +12,11 @@
       - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
       - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
 {{- end }}
+{{- with $s.decryptionKeySecret }}
+# Optional, because the Secret is deleted after the restore.
+- name: usher-decryption
+  secret: {secretName: {{ tpl . $ | quote }}, optional: true}
+{{- end }}
 {{- end }}
 
 {{- /* The set record: state that the StatefulSet keeps outside its volumes. It has no `data` here, so upgrades do not

@@ -33,6 +33,8 @@ bootstrap: record
 restoreFrom: ""
 # In that snapshot's data, give root and `user` the agent's current password.
 resetRootPassword: false
+# If that snapshot is encrypted: a Secret with the age private key in `key`. Delete it once the cluster runs.
+decryptionKeySecret: ""
 expectClusterId: ""
 dataVolume: data
 dataDir: /var/lib/etcd
@@ -74,6 +76,11 @@ shrinkAt: ""
 snapshotEvery: ""
 snapshotTo: ""
 snapshotKeep: null
+# Continuous backup: the interval at which all changes are uploaded, such as 10s. Needs snapshotEvery.
+snapshotChanges: ""
+snapshotCompress: false
+# age public keys (age1...). Backups are compressed, and encrypted for each of them.
+snapshotRecipients: []
 logFormat: ""
 logLevel: ""
 # Variables that the chart needs, and extra ones from its user.
@@ -134,6 +141,22 @@ securityContext:
 {{- end }}
 {{- if not (or $s.endpoints $s.remoteEndpoints) }}
 {{- $problems = append $problems "usher.endpoints is missing: client URLs of the pods, such as dns:etcd-headless:2379" }}
+{{- end }}
+{{- if and $s.snapshotChanges (ne $s.snapshotChanges "off") (has $s.snapshotEvery (list "" "off")) }}
+{{- $problems = append $problems "snapshots.changes (usher.snapshotChanges) needs scheduled snapshots, because a restore starts from one: set snapshots.to, and do not turn snapshots.every off" }}
+{{- end }}
+{{- /* These values may be a private key by mistake, so no message quotes them. A pattern in a schema would. */}}
+{{- range $at, $key := $s.snapshotRecipients }}
+{{- if contains "AGE-SECRET-KEY-" (upper $key) }}
+{{- $problems = append $problems (printf "snapshots.recipients (usher.snapshotRecipients): entry %d is a private key. Remove it from the values, and use the public key that `age-keygen -y FILE` prints" (add1 $at)) }}
+{{- else if not (regexMatch "^age1[02-9ac-hj-np-z]{58}$" (trim $key)) }}
+{{- $problems = append $problems (printf "snapshots.recipients (usher.snapshotRecipients): entry %d is not an age public key: expected age1 and 58 more characters, as `age-keygen -y FILE` prints" (add1 $at)) }}
+{{- end }}
+{{- end }}
+{{- if contains "AGE-SECRET-KEY-" (upper $s.decryptionKeySecret) }}
+{{- $problems = append $problems "restore.decryptionKeySecret (usher.decryptionKeySecret) is a private key. Remove it from the values, and give the name of a Secret that contains it" }}
+{{- else if and $s.decryptionKeySecret (not $s.restoreFrom) }}
+{{- $problems = append $problems "restore.decryptionKeySecret (usher.decryptionKeySecret) needs restore.from. For a cluster that exists, use `kubectl usher restore --decryption-key FILE`" }}
 {{- end }}
 {{- if not $s.api }}
 {{- if eq $s.bootstrap "record" }}
