@@ -106,11 +106,16 @@ call_history() { # FLAGS...
     call_agent "$command" ${history_source:+--from="$history_source"} ${credentials:+--s3-credentials=-} "$@" < <(print_decryption_key; say "$credentials")
 }
 
+# The agent prints a line of JSON for each item before its result. With -o json they become an array in that result.
+set_history_result() { # NAME of the array
+    [ "$output" != json ] || result="${answer%\}},\"$1\":[$(sed '$d' "$scratch/answer" | paste -sd, -)]}"
+}
+
 changes_command() {
     prepare_history "$@"
     progress "reading the history in $pod"
     call_history || agent_failed "$state"
-    result=$answer
+    set_history_result changes
 }
 
 undelete_command() {
@@ -119,11 +124,14 @@ undelete_command() {
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         progress "comparing the keys in $pod"
         call_history --dry-run || agent_failed "$state"
-        [ -z "$dry" ] || { result=$answer; return; }
+        [ "$(wc -l <"$scratch/answer")" -le 11 ] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
+        [[ -z $dry && $(json_field "$answer" reason) != undelete-nothing ]] || { set_history_result keys; return; }
         confirm "Write these keys to $to_set in $(namespace_text)?"
+        # The newest change in a backup location moves on while the user reads the plan.
+        [ -n "$moment" ] || ! is_location "$history_source" || moment=--to-revision=$(json_field "$answer" revision)
     fi
     state="Some keys may have been written, and the command may still be running in $pod. To finish it: $(same_command)"
     progress "writing the keys from $pod"
-    call_history --yes || agent_failed "Keys that were written remain. It is safe to run the same command again."
-    result=$answer
+    call_history --yes || agent_failed "Any keys that were written remain, and it is safe to run the command again."
+    set_history_result keys
 }

@@ -74,11 +74,11 @@ enter_any() { # POD...
 enter_target() { find_target; enter_any $target_pods; }
 
 # Runs a command of the agent with --output=json, and shows its text as it comes. Sets `answer` to its result, or to nothing if that is
-# incomplete, and `agent_exit`. Standard input is passed on. True only if the result says "ok".
+# incomplete, and `agent_exit`. Standard input is passed on. True only if the result, which is the last line, says "ok".
 call_agent() { # COMMAND [FLAGS...]
     make_scratch
     new exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
-    agent_exit=${PIPESTATUS[0]} answer=$(<"$scratch/answer")
+    agent_exit=${PIPESTATUS[0]} answer=$(tail -n 1 "$scratch/answer")
     is_json "$answer" || answer=''
     [ "$(json_field "$answer" ok)" = true ]
 }
