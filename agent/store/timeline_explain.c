@@ -1,0 +1,157 @@
+/* Why a backup does not reach a target, what it does reach, and what to do. */
+#include <inttypes.h>
+#include <time.h>
+
+#include "timeline_parts.h"
+
+enum { RANGES_SHOWN = 6 };
+
+const char *timeline_time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES])
+{
+    time_t moment = time_ms / 1000;
+    struct tm utc;
+    size_t length = gmtime_r(&moment, &utc) != NULL ? strftime(out, TIMELINE_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &utc) : 0;
+
+    if (time_ms % 1000 != 0)
+        snprintf(out + length, TIMELINE_TIME_BYTES - length, ".%03dZ", (int)(time_ms % 1000));
+    else
+        snprintf(out + length, TIMELINE_TIME_BYTES - length, "Z");
+    return out;
+}
+
+static bool refuse(struct backup *backup, enum reason reason, struct usher_error *err)
+{
+    backup->refusal = reason;
+    if (err != NULL)
+        err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+static void add_ranges(const struct backup *backup, struct usher_error *err)
+{
+    const struct timeline_extent extent = timeline_extent_of(&backup->timeline, backup->goal.cluster);
+    const struct timeline_snapshot *copied = backup->copied;
+    size_t count = 0;
+
+    if (backup->result.skipped[0] != '\0')
+        usher_error_seen(err, "%.400s; ", backup->result.skipped);
+    if (backup->is_single && !extent.has_segments && copied != NULL) {
+        usher_error_seen(err, "%s has the revisions %" PRIu64 " to %" PRIu64, backup->result.base,
+                         copied->compacted > 0 ? copied->compacted : 1, copied->revision);
+        return;
+    }
+    if (!extent.has_segments) {
+        usher_error_seen(err, "the backup has no segments of that cluster, only snapshots");
+        return;
+    }
+    usher_error_seen(err, "cluster %" PRIx64 " can be restored to", extent.cluster.value);
+    for (struct timeline_span span = {0};
+         count <= RANGES_SHOWN && timeline_next_span(&backup->timeline, &extent, &span);) {
+        if (span.is_gap)
+            continue;
+        if (count++ == RANGES_SHOWN)
+            usher_error_seen(err, " and more");
+        else
+            usher_error_seen(err, "%s %" PRIu64 " to %" PRIu64, count > 1 ? "," : " the revisions", span.first,
+                             span.last);
+    }
+    if (count == 0)
+        usher_error_seen(err, " no revision: it has no snapshot");
+}
+
+/* Only a command can take a target. */
+static void advise_target(const struct backup *backup, uint64_t revision, struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES];
+
+    store_location_format(&backup->given, location);
+    if (backup->request.has_no_target_flags)
+        usher_error_next(err,
+                         "run `etcd-usher snapshot %s --to-revision=%" PRIu64 " --write=NAME.db`, copy that file to "
+                         "the location, and set --restore-from (chart: restore.from) to its full name",
+                         location, revision);
+    else
+        usher_error_next(err, "use --to-revision=%" PRIu64, revision);
+}
+
+bool backup_refuse_plan(struct backup *backup, const struct timeline_plan *plan, struct usher_error *err)
+{
+    bool is_gap = plan->reason == REASON_TIMELINE_GAP;
+
+    if (is_gap)
+        usher_error_set(err, "revision %" PRIu64 " cannot be restored: the backup has a gap after revision %" PRIu64,
+                        backup->goal.revision, plan->below);
+    else
+        usher_error_set(err, "revision %" PRIu64 " is %s", backup->goal.revision,
+                        plan->above > 0 ? "compacted in the backup" : "not in the backup");
+    add_ranges(backup, err);
+    if (plan->below > 0) {
+        usher_error_next(err, "%s",
+                         is_gap
+                             ? "put the missing segment back if you have a copy. To give up the changes after the gap, "
+                             : "for the nearest earlier revision, ");
+        advise_target(backup, plan->below, err);
+    }
+    if (plan->above > 0)
+        usher_error_next(err, "%sthe nearest later revision is %" PRIu64,
+                         plan->below > 0 ? "; " : "use an earlier snapshot; ", plan->above);
+    if (plan->below == 0 && plan->above == 0)
+        usher_error_next(err, "%s", reason_remedy(plan->reason));
+    return refuse(backup, plan->reason, err);
+}
+
+static void add_cluster(const struct backup *backup, struct cluster_id cluster, struct usher_error *err)
+{
+    const struct timeline_extent extent = timeline_extent_of(&backup->timeline, cluster);
+    const struct timeline_goal goal = {.cluster = cluster,
+                                       .revision = backup->request.target.revision > 0 ? backup->request.target.revision
+                                                                                       : extent.newest,
+                                       .time = backup->goal.time};
+    const struct timeline_snapshot *base = timeline_plan(&backup->timeline, &goal).base;
+    char location[STORE_TEXT_BYTES] = "none", time[TIMELINE_TIME_BYTES];
+
+    if (base != NULL)
+        backup_locate(backup, base, location);
+    usher_error_seen(err, "cluster %" PRIx64 " ends with revision %" PRIu64 " at %s (snapshot: %s)", cluster.value,
+                     extent.newest, timeline_time_text(snapshot_time_to_unix(extent.ended) * 1000, time), location);
+}
+
+bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, struct usher_error *err)
+{
+    usher_error_set(err, "%s", reason_sentence(REASON_TIMELINE_AMBIGUOUS));
+    add_cluster(backup, choice.cluster, err);
+    usher_error_seen(err, "; ");
+    add_cluster(backup, choice.rival, err);
+    usher_error_next(err, "%s",
+                     backup->request.has_no_target_flags
+                         ? "run `etcd-usher snapshot SNAPSHOT --to-revision=N --write=NAME.db`, copy that file to the "
+                           "location, and set --restore-from (chart: restore.from) to its full name"
+                         : reason_remedy(REASON_TIMELINE_AMBIGUOUS));
+    return refuse(backup, REASON_TIMELINE_AMBIGUOUS, err);
+}
+
+bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err)
+{
+    bool is_gap = before > 0 && backup->result.has_segments;
+    char time[TIMELINE_TIME_BYTES];
+
+    usher_error_set(err, "the revision at %s is unknown: %s", timeline_time_text(backup->request.target.time_ms, time),
+                    is_gap                        ? "the backup has a gap there"
+                    : backup->result.has_segments ? "the backup begins later"
+                                                  : "only a continuous backup records times");
+    add_ranges(backup, err);
+    if (before > 0)
+        usher_error_next(err, "for the last revision that is known to be earlier, use --to-revision=%" PRIu64, before);
+    else
+        usher_error_next(err, "use --to-revision; `etcd-usher changes --from=SOURCE` lists the revisions");
+    return refuse(backup, is_gap ? REASON_TIMELINE_GAP : REASON_TIMELINE_OUT_OF_RANGE, err);
+}
+
+bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t next, struct usher_error *err)
+{
+    usher_error_set(err, "the backup does not have the changes of revision %" PRIu64, revision);
+    add_ranges(backup, err);
+    if (next > 0)
+        usher_error_next(err, "use --from-revision=%" PRIu64 ", or leave that flag out", next);
+    return refuse(backup, REASON_TIMELINE_GAP, err);
+}
