@@ -379,6 +379,9 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         /* In a pod, `restore` inherits the variable that was meant for the first bootstrap. */
         if (command == SETTINGS_FOR_RESTORE && row_is(i, "reset-root-password"))
             value = values[i];
+        /* These are meant for one run. As variables of a pod they would change every backup and restore. */
+        if (row_is(i, "to-revision") || row_is(i, "to-time") || row_is(i, "write"))
+            value = values[i];
         if (value == NULL)
             value = settings_table[i].fallback;
         if (value != NULL)
