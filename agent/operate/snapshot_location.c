@@ -1,5 +1,6 @@
 /* `etcd-usher snapshot LOCATION --check` verifies that a snapshot can be read from here with these credentials, and
- * that it is intact. `--list` prints the files in a backup location, oldest first, from their names and sizes alone. */
+ * that it is intact. `--list` prints the files in a backup location, oldest first, and the revisions
+ * that its segments restore, from names and sizes alone. */
 #include "snapshot_location.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -47,6 +49,43 @@ static enum reason open_failure(const char *argument)
                : REASON_STORE_UNREADABLE;
 }
 
+bool snapshot_list_segments(struct store *store, const struct store_limits *limits, const struct store_entry *entries,
+                            size_t count, struct timeline *out, struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES];
+
+    store_location_format(store_location(store), location);
+    return (count == 1 && strcmp(entries[0].location, location) == 0) || timeline_list(store, limits, out, err);
+}
+
+void snapshot_print_history(const struct admin_command *admin, const struct timeline_result *result)
+{
+    const struct history_target *target = &admin->settings->history.to;
+    char time[TIMELINE_TIME_BYTES], received[TIMELINE_TIME_BYTES + 16] = "";
+
+    if (result->skipped[0] != '\0')
+        admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", result->skipped);
+    if (result->ends_before_target)
+        admin_print(admin,
+                    "warning: the backup ends before %s. It is unknown whether the cluster was idle until then, or "
+                    "whether changes after revision %" PRIu64 " were not uploaded",
+                    timeline_time_text(target->time_ms, time), result->revision);
+    if (result->time_ms > 0)
+        snprintf(received, sizeof received, ", received at %s,", timeline_time_text(result->time_ms, time));
+    if (result->segment_count > 0)
+        admin_print(
+            admin,
+            "Revision %" PRIu64 "%s comes from %s and %zu segment%s. Users and roles are those of that snapshot.",
+            result->revision, received, result->base, result->segment_count, result->segment_count == 1 ? "" : "s");
+    else if (result->is_folded)
+        admin_print(admin,
+                    "Revision %" PRIu64 "%s comes from %s, rewound from revision %" PRIu64
+                    ". Users and roles are not rewound.",
+                    result->revision, received, result->base, result->base_revision);
+    else if (result->time_ms > 0 || target->time_ms > 0)
+        admin_print(admin, "Revision %" PRIu64 "%s is that of %s.", result->revision, received, result->base);
+}
+
 /* --- --check --- */
 /* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
 static void print_result(const struct admin_command *admin, const char *location, const struct store_result *result,
@@ -70,13 +109,14 @@ enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_e
     const struct settings *settings = admin->settings;
     const char *location = settings->operands[0], *space_warning = NULL;
     struct store_result result = {0};
+    struct timeline_result history = {0};
     struct usher_error space;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
     struct store *store = NULL;
     bool is_intact = snapshot_open_location(admin, &store, err);
 
     if (is_intact) {
-        is_intact = store_fetch(store, &limits, NULL, err);
+        is_intact = timeline_fetch(&(struct timeline_request){.store = store, .limits = &limits}, NULL, &history, err);
         result = *store_result(store);
         location = store_fetched(store);
     } else {
@@ -90,6 +130,8 @@ enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_e
         is_intact = store_print_result(stdout, location, &result, space_warning, err);
     else if (is_intact)
         print_result(admin, location, &result, space_warning);
+    if (is_intact && !admin_wants_json(admin))
+        snapshot_print_history(admin, &history);
     store_close(store);
     return is_intact ? USHER_EXIT_DONE : err->exit;
 }
@@ -137,6 +179,41 @@ static void print_table(const char *location, const struct store_entry *entries,
         fprintf(stderr, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
 }
 
+static const char *span_time_text(uint64_t digits, char out[TIMELINE_TIME_BYTES])
+{
+    return timeline_time_text(snapshot_time_to_unix(digits) * 1000, out);
+}
+
+/* Only clusters with segments have ranges: each snapshot of another is a range of its own. */
+static bool next_span(const struct timeline *timeline, struct timeline_extent *extent, struct timeline_span *span)
+{
+    while (!extent->has_segments || !timeline_next_span(timeline, extent, span)) {
+        *span = (struct timeline_span){0};
+        if (!timeline_next_cluster(timeline, extent))
+            return false;
+    }
+    return true;
+}
+
+static void print_spans(const struct timeline *timeline)
+{
+    struct timeline_extent extent = {0};
+    char cluster[ID_TEXT_BYTES], first[TIMELINE_TIME_BYTES], last[TIMELINE_TIME_BYTES];
+    bool has_gap = false;
+
+    if (timeline->segment_count > 0)
+        printf("\n%-10s  %12s  %12s  %-16s  %-20s  %s\n", "CHANGES", "FIRST", "LAST", "CLUSTER", "FROM", "TO");
+    for (struct timeline_span span = {0}; next_span(timeline, &extent, &span); has_gap |= span.is_gap) {
+        id_to_hex(extent.cluster.value, cluster);
+        printf("%-10s  %12" PRIu64 "  %12" PRIu64 "  %-16s  %-20s  %s\n", span.is_gap ? "gap" : "restorable",
+               span.first, span.last, cluster, span.is_gap ? "-" : span_time_text(span.first_time, first),
+               span.is_gap ? "-" : span_time_text(span.last_time, last));
+    }
+    if (has_gap)
+        fprintf(stderr, "warning: the continuous backup has a gap. A revision in it can be restored only if the next "
+                        "snapshot is not compacted past it\n");
+}
+
 /* Takes ownership of `value`, which may be NULL. */
 static bool print_value(const char *before, json_t *value)
 {
@@ -157,26 +234,52 @@ static json_t *entry_json(const struct store_entry *entry)
                      "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL);
 }
 
+static bool print_spans_json(const struct timeline *timeline, bool are_gaps)
+{
+    struct timeline_extent extent = {0};
+    char cluster[ID_TEXT_BYTES], first[TIMELINE_TIME_BYTES], last[TIMELINE_TIME_BYTES];
+    bool is_printed = printf("],\"%s\":[", are_gaps ? "gaps" : "ranges") > 0;
+    size_t count = 0;
+
+    for (struct timeline_span span = {0}; is_printed && next_span(timeline, &extent, &span);) {
+        if (span.is_gap != are_gaps)
+            continue;
+        id_to_hex(extent.cluster.value, cluster);
+        is_printed = print_value(count++ > 0 ? "," : "",
+                                 json_pack("{ss sI sI ss* ss*}", "cluster", cluster, "first_revision",
+                                           (json_int_t)span.first, "last_revision", (json_int_t)span.last, "first_time",
+                                           are_gaps ? NULL : span_time_text(span.first_time, first), "last_time",
+                                           are_gaps ? NULL : span_time_text(span.last_time, last)));
+    }
+    return is_printed;
+}
+
 /* Entry by entry: one document with all of them would take several times their memory. */
-static bool print_json(const char *location, const struct store_entry *entries, size_t count)
+static bool print_json(const char *location, const struct store_entry *entries, size_t count,
+                       const struct timeline *timeline)
 {
     bool is_printed = print_value("{\"ok\":true,\"place\":", foreign_text(location)) &&
                       printf(",\"truncated\":%s,\"snapshots\":[", count == STORE_LIST_MAX ? "true" : "false") > 0;
 
     for (size_t i = 0; i < count && is_printed; i++)
         is_printed = print_value(i > 0 ? "," : "", entry_json(&entries[i]));
+    if (timeline->segment_count > 0)
+        is_printed = is_printed && print_spans_json(timeline, false) && print_spans_json(timeline, true);
     return is_printed && puts("]}") != EOF;
 }
 
 static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,
-                  struct usher_error *err)
+                  const struct timeline *timeline, struct usher_error *err)
 {
     char location[STORE_TEXT_BYTES];
 
     store_location_format(store_location(store), location);
-    if (!wants_json)
+    if (!wants_json) {
         print_table(location, entries, count);
-    return ((!wants_json || print_json(location, entries, count)) && fflush(stdout) == 0 && ferror(stdout) == 0) ||
+        print_spans(timeline);
+    }
+    return ((!wants_json || print_json(location, entries, count, timeline)) && fflush(stdout) == 0 &&
+            ferror(stdout) == 0) ||
            usher_error_set(err, "cannot write the list to standard output");
 }
 
@@ -187,15 +290,18 @@ enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_er
     struct store_entry *entries = NULL;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
     struct store *store = NULL;
+    struct timeline timeline = {0};
     size_t count = 0;
-    bool is_done = snapshot_open_location(admin, &store, err) && store_list(store, &limits, &entries, &count, err);
+    bool is_done = snapshot_open_location(admin, &store, err) && store_list(store, &limits, &entries, &count, err) &&
+                   snapshot_list_segments(store, &limits, entries, count, &timeline, err);
 
     if (is_done)
-        is_done = print(store, wants_json, entries, count, err);
+        is_done = print(store, wants_json, entries, count, &timeline, err);
     else if (wants_json)
         store_print_failure(stdout, argument, store != NULL ? store_result(store)->reason : open_failure(argument),
                             err->text);
     free(entries);
+    timeline_free(&timeline);
     store_close(store);
     return is_done ? USHER_EXIT_DONE : err->exit;
 }
