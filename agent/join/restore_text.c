@@ -153,6 +153,7 @@ void restore_describe_source(const struct restore_source *source, char *out, siz
     if (source->is_volume)
         snprintf(out, out_bytes, "the volume of %.300s (revision %" PRIu64 ")", source->name, source->revision);
     else
-        snprintf(out, out_bytes, "snapshot %.300s (revision %" PRIu64 ", age %s)", source->name, source->revision,
+        snprintf(out, out_bytes, "%s %.300s (revision %" PRIu64 ", age %s)",
+                 source->is_continuous ? "the continuous backup in" : "snapshot", source->name, source->revision,
                  restore_age_text(source->at_s, age));
 }

@@ -181,6 +181,16 @@ static bool needs_backups(const struct restore_decision *decision)
     return decision->reason == REASON_RESCUE_NOTHING_LEFT || decision->reason == REASON_RESTORE_OLD_AGENT;
 }
 
+static enum reason staging_failure(const struct restore_run *run)
+{
+    enum reason reason = run->store != NULL ? store_result(run->store)->reason : REASON_UNKNOWN;
+
+    return reason == REASON_TIMELINE_GAP || reason == REASON_TIMELINE_OUT_OF_RANGE ||
+                   reason == REASON_TIMELINE_AMBIGUOUS
+               ? reason
+               : REASON_NO_SNAPSHOT;
+}
+
 /* Observes, waits and stages until a decision needs neither. On failure `out` has the reason, and err the message. */
 static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
 {
@@ -203,7 +213,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
             *out = restore_decide(&run->facts);
         }
         if (out->step == STEP_STAGE && !restore_stage(run, err))
-            return fail_to_settle(out, admin_is_interrupted(run->admin) ? REASON_COMMAND_FAILED : REASON_NO_SNAPSHOT);
+            return fail_to_settle(out, admin_is_interrupted(run->admin) ? REASON_COMMAND_FAILED : staging_failure(run));
         if (out->step == STEP_STAGE)
             continue;
         if (out->step != STEP_WAIT)
@@ -378,6 +388,8 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.joins = settings->restore.joined_cluster;
     run->facts.is_again = settings->restore.is_again;
+    run->facts.to_revision = settings->history.to.revision;
+    run->facts.has_target = settings->history.to.revision > 0 || settings->history.to.time_ms > 0;
     run->facts.mode = settings->operand_count > 0 ? RESTORE_FROM_SNAPSHOT
                       : settings->from_volume     ? RESTORE_FROM_VOLUME
                       : settings->restore.joins   ? RESTORE_BY_JOINING

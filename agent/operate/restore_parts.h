@@ -7,7 +7,7 @@
 #include "usher/disk/password.h"
 #include "usher/join/restore.h"
 #include "usher/operate/admin.h"
-#include "usher/store/store.h"
+#include "usher/store/timeline.h"
 
 enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
 enum { SOURCE_TEXT_BYTES = 400 };
@@ -23,8 +23,9 @@ struct restore_run {
     struct wanted_pods wanted;
     struct restore_facts facts;
     bool has_observed, has_listed;
-    size_t backup_count; /* the newest snapshots in the backup locations, listed once */
-    struct restore_source backups[4];
+    size_t backup_count;              /* the newest snapshots in the backup locations, listed once */
+    struct restore_source backups[7]; /* three for each of two locations, and a snapshot that was rewound */
+    struct timeline_result history;   /* of the staged file */
     struct restore_progress progress;
     struct deadline ask_agents_at;     /* while following a request */
     struct set_record verified;        /* the record on which a success was decided */
@@ -59,8 +60,9 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err);
 void restore_report_sources(const struct restore_run *run);
 /* Prints what the restore will do, and its warnings. */
 void restore_report_plan(const struct restore_run *run);
-enum { RESTORE_PLAN_ID_BYTES = 48 };
-/* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
+enum { RESTORE_PLAN_ID_BYTES = 72 };
+/* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. The
+ * form is CLUSTER-CHECKSUM-STATE. If segments decide the revision, CHECKSUM ends with a dot and that revision. */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* Ends the run, prints the JSON line if wanted and returns `exit`. Prints `message` for exit 0, else puts it in err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "restore_parts.h"
+#include "snapshot_location.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
 #include "usher/util/json_fields.h"
@@ -24,7 +25,7 @@ static bool is_chosen(const struct restore_run *run, const struct restore_source
 {
     const struct restore_source *chosen = &run->facts.chosen;
 
-    return run->facts.is_staged && source->is_volume == chosen->is_volume &&
+    return run->facts.is_staged && source->is_volume == chosen->is_volume && !run->history.is_folded &&
            strcmp(source->name, chosen->is_volume ? run->admin->settings->join.slot_name : chosen->name) == 0;
 }
 
@@ -45,13 +46,19 @@ void restore_report_sources(const struct restore_run *run)
     for (size_t i = 0; i < facts->sources.count; i++) {
         const struct restore_source *source = &facts->sources.list[i];
         bool is_it = is_chosen(run, source);
-        report_row(run, is_it, source->is_volume ? "volume" : "snapshot",
+        report_row(run, is_it,
+                   source->is_volume       ? "volume"
+                   : source->is_continuous ? "changes"
+                                           : "snapshot",
                    is_it ? facts->chosen.revision : source->revision, source->at_s, source->name);
         is_listed |= is_it;
     }
     if (facts->is_staged && !is_listed)
-        report_row(run, true, facts->chosen.is_volume ? "volume" : "snapshot", facts->chosen.revision,
-                   facts->chosen.at_s, facts->chosen.name);
+        report_row(run, true,
+                   facts->chosen.is_volume          ? "volume"
+                   : run->history.segment_count > 0 ? "changes"
+                                                    : "snapshot",
+                   facts->chosen.revision, facts->chosen.at_s, facts->chosen.name);
 }
 
 static void report_warnings(const struct restore_run *run)
@@ -145,6 +152,7 @@ void restore_report_plan(const struct restore_run *run)
     } else {
         report_warnings(run);
         report_rescued_volume(run);
+        snapshot_print_history(run->admin, &run->history);
         admin_print(run->admin,
                     "All members will stop, and %s will replace cluster %s with the data at revision %" PRIu64
                     ". All later writes will be lost. Clients are not served until the new cluster is up.",
@@ -168,9 +176,12 @@ void restore_report_plan(const struct restore_run *run)
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES])
 {
     const struct usher *usher = &run->admin->usher;
+    char revision[22] = "";
 
-    snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value,
-             usher->facts.snapshot.sha256, restore_has_quorum(&run->facts) ? "quorum" : "outage");
+    if (run->history.has_segments)
+        snprintf(revision, sizeof revision, ".%" PRIu64, run->history.revision);
+    snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s%s-%s", restore_target_cluster(&usher->record).value,
+             usher->facts.snapshot.sha256, revision, restore_has_quorum(&run->facts) ? "quorum" : "outage");
 }
 
 static const char *step_name(enum restore_step step)

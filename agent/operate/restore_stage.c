@@ -27,17 +27,36 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
+/* Shows a repeated command that the folder has more than its first run restored. Staging reports a failure. */
+static void find_newest_change(struct restore_run *run, const struct store_limits *limits)
+{
+    struct timeline timeline;
+    struct usher_error ignored;
+
+    if (timeline_list(run->store, limits, &timeline, &ignored))
+        run->facts.folder_revision = timeline_extent_of(&timeline, run->facts.chosen.cluster).newest;
+    timeline_free(&timeline);
+}
+
 static bool open_store(struct restore_run *run, struct usher_error *err)
 {
     const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
-    char newest[STORE_TEXT_BYTES];
+    char newest[STORE_TEXT_BYTES] = "";
 
-    if (!snapshot_open_location(run->admin, &run->store, err) || !store_find_newest(run->store, &limits, newest, err))
+    if (!snapshot_open_location(run->admin, &run->store, err))
+        return false;
+    /* A target does not depend on which snapshot is the newest. */
+    if (!store_find_newest(run->store, &limits, newest, err) &&
+        !(run->facts.has_target && store_result(run->store)->reason == REASON_STORE_AMBIGUOUS))
         return false;
     store_location_format(store_location(run->store), run->folder);
     if (strcmp(run->folder, newest) != 0)
         run->facts.folder = run->folder;
-    return name_source(run, newest, err);
+    if (!name_source(run, newest, err))
+        return false;
+    if (run->facts.folder != NULL && !run->facts.has_target)
+        find_newest_change(run, &limits);
+    return true;
 }
 
 bool restore_open_source(struct restore_run *run, struct usher_error *err)
@@ -78,18 +97,44 @@ static bool copy_volume(const struct restore_run *run, const char *path, struct 
     return is_copied;
 }
 
+/* `source` has everything but its name. */
+static void add_source(struct restore_run *run, const struct restore_source *source, const char *name)
+{
+    struct restore_source *added = &run->backups[run->backup_count];
+
+    if (run->backup_count == sizeof run->backups / sizeof run->backups[0] || strlen(name) >= sizeof added->name)
+        return;
+    *added = *source;
+    memcpy(added->name, name, strlen(name) + 1);
+    run->backup_count++;
+    restore_sources_add(&run->facts.sources, added);
+}
+
 static void add_backup(struct restore_run *run, const struct store_entry *entry)
 {
-    struct restore_source *source = &run->backups[run->backup_count];
+    if (entry != NULL)
+        add_source(run,
+                   &(struct restore_source){
+                       .cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s},
+                   entry->location);
+}
 
-    if (entry == NULL || run->backup_count == sizeof run->backups / sizeof run->backups[0] ||
-        strlen(entry->location) >= sizeof source->name)
-        return;
-    *source = (struct restore_source){
-        .cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s};
-    memcpy(source->name, entry->location, strlen(entry->location) + 1);
-    run->backup_count++;
-    restore_sources_add(&run->facts.sources, source);
+/* Segments behind a gap count too: clients have seen their revisions. */
+static void add_changes(struct restore_run *run, const struct timeline *timeline, const char *location)
+{
+    struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
+
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);) {
+        if (one.newest > run->facts.highest_backup)
+            run->facts.highest_backup = one.newest;
+        if (one.has_segments && cluster_id_equals(one.cluster, ours))
+            add_source(run,
+                       &(struct restore_source){.is_continuous = true,
+                                                .cluster = ours,
+                                                .revision = one.newest,
+                                                .at_s = snapshot_time_to_unix(one.ended)},
+                       location);
+    }
 }
 
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed. */
@@ -101,12 +146,14 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     const struct store_entry *newest = NULL, *highest = NULL;
     struct store_entry *entries = NULL;
     struct usher_error err = {0};
+    struct timeline timeline = {0};
     size_t count = 0;
 
-    if (!store_list(store, &limits, &entries, &count, &err))
+    if (!store_list(store, &limits, &entries, &count, &err) ||
+        !snapshot_list_segments(store, &limits, entries, count, &timeline, &err))
         admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(entries[i].location, run->facts.chosen.name) == 0)
+        if (strcmp(entries[i].location, run->facts.chosen.name) == 0 && !run->history.is_folded)
             run->facts.chosen.at_s = entries[i].time_s;
         if (cluster_id_equals(entries[i].name.cluster, ours) &&
             (newest == NULL || entries[i].name.revision >= newest->name.revision))
@@ -116,6 +163,8 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     }
     add_backup(run, newest);
     add_backup(run, highest);
+    add_changes(run, &timeline, location);
+    timeline_free(&timeline);
     free(entries);
 }
 
@@ -128,6 +177,11 @@ void restore_list_backups(struct restore_run *run)
 
     run->backup_count = 0;
     run->has_listed = true;
+    /* A listing has only the lower bound in a snapshot's name. A volume reports its revision itself. */
+    if (run->history.base_revision > run->history.revision && !run->facts.chosen.is_volume)
+        add_source(run,
+                   &(struct restore_source){.cluster = run->history.cluster, .revision = run->history.base_revision},
+                   run->history.base);
     if (run->store != NULL)
         list_location(run, run->store, run->folder);
     if (settings->snapshot_to[0] == '\0')
@@ -144,14 +198,41 @@ void restore_list_backups(struct restore_run *run)
     store_close(scheduled);
 }
 
+/* The revision in the plan that the user confirmed; 0 if it has none. Segments may have arrived since. */
+static uint64_t confirmed_revision(const struct settings *settings)
+{
+    const char *dot = strchr(settings->restore.expected, '.');
+
+    return dot != NULL ? strtoull(dot + 1, NULL, 10) : 0;
+}
+
 static bool fetch(struct restore_run *run, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
-    if (run->facts.mode == RESTORE_FROM_VOLUME)
-        return copy_volume(run, path, limits->deadline, err);
-    if (run->store == NULL)
-        return store_receive(STDIN_FILENO, "the uploaded file", limits, path, NULL, &(struct store_result){0}, err);
+    const struct settings *settings = run->admin->settings;
+    const struct timeline_request request = {.store = run->store,
+                                             .limits = limits,
+                                             .target = settings->history.to,
+                                             .confirmed = confirmed_revision(settings)};
+    bool is_copied;
+
     /* A newer snapshot may have arrived in the folder since it was listed. */
-    return store_fetch(run->store, limits, path, err) && name_source(run, store_fetched(run->store), err);
+    if (run->store != NULL)
+        return timeline_fetch(&request, path, &run->history, err) && name_source(run, run->history.base, err);
+    is_copied = run->facts.mode == RESTORE_FROM_VOLUME ? copy_volume(run, path, limits->deadline, err)
+                                                       : store_receive(STDIN_FILENO, "the uploaded file", limits, path,
+                                                                       NULL, &(struct store_result){0}, err);
+    return is_copied && (!run->facts.has_target || timeline_rewind(path, run->facts.chosen.name, run->facts.to_revision,
+                                                                   limits, &run->history, err));
+}
+
+static void note_history(struct restore_run *run)
+{
+    struct restore_source *chosen = &run->facts.chosen;
+
+    chosen->at_s = run->history.is_folded ? run->history.time_ms / 1000 : chosen->at_s;
+    run->facts.highest_backup = run->history.newest;
+    if (run->facts.has_target)
+        text_append(chosen->name, sizeof chosen->name, "", RESTORE_TARGETED);
 }
 
 bool restore_stage(struct restore_run *run, struct usher_error *err)
@@ -167,6 +248,7 @@ bool restore_stage(struct restore_run *run, struct usher_error *err)
         return false;
     if (settings->resets_root_password && !password_reset_in_snapshot(&settings->tls, path, run->reset_users, err))
         return false;
+    note_history(run);
     run->facts.is_staged = true;
     restore_list_backups(run);
     return true;

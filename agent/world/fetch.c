@@ -2,6 +2,7 @@
 #include "calls.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -11,7 +12,7 @@
 
 #include "usher/disk/data_dir.h"
 #include "usher/disk/password.h"
-#include "usher/store/store.h"
+#include "usher/store/timeline.h"
 #include "usher/util/log.h"
 
 /* Retry delay: a missing snapshot or permission may appear later. */
@@ -41,11 +42,13 @@ static bool download(struct fetch *fetch, struct store *store)
 {
     const struct store_limits limits = {.deadline = deadline_never(), .is_over = is_stopped, .self = fetch};
     char unfinished[sizeof fetch->path + sizeof RESTORE_UNFINISHED], users[PASSWORD_USERS_BYTES] = "";
+    const struct timeline_request request = {.store = store, .limits = &limits, .has_no_target_flags = true};
+    struct timeline_result result = {0};
     struct usher_error *err = &fetch->err;
     bool is_done;
 
     snprintf(unfinished, sizeof unfinished, "%s" RESTORE_UNFINISHED, fetch->path);
-    is_done = store_fetch(store, &limits, unfinished, err) &&
+    is_done = timeline_fetch(&request, unfinished, &result, err) &&
               (!fetch->settings->resets_root_password ||
                password_reset_in_snapshot(&fetch->settings->tls, unfinished, users, err)) &&
               (rename(unfinished, fetch->path) == 0 || usher_error_errno(err, errno, "cannot rename %s", unfinished));
@@ -53,7 +56,10 @@ static bool download(struct fetch *fetch, struct store *store)
         (void)unlink(unfinished);
     else if (users[0] != '\0')
         log_info("set the password of %s to the agent's current one in the copy of %s (--reset-root-password)", users,
-                 store_fetched(store));
+                 result.base);
+    if (is_done && result.is_folded)
+        log_info("restoring revision %" PRIu64 ", the newest change: %s and %zu segments", result.revision, result.base,
+                 result.segment_count);
     return is_done;
 }
 

@@ -336,6 +336,7 @@ static uint64_t highest_revision(const struct restore_facts *facts)
 
     highest = facts->members.min_revision > highest ? facts->members.min_revision : highest;
     highest = facts->live_revision > highest ? facts->live_revision : highest;
+    highest = facts->highest_backup > highest ? facts->highest_backup : highest;
     highest = facts->chosen.revision > highest ? facts->chosen.revision : highest;
     for (size_t i = 0; i < facts->sources.count; i++)
         highest = facts->sources.list[i].revision > highest ? facts->sources.list[i].revision : highest;

@@ -25,18 +25,33 @@ static bool came_from_folder(const struct restore_facts *facts)
     return length > 0 && strncmp(location, facts->folder, length) == 0 && location[length] == '/';
 }
 
+/* The revision identifies the data, since the snapshot that it is built from may differ between two runs. */
+static enum tri is_same_target(const struct restore_facts *facts)
+{
+    const struct restore_request *request = &facts->local->record->restore;
+    uint64_t revision = facts->to_revision > 0 ? facts->to_revision : facts->chosen.revision;
+
+    return facts->to_revision == 0 && !facts->is_staged ? TRI_UNKNOWN
+           : revision == request->revision              ? TRI_YES
+                                                        : TRI_NO;
+}
+
 /* A folder counts as the same source: the restored cluster adds a snapshot within seconds. Unknown until staged. */
 static enum tri is_same_restore(const struct restore_facts *facts)
 {
     const struct restore_request *request = &facts->local->record->restore;
+    bool had_target = strstr(request->location, RESTORE_TARGETED) != NULL;
+    bool was_volume = strncmp(request->location, RESTORE_VOLUME, strlen(RESTORE_VOLUME)) == 0;
     bool is_same = false;
 
     if (facts->mode == RESTORE_BY_JOINING || restore_request_joins(request))
         is_same = facts->mode == RESTORE_BY_JOINING && restore_request_joins(request) &&
                   !cluster_id_differs(facts->joins, restore_request_joined_cluster(request));
+    else if (facts->has_target && (facts->mode == RESTORE_FROM_VOLUME ? was_volume : came_from_folder(facts)))
+        return is_same_target(facts);
     else if (facts->mode == RESTORE_FROM_VOLUME)
-        is_same = strncmp(request->location, RESTORE_VOLUME, strlen(RESTORE_VOLUME)) == 0;
-    else if (came_from_folder(facts))
+        is_same = was_volume && !had_target;
+    else if (came_from_folder(facts) && !had_target)
         is_same = true;
     else if (!facts->is_staged)
         return TRI_UNKNOWN;
@@ -93,6 +108,14 @@ static bool completes_join(const struct restore_facts *facts)
            !cluster_id_differs(facts->joins, record->cluster);
 }
 
+static bool has_folder_advanced(const struct restore_facts *facts)
+{
+    const struct restore_request *request = &facts->local->record->restore;
+
+    return came_from_folder(facts) && !facts->has_target &&
+           (strcmp(facts->chosen.name, request->location) != 0 || facts->folder_revision > request->revision);
+}
+
 /* Exit 0 would report a second restore as done, although the cluster does not have the data that the user named. */
 static bool is_ambiguous(const struct restore_facts *facts)
 {
@@ -102,9 +125,7 @@ static bool is_ambiguous(const struct restore_facts *facts)
         return false;
     if (facts->mode == RESTORE_BY_JOINING)
         return !cluster_id_equals(facts->joins, record->cluster) && !completes_join(facts);
-    return facts->mode == RESTORE_FROM_SNAPSHOT &&
-           (was_written_since(facts) ||
-            (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0));
+    return facts->mode == RESTORE_FROM_SNAPSHOT && (was_written_since(facts) || has_folder_advanced(facts));
 }
 
 static bool has_cluster_to_join(const struct restore_facts *facts)

@@ -8,6 +8,9 @@
 
 enum { NONCE_BYTES = 33, REMEMBERED_MAX = 32, RESTORE_WHY_BYTES = 512 };
 
+/* Ends the location of a restore with --to-revision or --to-time. */
+#define RESTORE_TARGETED " up to the target"
+
 /* As stored. set_record_restore_phase() says what it means for the record's present cluster. */
 enum restore_request_state {
     REQUEST_NONE = 0,

@@ -45,6 +45,9 @@ struct restore_facts {
     struct cluster_id joins;  /* --join=CLUSTER_ID; 0 = not named */
     bool is_outage_confirmed; /* the user's consent was given while the cluster had no quorum */
     const char *folder;       /* the backup location, if the user asked for its newest snapshot; else NULL */
+    bool has_target;          /* --to-revision or --to-time */
+    uint64_t to_revision;     /* 0 = not given */
+    uint64_t folder_revision; /* without a target: the newest change in the segments of `folder`; 0 = it has none */
 
     /* this member's own; local->record is the set record, local->snapshot the staged file */
     const struct join_facts *local;
@@ -53,9 +56,10 @@ struct restore_facts {
     bool is_request_recent;       /* it was made within the last hour; a wrong clock changes only the exit code */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
-    uint64_t live_revision; /* of the recorded cluster, if it has a quorum and reports it; else 0 */
-    bool is_wait_over;      /* agents that have not reported their volume by now will not */
-    bool is_node_wait_over; /* Kubernetes has had the time to notice a node that is down */
+    uint64_t live_revision;  /* of the recorded cluster, if it has a quorum and reports it; else 0 */
+    bool is_wait_over;       /* agents that have not reported their volume by now will not */
+    bool is_node_wait_over;  /* Kubernetes has had the time to notice a node that is down */
+    uint64_t highest_backup; /* of the segments and the rewound revisions that were seen, of any cluster; 0 = none */
     struct rescue_facts volumes;
     struct restore_members members;
     struct restore_sources sources;

@@ -7,6 +7,7 @@ enum { RESTORE_SOURCES_MAX = MEMBERS_MAX + 8 };
 
 struct restore_source {
     bool is_volume;
+    bool is_continuous;             /* the newest change of a continuous backup; `name` is its folder */
     char name[LOCATION_TEXT_BYTES]; /* a volume's pod or URL, or a snapshot's location */
     struct cluster_id cluster;      /* 0 = unknown, as for a snapshot that another tool named */
     uint64_t revision;              /* for a snapshot that was not read, a lower bound */
