@@ -76,9 +76,16 @@ static const struct {
     [SETTINGS_FOR_CHANGES] = {"changes", &admin_changes_ops},
 };
 
+/* An operand selects it, because every flag can also come from the pod's environment. */
+static bool is_shipper(const struct settings *settings)
+{
+    return settings->is_scheduled && settings->operand_count == 2 &&
+           strncmp(settings->operands[1], SHIPPER_OPERAND_PREFIX, strlen(SHIPPER_OPERAND_PREFIX)) == 0;
+}
+
 static enum usher_exit run_command(const struct settings *settings, const char *name)
 {
-    const struct admin_ops *ops = commands[command_find(name)->settings].ops;
+    const struct admin_ops *ops = is_shipper(settings) ? &admin_ship_ops : commands[command_find(name)->settings].ops;
     struct admin_ops retire = admin_remove_member_ops;
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};

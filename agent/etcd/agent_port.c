@@ -7,7 +7,9 @@
 #include "client_parts.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/plan.h"
+#include "usher/core/sidecar/shipping_decision.h"
 #include "usher/record/record_json.h"
+#include "usher/record/shipping_json.h"
 #include "usher/util/json_fields.h"
 
 enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
@@ -150,6 +152,23 @@ static void parse_learner(const json_t *learner, struct learner_report *out)
     out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
 }
 
+/* An agent whose loop hangs keeps serving its last status. */
+static struct shipping_report parse_changes(const json_t *status)
+{
+    enum { FRESH_S = 10 };
+    const json_t *snapshots = json_object_get(status, "snapshots"), *changes = json_object_get(snapshots, "changes");
+    bool is_fresh = number_of(json_object_get(status, "age_seconds"), "snapshot") < FRESH_S;
+    const char *to = json_get_text(snapshots, "to");
+    struct shipping_report report = {0};
+
+    if (to == NULL || !shipping_progress_read(changes, &report.progress))
+        return report;
+    report.location = shipping_location_id(to);
+    report.can_ship = is_fresh && json_is_true(json_object_get(changes, "can_upload"));
+    report.is_shipping = is_fresh && json_is_true(json_object_get(changes, "is_uploading"));
+    return report;
+}
+
 static void parse_report(const json_t *status, struct agent_report *out)
 {
     const json_t *leave = json_object_get(status, "leave"), *free_bytes = json_object_get(status, "volume_free_bytes");
@@ -163,6 +182,7 @@ static void parse_report(const json_t *status, struct agent_report *out)
     out->wants_to_lead = json_is_true(json_object_get(status, "wants_to_lead"));
     out->disk = parse_disk(status);
     parse_learner(json_object_get(status, "learner"), &out->learner);
+    out->changes = parse_changes(status);
     out->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
     out->has_free_bytes = json_is_integer(free_bytes);
     out->free_bytes = json_integer_value(free_bytes);

@@ -112,6 +112,7 @@ bool etcd_wire_read_disk_counters(const char *text, size_t bytes, struct disk_co
         !find_real(text, bytes, BACKEND_COMMIT "_sum ", &counters.commits.seconds) ||
         !find_number(text, bytes, BACKEND_COMMIT "_count ", &counters.commits.count))
         return false;
+    (void)find_number(text, bytes, "\netcd_debugging_auth_revision ", &counters.auth_revision);
     counters.member = status.member;
     counters.committed_index = status.raft_index;
     counters.applied_index = status.raft_applied_index;

@@ -236,17 +236,26 @@ struct peer_metrics survey_peer(const struct world *world, const char *address, 
 }
 
 /* A joining member has no client URL yet, but its peer URL leads to the same host. */
-void survey_agents(const struct world *world, const struct member_list *list, struct deadline deadline,
-                   struct agent_report out[MEMBERS_MAX])
+void survey_agent(const struct world *world, const struct member_list *list, struct member_id only,
+                  struct deadline deadline, struct agent_report out[MEMBERS_MAX])
 {
     struct member_query queries[MEMBERS_MAX];
+    size_t count = 0;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         const struct url_list *urls = member_is_started(member) ? &member->client_urls : &member->peer_urls;
         out[i] = (struct agent_report){0};
-        queries[i] = (struct member_query){.agent = {member->id, urls->count > 0 ? urls->url[0] : "", &out[i]}};
+        if (!member_id_is_known(only) || member_id_equals(member->id, only))
+            queries[count++] =
+                (struct member_query){.agent = {member->id, urls->count > 0 ? urls->url[0] : "", &out[i]}};
     }
-    if (list->count > 0)
-        world->etcd.ask(world->self, queries, list->count, deadline);
+    if (count > 0)
+        world->etcd.ask(world->self, queries, count, deadline);
+}
+
+void survey_agents(const struct world *world, const struct member_list *list, struct deadline deadline,
+                   struct agent_report out[MEMBERS_MAX])
+{
+    survey_agent(world, list, (struct member_id){0}, deadline, out);
 }

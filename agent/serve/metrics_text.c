@@ -314,6 +314,18 @@ static const struct metric metrics[] = {
      "Total number of scheduled snapshots that this agent has taken."},
     {"snapshot_failures_total", "snapshots.failures", write_count,
      "Total number of scheduled snapshots that this agent has failed to take."},
+    {"changes_revision", "snapshots.changes.restorable_revision", write_count,
+     "Highest revision to which the continuous backup can restore the cluster. 0 if none is known. Absent without "
+     "--snapshot-changes."},
+    {"changes_lag_seconds", "snapshots.changes.lag_seconds", write_age,
+     "Age of the oldest write that cannot be restored yet, in seconds. 0 if there is none, NaN unless the local member "
+     "is a voter with a quorum. Absent without --snapshot-changes."},
+    {"changes_interval_seconds", "snapshots.changes.every_seconds", write_count,
+     "Configured interval of the continuous backup in seconds. Absent without --snapshot-changes."},
+    {"changes_failures_total", "snapshots.changes.failures", write_count,
+     "Total number of times that this agent has failed to read or upload changes. Absent without --snapshot-changes."},
+    {"changes_gaps_total", "snapshots.changes.gaps", write_count,
+     "Total number of gaps in the continuous backup that this agent has found. Absent without --snapshot-changes."},
     {"split_brain", "split_brain", write_gauge,
      "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
      "otherwise 0."},
@@ -366,6 +378,8 @@ bool metrics_text_write(const json_t *status, struct bounded_text *out_text)
 {
     for (size_t i = 0; i < sizeof metrics / sizeof metrics[0]; i++) {
         const char *name = metrics[i].name;
+        if (strncmp(name, "changes_", strlen("changes_")) == 0 && find(status, "snapshots.changes") == NULL)
+            continue;
         (void)bounded_text_printf(out_text, "# HELP etcd_usher_%s %s\n# TYPE etcd_usher_%s %s\n", name, metrics[i].help,
                                   name, strstr(name, "_total") != NULL ? "counter" : "gauge");
         metrics[i].write(out_text, name, find(status, metrics[i].path));

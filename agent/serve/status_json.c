@@ -7,6 +7,7 @@
 #include "usher/core/sidecar/disk_verdict.h"
 #include "usher/core/sidecar/quorum.h"
 #include "usher/record/record_json.h"
+#include "usher/record/shipping_json.h"
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/build_commit.h"
 #include "usher/util/json_fields.h"
@@ -282,6 +283,22 @@ static json_t *last_snapshot(const struct taken_snapshot *last)
     return object;
 }
 
+static json_t *changes_object(const struct published_status *published)
+{
+    const struct shipping_status *changes = &published->tasks.changes;
+    json_t *value = shipping_progress_new(&changes->report.progress);
+
+    put(&value, "every_seconds", json_real((double)changes->every_ms / 1000.0));
+    put(&value, "lag_seconds", changes->lag_ms < 0 ? json_null() : seconds_since(0, changes->lag_ms));
+    put(&value, "is_late", json_boolean(changes->is_late));
+    put(&value, "uploaded_by", id_or_null(changes->shipper.value));
+    put(&value, "can_upload", json_boolean(changes->report.can_ship));
+    put(&value, "is_uploading", json_boolean(changes->report.is_shipping));
+    put(&value, "failures", count_of(published->counters.shipping_failures));
+    put(&value, "gaps", count_of(published->counters.shipping_gaps));
+    return value;
+}
+
 static json_t *schedule_object(const struct published_status *published)
 {
     const struct published_schedule *schedule = &published->schedule;
@@ -296,6 +313,8 @@ static json_t *schedule_object(const struct published_status *published)
     put(&value, "is_late", json_boolean(published->tasks.snapshot_is_late));
     put(&value, "failures", count_of(published->counters.snapshots_failed));
     put(&value, "failure", text_or_null(schedule->failure));
+    if (published->tasks.changes.every_ms > 0)
+        put(&value, "changes", changes_object(published));
     return value;
 }
 

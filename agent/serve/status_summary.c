@@ -306,6 +306,33 @@ static void print_snapshot_failures(const struct display *display, const json_t 
     }
 }
 
+static void print_changes(const struct display *display, const json_t *changes, const struct summary_sink *sink)
+{
+    enum tone tone =
+        value_is_true(changes, "is_late") || value_is_true(changes, "has_diverged") ? TONE_BAD : TONE_PLAIN;
+    json_int_t revision = value_count(changes, "restorable_revision");
+    double lag_s = value_seconds(changes, "lag_seconds");
+    char text[SUMMARY_BYTES] = "", name[CELL_BYTES], age[32];
+
+    if (revision <= 0) {
+        summary_printf(sink, "backup", tone, "no restorable revision is known yet");
+        return;
+    }
+    write_age(lag_s < INT32_MAX ? (json_int_t)lag_s : -1, age);
+    if (lag_s > 0)
+        text_append(text, sizeof text, "", ", %s behind", age);
+    else if (lag_s >= 0)
+        text_append(text, sizeof text, "", ", up to date");
+    for (size_t i = 0; i < display->count; i++)
+        if (strcmp(value_text(display->rows[i].member, "id"), value_text(changes, "uploaded_by")) == 0) {
+            display_name(display, i, name);
+            text_append(text, sizeof text, "", ", uploaded by %s", name);
+        }
+    if (revision < value_count(changes, "uploaded_after"))
+        text_append(text, sizeof text, "", "; later changes need the next snapshot");
+    summary_printf(sink, "backup", tone, "restorable up to revision %lld%s", revision, text);
+}
+
 static void print_snapshots(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *snapshots = json_object_get(status, "snapshots"), *last = json_object_get(snapshots, "last");
@@ -323,6 +350,8 @@ static void print_snapshots(const struct display *display, const json_t *status,
         summary_printf(sink, "snapshot", tone, "none yet%s",
                        value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
+    if (json_is_object(json_object_get(snapshots, "changes")))
+        print_changes(display, json_object_get(snapshots, "changes"), sink);
     print_snapshot_failures(display, status, sink);
 }
 

@@ -112,6 +112,16 @@ void iteration_change_state(const struct iteration *iteration, enum member_state
     member_state_change(&iteration->sidecar->iteration.state, change);
 }
 
+const struct task_status *iteration_last_status(const struct iteration *iteration)
+{
+    return &iteration->sidecar->report.status;
+}
+
+void iteration_request_snapshot(const struct iteration *iteration, bool is_requested)
+{
+    iteration->sidecar->iteration.snapshot_is_requested = is_requested;
+}
+
 bool iteration_take_prompt(const struct iteration *iteration)
 {
     struct sidecar *sidecar = iteration->sidecar;

@@ -36,6 +36,7 @@ static const struct {
     {&task_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
     {&task_inherited_alarms, ALWAYS},     /* from the snapshot; must run before task_reconcile confirms the bootstrap */
     {&task_reconcile, ALWAYS},            /* updates the plan, usher.json and set record; handles our removal */
+    {&task_shipping, ALWAYS},             /* who uploads the changes? May request a snapshot of the next task */
     {&task_snapshot, ALWAYS},             /* is a scheduled snapshot due, and should this member take it? */
     {&task_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
     {&task_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */

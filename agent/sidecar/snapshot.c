@@ -19,6 +19,7 @@ struct memory {
     bool another_in_progress;
     struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
+    bool is_requested;                     /* due outside the schedule, for the continuous backup */
     bool etcd_stops, etcd_is_unresponsive; /* why we cancelled the snapshot */
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
@@ -117,6 +118,7 @@ static void note_success(struct memory *memory, const struct iteration *iteratio
 {
     memory->last = *taken;
     memory->last.cluster = iteration->cluster;
+    memory->is_requested = false;
     iteration->usher->counters.snapshots_taken++;
     message_clear(&memory->failure);
     log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->location, (unsigned long long)taken->bytes,
@@ -201,6 +203,7 @@ static struct schedule_decision decide(const struct memory *memory, const struct
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,
                                    .is_first = memory->last.at_s == 0,
+                                   .is_requested = memory->is_requested,
                                    .another_in_progress = memory->another_in_progress,
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
@@ -248,7 +251,7 @@ static bool is_due(struct memory *memory, const struct iteration *iteration, int
     int64_t every_ms = iteration->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
     bool was_due = memory->is_due;
 
-    memory->is_due = schedule_is_due(&memory->last, every_ms, now_s);
+    memory->is_due = memory->is_requested || schedule_is_due(&memory->last, every_ms, now_s);
     if (memory->is_due && !was_due) {
         memory->due_since_ms = now_ms;
         memory->again_at_ms = 0;
@@ -267,6 +270,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     if (usher->settings->snapshot_every_ms == 0)
         return;
+    memory->is_requested = iteration->snapshot_is_requested;
     if (memory->is_taking)
         check_result(memory, iteration, now_ms);
     if (memory->last.at_s != 0 && !schedule_is_current(&memory->last, iteration->cluster, &usher->record)) {

@@ -122,6 +122,7 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
         message_copy_line(sidecar->report.snapshot_failure, schedule->failure, sizeof schedule->failure);
     else if (out->tasks.snapshot_is_late)
         add_reason_warning(out, REASON_SCHEDULE_LATE);
+    (void)add_warning(out, sidecar->report.shipping_warning);
 }
 
 /* Abandoning the old cluster empties the slots, so a slot that is missing has not joined the new one yet. */

@@ -1,6 +1,7 @@
 /* Implements struct host_api. Admin commands run as child processes, so that the sidecar's loop never blocks. */
 #include "calls.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -213,6 +214,44 @@ static void end_snapshot(void *self)
         child_terminate(&real->snapshot_process->child);
 }
 
+static bool begin_shipper(void *self, struct cluster_id cluster, uint64_t after, struct usher_error *err)
+{
+    struct real_world *real = self;
+    char start[ARG_BYTES];
+    const char *const args[] = {"snapshot", real->settings->snapshot_to, start, "--scheduled", NULL};
+
+    snprintf(start, sizeof start, SHIPPER_OPERAND_PREFIX "%" PRIx64 ":%" PRIu64, cluster.value, after);
+    return admin_process_begin(&real->shipper_process, real->settings, args,
+                               deadline_in_ms(SHIPPER_LIFE_MS + SNAPSHOT_STALL_MS), err);
+}
+
+static void poll_shipper(void *self, struct shipper_news *out, struct usher_error *err)
+{
+    struct admin_process *process = ((struct real_world *)self)->shipper_process;
+    char line[ERROR_LINE_BYTES];
+
+    if (process == NULL || !process->was_started)
+        return;
+    out->is_running = !child_has_exited(&process->child);
+    if (child_take_lines(&process->child, SHIPPER_UPLOADED_PREFIX, line, sizeof line))
+        out->shipped = strtoull(line, NULL, 10);
+    out->has_failed = child_take_lines(&process->child, SHIPPER_FAILED_PREFIX, line, sizeof line);
+    if (out->has_failed)
+        message_parse_line(&err->message, line);
+    if (out->is_running)
+        return;
+    out->cannot_continue = child_take_lines(&process->child, SHIPPER_GAP_PREFIX, line, sizeof line);
+    out->has_failed = admin_process_poll(process, err) == TRI_NO;
+}
+
+static void end_shipper(void *self)
+{
+    struct real_world *real = self;
+
+    if (real->shipper_process != NULL)
+        child_terminate(&real->shipper_process->child);
+}
+
 static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
 {
     static const char *const args[] = {"shrink", NULL};
@@ -231,6 +270,7 @@ static void abandon_commands(void *self)
     struct real_world *real = self;
 
     admin_process_abandon(real->snapshot_process);
+    admin_process_abandon(real->shipper_process);
     admin_process_abandon(real->defrag_process);
 }
 
@@ -287,6 +327,9 @@ const struct host_api host_calls = {
     .begin_snapshot = begin_snapshot,
     .poll_snapshot = poll_snapshot,
     .end_snapshot = end_snapshot,
+    .begin_shipper = begin_shipper,
+    .poll_shipper = poll_shipper,
+    .end_shipper = end_shipper,
     .begin_defrag = begin_defrag,
     .poll_defrag = poll_defrag,
     .abandon_commands = abandon_commands,

@@ -264,6 +264,15 @@ static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *o
 
 static void end_snapshot(void *self) {}
 
+static bool begin_shipper(void *self, struct cluster_id cluster, uint64_t after, struct usher_error *err)
+{
+    return usher_error_set(err, "not implemented in this test");
+}
+
+static void poll_shipper(void *self, struct shipper_news *out, struct usher_error *err) {}
+
+static void end_shipper(void *self) {}
+
 static void abandon_commands(void *self) {}
 
 static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
@@ -362,6 +371,9 @@ struct world stub_world(void *self)
                 .begin_snapshot = begin_snapshot,
                 .poll_snapshot = poll_snapshot,
                 .end_snapshot = end_snapshot,
+                .begin_shipper = begin_shipper,
+                .poll_shipper = poll_shipper,
+                .end_shipper = end_shipper,
                 .begin_defrag = begin_defrag,
                 .poll_defrag = poll_defrag,
                 .abandon_commands = abandon_commands,

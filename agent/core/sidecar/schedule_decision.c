@@ -10,6 +10,7 @@ enum {
     POLLS_MS = 3000,         /* one of our polls, and the pause before it */
     OBSTACLE_MS = 20 * 1000, /* a login or a certificate rotation; an operator learns of a failure within a minute */
     DOUBLINGS_MAX = 16,
+    REQUESTED_RETRY_MS = 5 * 60 * 1000, /* the longest back-off while uploaded changes wait for their snapshot */
 };
 
 static bool is_credible(const struct taken_snapshot *snapshot, int64_t every_ms, int64_t now_s)
@@ -126,19 +127,22 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     const struct member_list *list = &cluster->view->list;
     const struct member *ours = cluster->view->live == LIVE_REACHABLE ? member_list_find(list, cluster->ours) : NULL;
     int64_t first_ms = (int64_t)SCHEDULE_FIRST_PART_MS * SCHEDULE_PARTS, begins_ms = 0;
-    int64_t round_ms = facts->is_first && first_ms < facts->every_ms ? first_ms : facts->every_ms;
+    int64_t round_ms =
+        (facts->is_first || facts->is_requested) && first_ms < facts->every_ms ? first_ms : facts->every_ms;
+    int64_t every_ms =
+        facts->is_requested && REQUESTED_RETRY_MS < facts->every_ms ? REQUESTED_RETRY_MS : facts->every_ms;
 
     if (ours == NULL || !snapshot_is_eligible(cluster, ours))
         return wait_for(round_ms, round_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
         begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], round_ms);
     begins_ms += member_list_learner_count(list) > 0 ? part_of(round_ms) : 0;
-    if (facts->due_for_ms < begins_ms)
+    if (facts->due_for_ms < begins_ms && !facts->is_requested)
         return wait_for(begins_ms - facts->due_for_ms, round_ms, REASON_SCHEDULE_OTHERS);
     if (facts->another_in_progress)
         return wait_for(round_ms, round_ms, REASON_SCHEDULE_OTHERS);
-    if (facts->failures > 0 && facts->since_failure_ms < backoff_ms(facts->every_ms, facts->failures))
-        return wait_for(backoff_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
+    if (facts->failures > 0 && facts->since_failure_ms < backoff_ms(every_ms, facts->failures))
+        return wait_for(backoff_ms(every_ms, facts->failures) - facts->since_failure_ms, every_ms,
                         REASON_SCHEDULE_FAILED);
     return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
 }

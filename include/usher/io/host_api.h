@@ -22,6 +22,23 @@ enum { RESTORE_STATUS_BYTES = 768 };
 #define SNAPSHOT_PROGRESS_PREFIX "progress: "
 enum { SNAPSHOT_STALL_MS = 45 * 1000 };
 
+/* The shipper is `etcd-usher snapshot LOCATION changes:CLUSTER_ID:REVISION --scheduled`. It prints these lines on
+ * standard error: the last revision of each uploaded segment; the error of an upload that it will retry; and, before it
+ * fails, that etcd cannot continue from that revision. It succeeds after a stop signal, after a retried upload, and
+ * after SHIPPER_LIFE_MS, so that even its watch has a deadline. */
+#define SHIPPER_OPERAND_PREFIX "changes:"
+#define SHIPPER_UPLOADED_PREFIX "uploaded: "
+#define SHIPPER_FAILED_PREFIX "retrying: "
+#define SHIPPER_GAP_PREFIX "gap:"
+enum { SHIPPER_LIFE_MS = 24 * 60 * 60 * 1000 };
+
+/* What the shipper has reported since the last poll. */
+struct shipper_news {
+    bool is_running;
+    uint64_t shipped; /* it has uploaded all revisions from its start to this one; 0 = no upload */
+    bool has_failed, cannot_continue;
+};
+
 struct host_api {
     /* Starts a child process that saves a snapshot of member `from` to --snapshot-to. The child exits with this
      * process, at the deadline, or when it stalls. Only one runs at a time. */
@@ -32,11 +49,19 @@ struct host_api {
     enum snapshot_progress (*poll_snapshot)(void *self, struct taken_snapshot *out, struct usher_error *err);
     /* Tells the child to exit; its progress becomes FAILED shortly afterwards. */
     void (*end_snapshot)(void *self);
+    /* Starts a child process that uploads the local etcd's changes after this revision to --snapshot-to. It exits with
+     * this process. Only one runs at a time. */
+    USHER_MUST_CHECK bool (*begin_shipper)(void *self, struct cluster_id cluster, uint64_t after,
+                                           struct usher_error *err);
+    /* Does not block. Pass `out` zeroed. Sets err with `has_failed`. */
+    void (*poll_shipper)(void *self, struct shipper_news *out, struct usher_error *err);
+    /* Tells the child to upload what it has received, and to exit. */
+    void (*end_shipper)(void *self);
     /* Starts `etcd-usher shrink` as a child process, with the same limits as begin_snapshot. */
     USHER_MUST_CHECK bool (*begin_defrag)(void *self, struct deadline deadline, struct usher_error *err);
     /* Returns the result without blocking. TRI_UNKNOWN: running, or not started. TRI_NO: err has its last error. */
     enum tri (*poll_defrag)(void *self, struct usher_error *err);
-    /* Tells the children of begin_snapshot and begin_defrag to exit, and discards their results. Does not block. */
+    /* Tells all these children to exit, and discards their results. Does not block. */
     void (*abandon_commands)(void *self);
     /* Downloads the snapshot in --restore-from to `path`, where it appears only once it is complete and verified. The
      * first call starts the download, which runs in the background and may take minutes; each call reports its

@@ -70,3 +70,6 @@ struct peer_metrics survey_peer(const struct world *world, const char *address, 
 /* Asks the agent of each listed member, by index. Only list->count reports are written. */
 void survey_agents(const struct world *world, const struct member_list *list, struct deadline deadline,
                    struct agent_report out[MEMBERS_MAX]);
+/* The same for the member `only`, or for all if that is 0. The other reports are zeroed. */
+void survey_agent(const struct world *world, const struct member_list *list, struct member_id only,
+                  struct deadline deadline, struct agent_report out[MEMBERS_MAX]);

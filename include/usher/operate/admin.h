@@ -138,6 +138,7 @@ extern const struct admin_ops admin_transfer_leader_ops; /* `etcd-usher transfer
 extern const struct admin_ops admin_remove_member_ops;   /* `etcd-usher remove-member MEMBER...` or `--other-side` */
 extern const struct admin_ops admin_replace_ops;         /* `etcd-usher replace POD` */
 extern const struct admin_ops admin_snapshot_ops;        /* `etcd-usher snapshot FILE [MEMBER]` */
+extern const struct admin_ops admin_ship_ops;            /* the sidecar's shipper (io/host_api.h) */
 extern const struct admin_ops admin_rescue_ops;          /* `etcd-usher rescue` */
 extern const struct admin_ops admin_restore_ops;         /* `etcd-usher restore [SNAPSHOT]` */
 extern const struct admin_ops admin_undelete_ops;        /* `etcd-usher undelete` */

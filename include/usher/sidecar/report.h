@@ -41,5 +41,6 @@ struct report {
     const struct message *certificate_warning;      /* a certificate is due for renewal */
     const struct message *peer_certificate_warning; /* etcd distrusts its own peer certificate */
     const struct message *snapshot_failure;         /* our last failure, until a snapshot succeeds */
+    const struct message *shipping_warning;         /* the continuous backup fails, or is behind */
     const char *restore_advice;                     /* during an outage, the best source and its command */
 };

@@ -24,7 +24,7 @@ extern const struct sidecar_task task_restore, task_join, task_reconcile, task_c
     task_last_data, task_orphan, task_blocker, task_ghost, task_janitor, task_urls, task_data, task_flags,
     task_certificates, task_grace, task_snapshot, task_quota, task_defrag_schedule, task_leader_site, task_leave;
 extern const struct sidecar_task task_archives, task_inherited_alarms, task_alarms, task_split_brain, task_auth,
-    task_missed_publish, task_owner, task_volume, task_disk;
+    task_missed_publish, task_owner, task_volume, task_disk, task_shipping;
 
 /* -- available to all tasks (agent/sidecar/iteration.c) -- */
 /* Sets the last decision, for /status. If `message` is NULL or empty, the reason's sentence is used. */
@@ -52,6 +52,10 @@ void iteration_poll_again(const struct iteration *iteration);
 struct cluster_facts iteration_poll_all(const struct iteration *iteration);
 /* Applies a transition to our member's state. */
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change);
+/* Returns what the tasks reported after the last iteration. It may describe the previous cluster. */
+const struct task_status *iteration_last_status(const struct iteration *iteration);
+/* Makes snapshot.c take a snapshot of this member outside the schedule, until the request is withdrawn. */
+void iteration_request_snapshot(const struct iteration *iteration, bool is_requested);
 
 /* -- the set record -- */
 /* Reads the set record now. Returns false if it is unreadable; the previous copy then remains, for all tasks. */

@@ -6,6 +6,7 @@
 
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/member_list.h"
+#include "usher/core/cluster/shipping_report.h"
 #include "usher/core/cluster/taken_snapshot.h"
 
 /* The entries of `capabilities`. Agents are told apart by these, never by their version. An agent without that field
@@ -64,6 +65,7 @@ struct agent_report {
     bool wants_to_lead; /* --leader-side=ours */
     struct disk_report disk;
     struct learner_report learner;
+    struct shipping_report changes;
     bool snapshot_failed; /* it failed to take the last snapshot that was due */
     bool has_free_bytes, has_connections;
     int64_t free_bytes;   /* on the data volume */

@@ -15,6 +15,7 @@ struct disk_counters {
     struct member_id member;
     struct latency_total fsyncs, commits; /* of the WAL; of the database */
     uint64_t committed_index, applied_index;
+    uint64_t auth_revision; /* rises with each change of users and roles; 0 = not reported */
     bool sees_leader;
     bool is_busy; /* being defragmented, or receiving a snapshot: it then serves no read on a healthy disk either */
 };

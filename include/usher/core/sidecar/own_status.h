@@ -20,6 +20,15 @@ struct usher_counters {
         waits;
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
     uint64_t snapshots_taken, snapshots_failed;         /* scheduled ones */
+    uint64_t shipping_failures, shipping_gaps;          /* of the continuous backup */
+};
+
+struct shipping_status {
+    int64_t every_ms; /* 0 = off */
+    struct shipping_report report;
+    struct member_id shipper; /* 0 = none is known */
+    int64_t lag_ms;           /* see shipping_lag_update() */
+    bool is_late;
 };
 
 /* Each field is written by the task that its comment names. */
@@ -42,4 +51,6 @@ struct task_status {
     struct taken_snapshot last_snapshot; /* the newest known successful one, by any member */
     bool is_taking_snapshot;
     bool snapshot_is_late; /* the last one is older than twice the interval */
+
+    struct shipping_status changes; /* shipping.c */
 };

@@ -24,6 +24,7 @@ struct schedule_facts {
     int64_t every_ms;
     int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
     bool is_first;                      /* no snapshot of this cluster is known */
+    bool is_requested;                  /* it is due only on this member, for the continuous backup */
     bool another_in_progress;           /* another sidecar reports that it is taking a snapshot */
     bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
     unsigned failures;                  /* our failed attempts since it became due */

@@ -1,0 +1,21 @@
+/* What an agent reports about the continuous backup of its cluster to its own backup location. Zeroed = nothing. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct shipping_progress {
+    /* The newest run of segments has every revision after `from`, up to `shipped`. */
+    uint64_t from, shipped;
+    /* The highest revision that a snapshot and the segments after it reach. Below `from`, the run lacks a snapshot. */
+    uint64_t restorable;
+    uint64_t auth_revision; /* the highest that a snapshot is known to contain */
+    bool has_diverged;      /* the cluster's revision was seen below its backup's, so they have different histories */
+};
+
+struct shipping_report {
+    uint64_t location; /* shipping_location_id() of its --snapshot-to; 0 = continuous backup is off */
+    struct shipping_progress progress;
+    bool can_ship;    /* it would take over */
+    bool is_shipping; /* its shipper runs, and keeps up */
+};
