@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "usher/disk/snapshot_file.h"
+#include "usher/disk/snapshot_history.h"
 #include "usher/util/json_fields.h"
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
@@ -70,6 +71,11 @@ void snapshot_print_history(const struct admin_command *admin, const struct time
                     "warning: the backup ends before %s. It is unknown whether the cluster was idle until then, or "
                     "whether changes after revision %" PRIu64 " were not uploaded",
                     timeline_time_text(target->time_ms, time), result->revision);
+    if (result->unknown_ttls > 0)
+        admin_print(admin,
+                    "warning: the backup lacks the TTL of %" PRIu64 " lease%s that ended after revision %" PRIu64
+                    ". Their keys expire %d s after a restore, unless a client renews the lease",
+                    result->unknown_ttls, result->unknown_ttls == 1 ? "" : "s", result->revision, FOLD_UNKNOWN_TTL_S);
     if (result->time_ms > 0)
         snprintf(received, sizeof received, ", received at %s,", timeline_time_text(result->time_ms, time));
     if (result->segment_count > 0)

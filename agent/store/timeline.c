@@ -162,7 +162,8 @@ static bool fold(struct backup *backup, struct usher_error *err)
                                          .later = target > base ? &later : NULL,
                                          .revision = target,
                                          .out_path = backup->path,
-                                         .cancel = {backup, is_cancelled}};
+                                         .cancel = {backup, is_cancelled},
+                                         .out_unknown_ttls = &backup->result.unknown_ttls};
 
     backup->result.segment_count = 0;
     backup->result.revision = target;
