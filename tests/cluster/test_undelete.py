@@ -10,6 +10,7 @@ import random
 import signal
 import subprocess
 import threading
+import types
 
 import pytest
 from bed import call
@@ -93,7 +94,7 @@ class Proxy(http.server.ThreadingHTTPServer):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             is_lost = self.server.before(self.path, body)
             with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=60)) as connection, contextlib.suppress(OSError):
-                connection.request(self.command, self.path, body or None)
+                connection.request(self.command, self.path, body or None, {name: value for name, value in self.headers.items() if name == "Authorization"})
                 reply = connection.getresponse()
                 status, text = reply.status, reply.read()
                 if is_lost:
@@ -312,6 +313,18 @@ def test_the_quota_is_not_exceeded(start):
     assert "NOSPACE alarm is active" in etcd.undelete("/app/000", f"--to-revision={good}", "--yes", code=3)["message"]
 
 
+@pytest.mark.slow
+def test_a_token_that_expires_during_the_run(start, secret):  # noqa: F811
+    """A new password, even the same one, invalidates the user's tokens."""
+    etcd = start(proxy=True)
+    good = etcd.put(numbered(300))
+    etcd.delete(b"/app/")
+    enable_auth(types.SimpleNamespace(client=etcd.address))
+    puts = etcd.proxy.once(b"request_put", lambda: etcd.call("auth/user/changepw", {"name": "root", "password": "secret"}), skip=1)
+    result = etcd.undelete("--prefix=/app/", f"--to-revision={good}", "--user=root", f"--password-file={secret}", "--yes")
+    assert result["written"] == 300 and len(puts) > 3
+
+
 def connection_flags(pod):
     return [f"--{name}={pod.flags[name]}" for name in ("endpoints", "cacert", "cert", "key")]
 
@@ -343,11 +356,8 @@ def test_tls_and_authentication(bed, secret, subject):  # noqa: F811
 
 @pytest.mark.slow
 def test_concurrent_writers_and_the_loss_of_the_leader(bed, secret):  # noqa: F811
-    """The next member also rejects the token, which has expired by then."""
     authority = Authority(bed.folder, "ours")
     pods = tls_set(bed, authority, 3, authority.client(), user="root", password_file=secret)
-    for pod in pods:
-        pod.etcd_flags.append("--auth-token-ttl=2")
     bed.grow(pods)
     leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
     etcd = Etcd(bed, next(pod for pod in pods if pod is not leader).client, [*connection_flags(leader), "--user=root", f"--password-file={secret}"])
@@ -355,6 +365,7 @@ def test_concurrent_writers_and_the_loss_of_the_leader(bed, secret):  # noqa: F8
     wanted, rng, attempted, acknowledged = etcd.keys(b"/app/"), random.Random(47), set(), set()
     etcd.delete(b"/app/")
     enable_auth(leader)
+    plain.HEADERS.clear()
     plain.ROOT_PASSWORD.append("secret")
     try:
         with subprocess.Popen(etcd.command("--prefix=/app/", f"--to-revision={good}", "--yes"), env={}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
