@@ -79,13 +79,15 @@ static bool show_plan(struct undelete *run, struct usher_error *err)
 {
     const struct timeline_result *source = &run->source;
     size_t count = sum(run->planned, UNDELETE_CREATE, UNDELETE_TOO_LARGE);
-    char text[KEY_TEXT_BYTES], cluster[64] = "";
+    char text[KEY_TEXT_BYTES], cluster[64] = "", received[TIMELINE_TIME_BYTES];
 
     if (cluster_id_is_known(source->cluster))
         snprintf(cluster, sizeof cluster, " of cluster %" PRIx64, source->cluster.value);
     admin_print(run->admin, "source: revision %" PRIu64 "%s, from %s%s", source->revision, cluster,
                 source->base[0] != '\0' ? source->base : "etcd's history",
                 source->segment_count > 0 ? " and the continuous backup after it" : "");
+    if (source->time_ms != 0)
+        admin_print(run->admin, "that revision was received at %s", timeline_time_text(source->time_ms, received));
     admin_print(run->admin, "keys %s %s: %zu", run->admin->settings->has_prefix ? "with the prefix" : "named",
                 key_text(run->selected.at, run->selected.bytes, text), count);
     if (!undelete_plan_show(run, err))

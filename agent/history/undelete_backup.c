@@ -1,9 +1,177 @@
-#include "undelete_parts.h"
+/* Reads the keys of `etcd-usher undelete` from a backup, through a temporary copy. */
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
 
-void undelete_remove_abandoned(const char *directory) { (void)directory; }
+#include "undelete_parts.h"
+#include "usher/disk/snapshot_history.h"
+#include "usher/join/observe.h"
+
+/* The copy lies in a directory of this name, which its run keeps locked. So an unlocked one is abandoned. */
+#define SCRATCH ".usher-undelete-"
+
+enum { SCRATCH_BYTES = PATH_BYTES + 64, STDIN_SILENCE_MS = 10 * 60 * 1000 };
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *position)
+{
+    (void)status;
+    (void)kind;
+    (void)position;
+    (void)remove(path);
+    return 0;
+}
+
+static void remove_scratch(const char *path) { (void)nftw(path, remove_entry, 2, FTW_DEPTH | FTW_PHYS | FTW_MOUNT); }
+
+static int open_scratch(const char *path) { return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); }
+
+void undelete_remove_abandoned(const char *directory)
+{
+    char pattern[SCRATCH_BYTES];
+    glob_t found = {0};
+
+    snprintf(pattern, sizeof pattern, "%s/" SCRATCH "??????", directory);
+    (void)glob(pattern, GLOB_NOSORT | GLOB_NOESCAPE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct stat status;
+        int fd = open_scratch(found.gl_pathv[i]);
+        if (fd < 0)
+            continue;
+        if (fstat(fd, &status) == 0 && status.st_uid == geteuid() && flock(fd, LOCK_EX | LOCK_NB) == 0)
+            remove_scratch(found.gl_pathv[i]);
+        close(fd);
+    }
+    globfree(&found);
+}
+
+/* --- Fetching --- */
+static bool is_over(void *self, struct usher_error *err)
+{
+    const struct admin_command *admin = self;
+
+    if (admin_is_interrupted(admin))
+        return !usher_error_set(err, "the command was interrupted before it finished");
+    if (!deadline_is_over(admin->deadline))
+        return false;
+    usher_error_set(err, "the command did not finish in time");
+    err->exit = USHER_EXIT_TIMEOUT;
+    return true;
+}
+
+static bool receive(struct undelete *run, struct store_limits limits, const char *path, struct usher_error *err)
+{
+    static const char label[] = "standard input";
+    uint64_t revision = run->admin->settings->history.to.revision;
+    struct store_result result;
+    struct snapshot_history history;
+
+    limits.silence_ms = STDIN_SILENCE_MS;
+    if (!store_receive(STDIN_FILENO, label, &limits, path, NULL, &result, err)) {
+        run->reason = result.reason;
+        return false;
+    }
+    return snapshot_history_read(path, &history, err) &&
+           timeline_rewind(path, label, revision != 0 ? revision : history.revision, &limits, &run->source, err);
+}
+
+static bool fetch(struct undelete *run, const char *from, struct store_limits limits, const char *path,
+                  struct usher_error *err)
+{
+    const struct settings *settings = run->admin->settings;
+    struct timeline_request request = {.limits = &limits, .target = settings->history.to, .cluster = run->cluster};
+    char location[STORE_TEXT_BYTES], *file = NULL;
+    bool is_fetched;
+
+    if (!store_location_is_intended(from) && (file = realpath(from, NULL)) == NULL)
+        return usher_error_errno(err, errno, "cannot read %s", from);
+    snprintf(location, sizeof location, "%s%s", file != NULL ? "file:" : "", file != NULL ? file : from);
+    free(file);
+    if (!store_open(location, settings, environ, &request.store, err))
+        return false;
+    is_fetched = timeline_fetch(&request, path, &run->source, err);
+    if (!is_fetched)
+        run->reason = store_result(request.store)->reason;
+    store_close(request.store);
+    return is_fetched;
+}
+
+/* Another cluster has revisions of the same numbers, so only --from may choose its backup. */
+static bool check_cluster(struct undelete *run, struct usher_error *err)
+{
+    struct usher *usher = &run->admin->usher;
+    struct cluster_id theirs = run->source.cluster;
+    bool is_ours = cluster_id_is_known(theirs) && cluster_id_equals(theirs, run->cluster);
+
+    if (!is_ours && cluster_id_is_known(theirs)) {
+        observe_record(usher);
+        is_ours = cluster_id_equals(usher->record.cluster, run->cluster) && set_record_replaced(&usher->record, theirs);
+        observe_discard_record(usher);
+    }
+    if (!is_ours && run->admin->settings->history.from[0] == '\0') {
+        undelete_refuse(run, REASON_UNDELETE_OTHER_CLUSTER, err);
+        return usher_error_seen(err, "this cluster is %" PRIx64 ", and that revision is in %s", run->cluster.value,
+                                run->source.base);
+    }
+    if (!is_ours && cluster_id_differs(theirs, run->cluster))
+        admin_print(run->admin, "warning: the backup is of cluster %" PRIx64 ", and this cluster is %" PRIx64,
+                    theirs.value, run->cluster.value);
+    return true;
+}
+
+/* --- Reading --- */
+static bool take(void *self, const struct change *change, struct usher_error *err)
+{
+    struct undelete *run = self;
+    size_t bytes = run->selected.bytes;
+
+    if (change->key.bytes == 0 || change->key.bytes < bytes || memcmp(change->key.at, run->selected.at, bytes) != 0 ||
+        (!run->admin->settings->has_prefix && change->key.bytes != bytes))
+        return true;
+    undelete_note_progress(run);
+    run->deleted_count += change->is_delete && change->revision == run->source.revision ? 1 : 0;
+    return change->is_delete || undelete_plan_add(run, change, err);
+}
+
+static bool read_copy(struct undelete *run, const char *from, const char *path, struct usher_error *err)
+{
+    struct admin_command *admin = run->admin;
+    const struct store_limits limits = {admin->deadline, admin->world->clock.is_stopping, .self = admin->world->self};
+    const struct change_sink sink = {.self = run, .take = take};
+    struct fold_request fold = {.base_path = path, .out_path = path, .cancel = {admin, is_over}};
+
+    if (!(strcmp(from, "-") == 0 ? receive(run, limits, path, err) : fetch(run, from, limits, path, err)) ||
+        !check_cluster(run, err))
+        return false;
+    if (run->source.skipped[0] != '\0')
+        admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", run->source.skipped);
+    if (run->source.ends_before_target)
+        admin_print(admin, "warning: the backup ends before that time: either the cluster was idle, or its later "
+                           "changes were not uploaded");
+    fold.revision = run->source.revision;
+    return (run->source.is_folded || snapshot_fold(&fold, err)) &&
+           snapshot_history_replay(path, 1, fold.revision, &sink, err);
+}
 
 bool undelete_read_backup(struct undelete *run, const char *from, struct usher_error *err)
 {
-    (void)run;
-    return usher_error_set(err, "cannot read the backup in %s: not supported", from);
+    char scratch[SCRATCH_BYTES], path[SCRATCH_BYTES + sizeof "/etcd.db"];
+    bool is_read;
+    int fd;
+
+    snprintf(scratch, sizeof scratch, "%s/" SCRATCH "XXXXXX", run->directory);
+    if (mkdtemp(scratch) == NULL || (fd = open_scratch(scratch)) < 0)
+        return usher_error_errno(err, errno, "cannot create a temporary directory in %s", run->directory);
+    (void)flock(fd, LOCK_SH); /* where that is not supported, no other run removes the directory either */
+    snprintf(path, sizeof path, "%s/etcd.db", scratch);
+    is_read = read_copy(run, from, path, err);
+    remove_scratch(scratch);
+    close(fd);
+    undelete_note_progress(run);
+    return is_read;
 }
