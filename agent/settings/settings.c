@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "settings_parse.h"
+#include "usher/util/age_key.h"
 #include "usher/util/text_file.h"
 
 /* For each command: the rows of the table that apply, and its positional arguments. */
@@ -92,7 +93,10 @@ static const char *from_environment(const struct setting *setting, char *const e
 
 enum { SHOWN_BYTES = 100 }; /* of a value in a message */
 
-static bool is_secret(const struct setting *setting) { return strcmp(setting->flag, "user") == 0; }
+static bool is_secret(const struct setting *setting)
+{
+    return strcmp(setting->flag, "user") == 0 || strcmp(setting->flag, "snapshot-recipients") == 0;
+}
 
 /* Returns a hint if the value has stray characters from an editor or an environment file, else NULL. */
 static const char *stray_character_hint(const char *value)
@@ -116,6 +120,10 @@ static void apply(const struct setting *setting, struct settings *settings, cons
     struct usher_error allowed = {0};
     const char *cause;
 
+    if (age_has_private_key(value)) {
+        settings_problem(problems, "%s: " AGE_PRIVATE_KEY_REFUSAL, source);
+        return;
+    }
     if (setting_value_parse(&setting->value, value, settings, &allowed))
         return;
     cause = stray_character_hint(value);
@@ -230,7 +238,9 @@ static void take_flag(enum settings_command command, size_t spelling, const char
 static void take_argument(enum settings_command command, const char *word, struct settings *settings,
                           struct usher_error *problems)
 {
-    if (commands[command].arguments_max == 0)
+    if (age_has_private_key(word))
+        settings_problem(problems, AGE_PRIVATE_KEY_REFUSAL);
+    else if (commands[command].arguments_max == 0)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
     else if (settings->operand_count >= commands[command].arguments_max)

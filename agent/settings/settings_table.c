@@ -6,6 +6,7 @@
 #include "settings_parse.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/sidecar/schedule_decision.h"
+#include "usher/util/age_key.h"
 
 /* --- Settings with a syntax of their own --- */
 static bool set_wal_dir(struct settings *settings, const char *text, struct usher_error *err)
@@ -135,12 +136,23 @@ static bool set_defrag_at(struct settings *settings, const char *text, struct us
     return true;
 }
 
+/* The keys may be on several lines, as in a recipients file. */
+static bool set_recipients(struct settings *settings, const char *text, struct usher_error *err)
+{
+    if (strlen(text) >= sizeof settings->encoding.recipients)
+        return usher_error_set(err, "at most %d public keys, in %zu bytes", AGE_KEYS_MAX,
+                               sizeof settings->encoding.recipients - 1);
+    memcpy(settings->encoding.recipients, text, strlen(text) + 1);
+    return text[0] == '\0' || age_public_keys_parse(text, &(struct age_keys){0}, err);
+}
+
 static bool set_snapshot_to(struct settings *settings, const char *text, struct usher_error *err)
 {
+    const char *suffix = strstr(strrchr(text, '/') != NULL ? strrchr(text, '/') : text, ".db.gz");
     size_t length = strlen(text);
     bool is_location = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
 
-    if (text[0] != '\0' && (!is_location || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
+    if (text[0] != '\0' && (!is_location || suffix != NULL || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
         return usher_error_set(
             err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
@@ -353,7 +365,7 @@ const struct setting settings_table[] = {
     {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE | FOR_HISTORY},
     {"snapshot-changes", {NULL}, CUSTOM(set_snapshot_changes), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
     {"snapshot-compress", {NULL}, SWITCH(encoding.compresses), "false", NULL, FOR_SIDECAR | FOR_SNAPSHOT},
-    {"snapshot-recipients", {NULL}, TEXT(encoding.recipients), NULL, "KEYS", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"snapshot-recipients", {NULL}, CUSTOM(set_recipients), NULL, "KEYS", FOR_SIDECAR | FOR_SNAPSHOT},
     {"decryption-key", {NULL}, TEXT(encoding.key_file), NULL, "FILE", FOR_STORE},
     {"snapshot-keep", {NULL}, NUMBER(snapshot_keep, 1000000), "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
     {"defrag-at", {NULL}, CUSTOM(set_defrag_at), "off", "WINDOW", FOR_SIDECAR},
