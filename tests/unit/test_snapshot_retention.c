@@ -206,8 +206,11 @@ static void cluster_ids_are_compared_in_full(void **state)
 
 static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
 {
-    const struct snapshot_name names[] = {
-        {1, 30, {'c'}}, {2, 30, {'c'}}, {2, 31, {'c'}}, {3, 31, {'c'}}, {4, 20, {'c'}}};
+    const struct snapshot_name names[] = {{1, 30, {'c'}, SNAPSHOT_PLAIN},
+                                          {2, 30, {'c'}, SNAPSHOT_PLAIN},
+                                          {2, 31, {'c'}, SNAPSHOT_PLAIN},
+                                          {3, 31, {'c'}, SNAPSHOT_PLAIN},
+                                          {4, 20, {'c'}, SNAPSHOT_PLAIN}};
     size_t newest, other;
 
     (void)state;

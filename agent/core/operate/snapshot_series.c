@@ -131,9 +131,13 @@ static int64_t since_restore_s(const struct snapshot_retention *retention, const
     return seconds_of(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
 }
 
-static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last)
+static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last,
+                      uint64_t last_change)
 {
-    return !was_restored(&retention->record->restore, last) && since_restore_s(retention, last) < RETENTION_HOLD_S;
+    const struct restore_request *restore = &retention->record->restore;
+
+    return (!was_restored(restore, last) || restore->revision < last_change) &&
+           since_restore_s(retention, last) < RETENTION_HOLD_S;
 }
 
 static bool is_in_grace(const struct snapshot_retention *retention, const struct snapshot_name *name)
@@ -163,7 +167,8 @@ static struct held find_held(const struct snapshot_retention *retention, const s
         struct cluster_id cluster = retention->record->replaced[i];
         size_t last = last_of(names, count, cluster);
 
-        if (last < count && was_replaced(retention, cluster) && must_hold(retention, &names[last]))
+        if (last < count && was_replaced(retention, cluster) &&
+            must_hold(retention, &names[last], retention->last_changes[i]))
             held.at[held.count++] = last;
     }
     return held;
@@ -211,4 +216,15 @@ void snapshot_retention_decide(const struct snapshot_retention *retention, const
         out_deletes[i] = has_verified && retention->keep > 0 &&
                          (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&
                          has_aged_out(retention, names, count, i, &held);
+}
+
+uint64_t snapshot_retention_oldest_kept(const struct snapshot_name *names, size_t count, const bool *deletes,
+                                        struct cluster_id cluster)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (size_t i = 0; i < count; i++)
+        if (!deletes[i] && cluster_id_equals(names[i].cluster, cluster) && names[i].revision < oldest)
+            oldest = names[i].revision;
+    return oldest;
 }

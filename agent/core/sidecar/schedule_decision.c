@@ -23,14 +23,14 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
-/* A generated name ends with "-", 16 hexadecimal digits and ".db". */
+/* A generated name ends with "-", 16 hexadecimal digits, ".db" and the suffixes of its encoding. */
 static struct cluster_id cluster_of(const struct taken_snapshot *snapshot)
 {
     const char *dash = strrchr(snapshot->location, '-');
     struct cluster_id named = {0};
     char hex[ID_TEXT_BYTES] = "";
 
-    if (dash == NULL || strlen(dash) != strlen("-0123456789abcdef.db"))
+    if (dash == NULL || strlen(dash) < ID_TEXT_BYTES || strncmp(dash + ID_TEXT_BYTES, ".db", strlen(".db")) != 0)
         return snapshot->cluster;
     memcpy(hex, dash + 1, ID_TEXT_BYTES - 1);
     return id_from_hex(hex, &named.value) ? named : snapshot->cluster;
