@@ -7,6 +7,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/operate/migrate.h"
+#include "usher/store/store.h"
 #include "usher/world/real_world.h"
 
 struct parts {
@@ -37,6 +38,15 @@ static bool confirm(void *self, const char *question)
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
+/* The key comes first on standard input, before a snapshot, S3 credentials or the answer to a question. */
+static bool read_key_input(const struct settings *settings, const struct world *world, struct usher_error *err)
+{
+    const struct store_limits limits = {
+        .deadline = deadline_never(), .is_over = world->clock.is_stopping, .self = world->self};
+
+    return store_read_key_input(settings->encoding.key_file, &limits, err);
+}
+
 /* A NULL `kind` prints the next step of a migration, which the caller of the command carries out. */
 static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *kind,
                            struct usher_error *err)
@@ -51,7 +61,8 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
         parts->admin.print = print_line;
         parts->admin.callback_self = &parts->real.world;
         parts->admin.confirm = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
-        result = kind != NULL ? admin_run(&parts->admin, kind, err) : migrate_next(&parts->admin, err);
+        if (read_key_input(settings, &parts->real.world, err))
+            result = kind != NULL ? admin_run(&parts->admin, kind, err) : migrate_next(&parts->admin, err);
         real_world_done(&parts->real);
     }
     wake_free(wake);

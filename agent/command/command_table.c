@@ -322,7 +322,8 @@ const struct command command_table[] = {
                     "the data directory (USHER_DATA_DIR), where a restore finds it.",
      .usage = "[FLAGS] [FILE] <SNAPSHOT",
      .examples = "etcd-usher receive <backup.db",
-     .flags = "--output FORMAT  table | json: output format (default: table)"},
+     .flags = "--output FORMAT        table | json: output format (default: table)\n"
+              "--decryption-key FILE  age private key; - reads it from standard input, before the snapshot"},
     {.name = "errand",
      .group = internal,
      .summary = "wait for a signal, to keep a helper pod running",

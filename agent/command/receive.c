@@ -9,11 +9,13 @@
 #include "usher/command/commands.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/store/store.h"
+#include "usher/util/age_key.h"
 
 enum { IDLE_TIMEOUT_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
 
 struct arguments {
     const char *path; /* NULL = the default */
+    const char *key_file;
     bool wants_json;
 };
 
@@ -25,6 +27,10 @@ static bool read_arguments(int argc, char *argv[], struct arguments *out)
             format = argv[i] + strlen("--output=");
         else if (strcmp(argv[i], "--output") == 0 && i + 1 < argc)
             format = argv[++i];
+        else if (strncmp(argv[i], "--decryption-key=", strlen("--decryption-key=")) == 0)
+            out->key_file = argv[i] + strlen("--decryption-key=");
+        else if (strcmp(argv[i], "--decryption-key") == 0 && i + 1 < argc)
+            out->key_file = argv[++i];
         else if (out->path == NULL && strncmp(argv[i], "--", 2) != 0)
             out->path = argv[i];
         else
@@ -58,8 +64,8 @@ static enum usher_exit receive(const struct arguments *arguments)
 
     snprintf(default_path, sizeof default_path, "%.1000s/" RESTORE_SENT, data_dir);
     snprintf(location, sizeof location, "file:%s", path);
-    is_done = store_receive(STDIN_FILENO, "standard input", &limits, path, arguments->path == NULL ? data_dir : NULL,
-                            &result, &err);
+    is_done = store_receive(STDIN_FILENO, "standard input", arguments->key_file, &limits, path,
+                            arguments->path == NULL ? data_dir : NULL, &result, &err);
     if (arguments->wants_json && !is_done)
         store_print_failure(stdout, location, result.reason, err.text);
     else if (arguments->wants_json)
@@ -71,9 +77,14 @@ static enum usher_exit receive(const struct arguments *arguments)
 
 enum usher_exit command_receive(int argc, char *argv[])
 {
-    struct arguments arguments = {0};
+    const char *key_file = getenv("USHER_DECRYPTION_KEY");
+    struct arguments arguments = {.key_file = key_file != NULL ? key_file : ""};
+    struct usher_error err = {.exit = USHER_EXIT_USAGE, .text = AGE_PRIVATE_KEY_REFUSAL};
 
     if (!read_arguments(argc, argv, &arguments) || isatty(STDIN_FILENO) == 1)
         return help_usage_error("receive");
+    if (age_has_private_key(arguments.key_file) || (arguments.path != NULL && age_has_private_key(arguments.path)))
+        return command_end("receive", err.exit, &err);
+    command_harden();
     return receive(&arguments);
 }

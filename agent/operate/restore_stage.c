@@ -218,9 +218,10 @@ static bool fetch(struct restore_run *run, const struct store_limits *limits, co
     /* A newer snapshot may have arrived in the folder since it was listed. */
     if (run->store != NULL)
         return timeline_fetch(&request, path, &run->history, err) && name_source(run, run->history.base, err);
-    is_copied = run->facts.mode == RESTORE_FROM_VOLUME ? copy_volume(run, path, limits->deadline, err)
-                                                       : store_receive(STDIN_FILENO, "the uploaded file", limits, path,
-                                                                       NULL, &(struct store_result){0}, err);
+    is_copied = run->facts.mode == RESTORE_FROM_VOLUME
+                    ? copy_volume(run, path, limits->deadline, err)
+                    : store_receive(STDIN_FILENO, "the uploaded file", settings->encoding.key_file, limits, path, NULL,
+                                    &(struct store_result){0}, err);
     return is_copied && (!run->facts.has_target || timeline_rewind(path, run->facts.chosen.name, run->facts.to_revision,
                                                                    limits, &run->history, err));
 }

@@ -48,16 +48,40 @@ static bool is_directory(const char *path, struct usher_error *err)
     return true;
 }
 
+/* Pods set the variable, and installed plugins verify the checksum of `snapshot -`. So only the flag is refused there.
+ */
+static bool may_write_plain(const struct snapshot_target *target, const struct settings *settings,
+                            struct usher_error *err)
+{
+    static const char flag[] = "--snapshot-recipients";
+    enum snapshot_encoding named = snapshot_encoding_of(target->path);
+    bool encrypts = settings->encoding.recipients[0] != '\0', is_asked = target->kind == TO_FILE;
+
+    for (int i = 1; i < settings->argument_count; i++)
+        is_asked |= strncmp(settings->arguments[i], flag, strlen(flag)) == 0;
+    if (!(encrypts && is_asked) && named != SNAPSHOT_AGE && !(named == SNAPSHOT_GZIP && settings->encoding.compresses))
+        return true;
+    usher_error_set(err, "%s would be neither compressed nor encrypted: only a backup location is",
+                    snapshot_target_text(target));
+    usher_error_next(err, "use file:/DIR, or file:/DIR/NAME.db.gz%s. For a plain file, %s", encrypts ? ".age" : "",
+                     encrypts ? "add --snapshot-recipients= with no value" : "end the name in .db");
+    err->exit = USHER_EXIT_USAGE;
+    return false;
+}
+
 bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings,
                           struct usher_error *err)
 {
     *target = (struct snapshot_target){
         .path = path, .file = {.fd = -1, .directory = -1}, .shows_progress = isatty(STDERR_FILENO) == 1};
     target->kind = strcmp(path, "-") == 0 ? TO_OUTPUT : store_location_is_intended(path) ? TO_STORE : TO_FILE;
+    if (target->kind == TO_STORE)
+        return store_open(path, settings, environ, &target->store, err) &&
+               store_choose_encoding(target->store, &(enum snapshot_encoding){0}, err);
+    if (!may_write_plain(target, settings, err))
+        return false;
     if (target->kind == TO_OUTPUT)
         return open_standard_output(err);
-    if (target->kind == TO_STORE)
-        return store_open(path, settings, environ, &target->store, err);
     return !is_directory(path, err) && atomic_file_begin(&target->file, path, err);
 }
 

@@ -89,9 +89,25 @@ bool store_object_write(struct store *store, const char *folder, const char *nam
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
-static bool take_stored(void *self, const void *piece, size_t bytes, struct usher_error *err)
+static bool decode(struct store *store, const struct store_location *object, const struct age_source *source,
+                   struct unpack *unpack, struct usher_error *err)
 {
-    return unpack_add(self, piece, bytes, err);
+    struct age_reader *age = age_reader_new(source, (struct unpack_sink){unpack_add, unpack});
+    const struct source_sink sink = {.name = source->label, .take = age_reader_add, .self = age};
+    bool is_read, is_done;
+
+    if (age == NULL)
+        return usher_error_set(err, "out of memory");
+    is_read = store_read(store, object, source->limits, &sink, err);
+    is_done = is_read && age_reader_end(age, err) && unpack_end(unpack, err);
+    if (age_reader_failure(age) != REASON_UNKNOWN)
+        store->result.reason = age_reader_failure(age);
+    else if (unpack_failure(unpack) != REASON_UNKNOWN)
+        store->result.reason = unpack_failure(unpack);
+    else if (!is_read && store_is_absent(store, object))
+        store->result.reason = REASON_STORE_NOT_FOUND;
+    age_reader_free(age);
+    return is_done;
 }
 
 bool store_object_read(struct store *store, const char *folder, const char *name, const struct object_reader *reader,
@@ -99,25 +115,22 @@ bool store_object_read(struct store *store, const char *folder, const char *name
 {
     struct store_location parent, object;
     char label[STORE_TEXT_BYTES];
-    struct source_sink sink = {.name = label, .take = take_stored};
+    const struct store_result before = store->result;
     struct unpack *unpack;
-    bool is_read, is_done;
+    bool is_done;
 
-    store->result = (struct store_result){.reason = REASON_STORE_UNREADABLE};
+    store->result.reason = REASON_STORE_UNREADABLE;
     if (!locate(store, folder, name, &parent, &object, err))
         return false;
     store_location_format(&object, label);
-    sink.self = unpack = unpack_new(label, limits, (struct unpack_sink){reader->take, reader->self});
+    unpack = unpack_new(label, limits, (struct unpack_sink){reader->take, reader->self});
     if (unpack == NULL)
         return usher_error_set(err, "out of memory");
     unpack_expect_object(unpack);
-    is_read = store_read(store, &object, limits, &sink, err);
-    is_done = is_read && unpack_end(unpack, err);
-    if (unpack_failure(unpack) != REASON_UNKNOWN)
-        store->result.reason = unpack_failure(unpack);
-    else if (!is_read && store_is_absent(store, &object))
-        store->result.reason = REASON_STORE_NOT_FOUND;
+    is_done = decode(store, &object, &(struct age_source){label, true, store->encoding.key_file, limits}, unpack, err);
     unpack_free(unpack);
+    if (is_done)
+        store->result = before;
     return is_done;
 }
 

@@ -25,7 +25,7 @@ static const struct {
     {MAGIC(0, "\x04\x22\x4d\x18"), {FORMAT_FOREIGN, "lz4", "lz4 -dc FILE >snapshot.db"}},
     {MAGIC(0, "7z\xbc\xaf\x27\x1c"), {FORMAT_FOREIGN, "7z", "7z x FILE"}},
     {MAGIC(0, "age-encryption.org/"), {FORMAT_FOREIGN, "age", "age -d -i KEY FILE >snapshot.db"}},
-    {MAGIC(0, "-----BEGIN AGE ENCRYPTED"), {FORMAT_FOREIGN, "age", "age -d -i KEY FILE >snapshot.db"}},
+    {MAGIC(0, "-----BEGIN AGE ENCRYPTED"), {FORMAT_FOREIGN, "age with ASCII armor", "age -d -i KEY FILE >snapshot.db"}},
     {MAGIC(0, "-----BEGIN PGP MESSAGE"), {FORMAT_FOREIGN, "OpenPGP", "gpg -d FILE >snapshot.db"}},
     {MAGIC(0, "Salted__"), {FORMAT_FOREIGN, "openssl enc", "openssl enc -d -CIPHER -in FILE -out snapshot.db"}},
 };

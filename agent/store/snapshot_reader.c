@@ -12,6 +12,13 @@ static bool fail(struct snapshot_reader *reader, enum reason reason)
     return false;
 }
 
+static bool fail_decoding(struct snapshot_reader *reader)
+{
+    enum reason reason = age_reader_failure(reader->age);
+
+    return fail(reader, reason != REASON_UNKNOWN ? reason : unpack_failure(reader->unpack));
+}
+
 bool snapshot_reader_expect(void *self, uint64_t source_bytes, struct usher_error *err)
 {
     struct snapshot_reader *reader = self;
@@ -42,14 +49,18 @@ static bool take_unpacked(void *self, const void *piece, size_t bytes, struct us
     return snapshot_checksum_add(&reader->sum, piece, bytes, err) && save(reader, piece, bytes, err);
 }
 
-bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const struct store_limits *limits,
-                           const char *path, struct usher_error *err)
+bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const char *key_file,
+                           const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     *reader = (struct snapshot_reader){
         .name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
     reader->unpack = unpack_new(name, limits, (struct unpack_sink){take_unpacked, reader});
-    if (reader->unpack == NULL)
+    reader->age = age_reader_new(&(struct age_source){name, false, key_file, limits},
+                                 (struct unpack_sink){unpack_add, reader->unpack});
+    if (reader->unpack == NULL || reader->age == NULL)
         return usher_error_set(err, "out of memory");
+    if (!store_read_key_input(key_file, limits, err))
+        return fail(reader, REASON_STORE_KEY_MISSING);
     reader->structure = bolt_stream_new(err);
     return reader->structure != NULL && snapshot_checksum_init(&reader->sum, err) &&
            (path == NULL || atomic_file_begin(&reader->file, path, err));
@@ -59,7 +70,7 @@ bool snapshot_reader_add(void *self, const void *piece, size_t bytes, struct ush
 {
     struct snapshot_reader *reader = self;
 
-    return unpack_add(reader->unpack, piece, bytes, err) || fail(reader, unpack_failure(reader->unpack));
+    return age_reader_add(reader->age, piece, bytes, err) || fail_decoding(reader);
 }
 
 /* --- verification ------------------------------------------------------------------------------------------------- */
@@ -111,8 +122,8 @@ static bool verify_structure(struct snapshot_reader *reader, struct usher_error 
 /* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damage looks like. */
 bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *err)
 {
-    if (!unpack_end(reader->unpack, err))
-        return fail(reader, unpack_failure(reader->unpack));
+    if (!age_reader_end(reader->age, err) || !unpack_end(reader->unpack, err))
+        return fail_decoding(reader);
     reader->result.is_bare = !reader->needs_checksum && bare_database_detected(&reader->bare);
     return (reader->result.is_bare ? append_checksum(reader, err) : verify_checksum(reader, err)) &&
            verify_structure(reader, err);
@@ -129,6 +140,8 @@ void snapshot_reader_done(struct snapshot_reader *reader)
     snapshot_checksum_done(&reader->sum);
     bolt_stream_free(reader->structure);
     unpack_free(reader->unpack);
+    age_reader_free(reader->age);
+    reader->age = NULL;
     reader->structure = NULL;
     reader->unpack = NULL;
 }

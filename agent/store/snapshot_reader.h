@@ -1,8 +1,9 @@
-/* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves
- * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only once it is verified. */
+/* The read path of every snapshot: decrypts and unpacks it, verifies its checksum and its database's structure, and
+ * optionally saves it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only once it
+ * is verified. */
 #pragma once
 
-#include "unpack.h"
+#include "age.h"
 #include "usher/disk/bolt_stream.h"
 #include "usher/disk/snapshot_checksum.h"
 #include "usher/util/atomic_file.h"
@@ -11,6 +12,7 @@ struct snapshot_reader {
     const char *name;    /* for messages; borrowed */
     bool needs_checksum; /* set by the caller if the source cannot be a bare database */
     struct store_result result;
+    struct age_reader *age;
     struct unpack *unpack;
     struct bolt_stream *structure;
     struct bare_database bare;
@@ -19,9 +21,9 @@ struct snapshot_reader {
     uint64_t reserved_bytes; /* may be written before the free space is checked again */
 };
 
-/* Starts reading a snapshot into the file `path`, or only verifying it if `path` is NULL. `name`, `limits` and `path`
+/* Starts reading a snapshot into the file `path`, or only verifying it if `path` is NULL. The arguments
  * are borrowed. Call snapshot_reader_done() whatever the result. After any failure, result.reason says why. */
-USHER_MUST_CHECK bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name,
+USHER_MUST_CHECK bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const char *key_file,
                                             const struct store_limits *limits, const char *path,
                                             struct usher_error *err);
 /* These two are the functions of a struct source_sink. The first fails early if the source cannot fit on the volume. */

@@ -1,11 +1,9 @@
 #include "usher/store/store.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "s3.h"
 #include "usher/disk/snapshot_file.h"
@@ -56,6 +54,7 @@ void store_close(struct store *store)
 
 const struct store_location *store_location(const struct store *store) { return &store->location; }
 const char *store_written(const struct store *store) { return store->written; }
+uint64_t store_written_bytes(const struct store *store) { return store->stored_bytes; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 const struct store_result *store_result(const struct store *store) { return &store->result; }
 
@@ -83,6 +82,7 @@ static bool put(void *self, const void *data, size_t bytes, struct usher_error *
 {
     struct store *store = self;
 
+    store->stored_bytes += bytes;
     if (store->s3 != NULL)
         return s3_write_add(store->s3, data, bytes, err);
     return (store->encoder == NULL || bytes == 0 || atomic_file_has_space(&store->file, bytes, err)) &&
@@ -93,7 +93,7 @@ bool store_begin_target(struct store *store, bool is_new_name, bool is_encoded, 
 {
     store_write_end(store);
     store->announced_bytes = bytes;
-    store->given_bytes = 0;
+    store->given_bytes = store->stored_bytes = 0;
     store_location_format(&store->target, store->written);
     if (store->s3 != NULL ? !s3_write_begin(store->s3, &store->target, is_new_name,
                                             is_encoded ? S3_UNKNOWN_BYTES : bytes, &store->limits, err)
@@ -157,39 +157,6 @@ bool store_write_may_restart(struct store *store)
                              : !store->location.is_single && lstat(store->target.path, &entry) == 0;
 }
 
-static bool delete_snapshot(const struct store *store, const struct snapshot_name *snapshot, struct usher_error *err)
-{
-    char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
-
-    snapshot_name_write(snapshot, name);
-    snprintf(path, sizeof path, "%s/%s", store->location.path, name);
-    return unlink(path) == 0 || errno == ENOENT ||
-           usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
-}
-
-bool store_prune(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
-{
-    struct name_list list = {0};
-    bool is_done, *deletes;
-
-    if (store->location.kind != STORE_FILE || store->location.is_single || retention->keep == 0)
-        return true;
-    is_done = store_list_names(store, &list, err);
-    deletes = calloc(list.count + 1, sizeof *deletes);
-    if (deletes == NULL) {
-        free(list.names);
-        return usher_error_set(err, "out of memory");
-    }
-    snapshot_retention_decide(retention, list.names, list.count, deletes);
-    for (size_t i = 0; i < list.count && is_done; i++) {
-        is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
-        store_note_progress(&store->limits);
-    }
-    free(deletes);
-    free(list.names);
-    return is_done;
-}
-
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
                        struct usher_error *err)
@@ -235,7 +202,7 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
     if (!store_find(store, &found, err))
         return false;
     store_location_format(&found, store->fetched);
-    is_done = snapshot_reader_begin(&reader, store->fetched, limits, path, err) &&
+    is_done = snapshot_reader_begin(&reader, store->fetched, store->encoding.key_file, limits, path, err) &&
               read_source(store, &found, &reader, err) && snapshot_reader_verify(&reader, err) &&
               snapshot_reader_commit(&reader, err);
     store->result = reader.result;
@@ -243,12 +210,12 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
     return is_done;
 }
 
-bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
-                   struct store_result *out_result, struct usher_error *err)
+bool store_receive(int fd, const char *label, const char *key_file, const struct store_limits *limits, const char *path,
+                   const char *data_dir, struct store_result *out_result, struct usher_error *err)
 {
     struct snapshot_reader reader;
     const struct source_sink sink = {.name = label, .take = snapshot_reader_add, .self = &reader};
-    bool is_done = snapshot_reader_begin(&reader, label, limits, path, err) &&
+    bool is_done = snapshot_reader_begin(&reader, label, key_file, limits, path, err) &&
                    store_file_copy(fd, limits, &sink, err) && snapshot_reader_verify(&reader, err);
 
     if (is_done && data_dir != NULL && !restore_space_is_sufficient(data_dir, reader.result.bytes, err)) {

@@ -92,7 +92,7 @@ bool store_file_stat(const char *path, struct folder_item *out, struct usher_err
     return true;
 }
 
-static bool wait_for_input(int fd, const char *label, const struct store_limits *limits, struct usher_error *err)
+bool store_file_wait(int fd, const char *label, const struct store_limits *limits, struct usher_error *err)
 {
     int64_t silence_ms = limits->silence_ms > 0 ? limits->silence_ms : STORE_SILENCE_MS;
     struct deadline silence = deadline_in_ms(silence_ms);
@@ -119,7 +119,7 @@ bool store_file_copy(int fd, const struct store_limits *limits, const struct sou
     bool is_good = piece != NULL || usher_error_set(err, "out of memory");
     ssize_t bytes = -1;
 
-    while (is_good && bytes != 0 && (is_good = wait_for_input(fd, to->name, limits, err))) {
+    while (is_good && bytes != 0 && (is_good = store_file_wait(fd, to->name, limits, err))) {
         bytes = read(fd, piece, PIECE_BYTES);
         if (bytes > 0)
             is_good = to->take(to->self, piece, (size_t)bytes, err);

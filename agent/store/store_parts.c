@@ -26,3 +26,14 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
         err->exit = USHER_EXIT_USAGE;
     return false;
 }
+
+/* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
+bool store_corrupt(const char *label, bool is_object, const char *format, const char *seen, struct usher_error *err)
+{
+    usher_error_set(err, "%s is %s", label,
+                    is_object ? "truncated or corrupt" : "no whole snapshot (it is truncated or corrupt)");
+    usher_error_seen(err, "%s data: %s", format, seen);
+    return usher_error_next(err, "%s",
+                            is_object ? "use a revision before it, or a later snapshot"
+                                      : "transfer it again, or use another snapshot");
+}

@@ -43,6 +43,7 @@ struct store {
     struct store_result result;                                /* of the last read */
     struct encoding_settings encoding;
     uint64_t announced_bytes, given_bytes; /* before encoding */
+    uint64_t stored_bytes;                 /* after encoding */
     struct encoder *encoder;               /* of the current write; NULL = it is stored as given */
     struct atomic_file file;               /* used if the location is a directory */
     struct s3 *s3;                         /* NULL unless the location is in S3 */
@@ -50,6 +51,8 @@ struct store {
 
 /* Sets err to a usage error, and returns false. */
 bool store_refuse(struct usher_error *err, const char *what, const char *next);
+/* Sets err for data in `format` that is truncated or corrupt, and returns false. */
+bool store_corrupt(const char *label, bool is_object, const char *format, const char *seen, struct usher_error *err);
 /* Returns true, and sets err, if the call was cancelled or its deadline has passed. */
 bool store_should_abort(const struct store_limits *limits, struct usher_error *err);
 
@@ -88,6 +91,9 @@ USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, stru
 USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder_visitor *visitor,
                                       struct usher_error *err);
 USHER_MUST_CHECK bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err);
+/* Waits until `fd` is readable, for at most the silence limit. */
+USHER_MUST_CHECK bool store_file_wait(int fd, const char *label, const struct store_limits *limits,
+                                      struct usher_error *err);
 /* Feeds `to` with everything up to the end of `fd`. Fails if nothing arrives for the silence limit. */
 USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, const struct source_sink *to,
                                       struct usher_error *err);

@@ -46,15 +46,10 @@ struct unpack {
 };
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
-/* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 static bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_INCOMPLETE;
-    usher_error_set(
-        err, unpack->is_object ? "%s is truncated or corrupt" : "%s is no whole snapshot (it is truncated or corrupt)",
-        unpack->label);
-    usher_error_seen(err, "%s data: %s", unpack->format->name, seen);
-    return !unpack->is_object && usher_error_next(err, "transfer it again, or use another snapshot");
+    return store_corrupt(unpack->label, unpack->is_object, unpack->format->name, seen, err);
 }
 
 static bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err)
@@ -421,8 +416,9 @@ struct unpack *unpack_new(const char *label, const struct store_limits *limits, 
 
 void unpack_expect_object(struct unpack *unpack) { unpack->is_object = true; }
 
-bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err)
+bool unpack_add(void *self, const void *piece, size_t bytes, struct usher_error *err)
 {
+    struct unpack *unpack = self;
     const unsigned char *data = piece;
 
     while (bytes > 0 && (unpack->format == NULL || is_container(unpack->format))) {

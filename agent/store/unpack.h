@@ -15,7 +15,7 @@ struct unpack_sink {
 struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink);
 /* Call before the first piece if the input is not a snapshot. It must then be gzip, and may have any content. */
 void unpack_expect_object(struct unpack *unpack);
-USHER_MUST_CHECK bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool unpack_add(void *self, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input. False if the container is incomplete or holds no database. */
 USHER_MUST_CHECK bool unpack_end(struct unpack *unpack, struct usher_error *err);
 /* Why the input was rejected; REASON_UNKNOWN if it was not, or if the sink or the limits caused the failure. */

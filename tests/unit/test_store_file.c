@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 #include <openssl/sha.h>
 
 #include "bolt_bench.h"
 #include "scratch.h"
+#include "usher/store/segment.h"
 #include "usher/store/store.h"
 
 static const struct store_limits limits = {.deadline = {INT64_MAX}};
@@ -134,13 +136,81 @@ static void only_this_clusters_snapshots_are_pruned(void **state)
     scratch_write(scratch_path("%s/before.db", (char *)*state), "x", 1);
     for (uint64_t i = 1; i <= 5; i++)
         assert_true(write_one(store, 20261231000000 + i, i == 2 ? 2 : 1, "keys", true));
-    assert_true(store_prune(store, &(struct snapshot_retention){0, {20261231000005, 7, {1}}, NULL, false}, &err));
+    assert_true(
+        store_prune(store, &(struct snapshot_retention){.verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &err));
     assert_int_equal(scratch_count(*state, ""), 6);
-    assert_true(store_prune(store, &(struct snapshot_retention){2, {20261231000005, 7, {1}}, NULL, false}, &err));
+    assert_true(store_prune(
+        store, &(struct snapshot_retention){.keep = 2, .verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &err));
     assert_int_equal(scratch_count(*state, ""), 4);
     assert_true(scratch_exists(scratch_path("%s/before.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000002Z-7-0000000000000002.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000004Z-7-0000000000000001.db", (char *)*state)));
+    store_close(store);
+}
+
+static void add_snapshot(void **state, struct snapshot_name name)
+{
+    char text[SNAPSHOT_NAME_BYTES];
+
+    snapshot_name_write(&name, text);
+    scratch_write(scratch_path("%s/%s", (char *)*state, text), "x", 1);
+}
+
+static const char *folder_of(void **state, uint64_t cluster)
+{
+    char text[SEGMENT_NAME_BYTES];
+
+    segment_folder_write((struct cluster_id){cluster}, text);
+    return scratch_path("%s/%s", (char *)*state, text);
+}
+
+/* Adds the segments of the revisions 1 to 10, 11 to 20, 21 to 30 and 31 to 40. */
+static void add_segments(void **state, uint64_t cluster)
+{
+    char text[SEGMENT_NAME_BYTES];
+
+    assert_int_equal(mkdir(folder_of(state, cluster), 0700), 0);
+    for (uint64_t last = 10; last <= 40; last += 10) {
+        segment_name_write(
+            &(struct segment_name){.first = last - 9, .last = last, .time = 20261201000000, .is_encrypted = last == 10},
+            text);
+        scratch_write(scratch_path("%s/%s", folder_of(state, cluster), text), "x", 1);
+    }
+}
+
+/* Cluster 1 has replaced cluster 2, from that cluster's last snapshot. Cluster 3 is unrelated. */
+static void segments_are_pruned_with_their_snapshots(void **state)
+{
+    static const struct set_record record = {
+        .state = RECORD_CLUSTER,
+        .cluster = {1},
+        .replaced_count = 1,
+        .replaced = {{2}},
+        .restore = {.replaces = {2}, .revision = 25, .location = "file:/etcd-0000000000000002.db.gz.age"}};
+    struct snapshot_retention retention = {
+        .keep = 2, .verified = {20261203000000, 30, {1}, SNAPSHOT_PLAIN}, .record = &record};
+    struct store *store = open_store("", state);
+
+    for (uint64_t cluster = 1; cluster <= 3; cluster++)
+        add_segments(state, cluster);
+    scratch_write(scratch_path("%s/notes.txt", folder_of(state, 1)), "x", 1);
+    add_snapshot(state, (struct snapshot_name){20261101000000, 35, {3}, SNAPSHOT_PLAIN});
+    add_snapshot(state, (struct snapshot_name){20261201000000, 5, {2}, SNAPSHOT_PLAIN});
+    add_snapshot(state, (struct snapshot_name){20261201000001, 25, {2}, SNAPSHOT_AGE});
+    add_snapshot(state, (struct snapshot_name){20261202000000, 15, {1}, SNAPSHOT_GZIP});
+    add_snapshot(state, (struct snapshot_name){20261203000000, 30, {1}, SNAPSHOT_AGE});
+    /* The restore gave up the revisions 26 to 40, so their snapshot is held, in place of an older one of cluster 1. */
+    assert_true(store_prune(store, &retention, &err));
+    assert_int_equal(scratch_count(*state, "etcd-"), 3);
+    assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);
+    assert_int_equal(scratch_count(folder_of(state, 2), ""), 2);
+
+    retention.verified = (struct snapshot_name){20261210000000, 40, {1}, SNAPSHOT_PLAIN};
+    add_snapshot(state, retention.verified);
+    assert_true(store_prune(store, &retention, &err));
+    assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);
+    assert_false(scratch_exists(folder_of(state, 2)));
+    assert_int_equal(scratch_count(folder_of(state, 3), ""), 4);
     store_close(store);
 }
 
@@ -163,6 +233,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_file_may_have_any_name, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(two_clusters_in_one_location_are_refused, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(only_this_clusters_snapshots_are_pruned, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(segments_are_pruned_with_their_snapshots, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(a_missing_directory_is_not_created, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

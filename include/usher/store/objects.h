@@ -24,7 +24,8 @@ const char *store_object_suffix(const struct store *store);
  * permission. */
 USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder, const char *name, int fd,
                                          uint64_t bytes, const struct store_limits *limits, struct usher_error *err);
-/* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails. */
+/* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails.
+ * After a failure, store_result() has the reason. */
 USHER_MUST_CHECK bool store_object_read(struct store *store, const char *folder, const char *name,
                                         const struct object_reader *reader, const struct store_limits *limits,
                                         struct usher_error *err);

@@ -1,9 +1,10 @@
 /* An open snapshot location: an S3 prefix or a directory.
  *
  * A write is atomic, does not replace an existing snapshot, and succeeds only if the store acknowledged it. A read
- * accepts an etcd snapshot or a bare member/snap/db, either of them plain, gzip or zip, and verifies the checksum and
- * the database's structure. Transient S3 errors are retried with back-off. Every call fails at its deadline,
- * after STORE_SILENCE_MS without progress (retried once for S3), or when `is_over` cancels it. Not thread-safe. */
+ * accepts an etcd snapshot or a bare member/snap/db, either of them plain, gzip or zip, and perhaps encrypted with age.
+ * It verifies the checksum and the database's structure. Transient S3 errors are retried with back-off. Every call
+ * fails at its deadline, after STORE_SILENCE_MS without progress (retried once for S3), or when `is_over` cancels it.
+ * Not thread-safe. */
 #pragma once
 
 #include <stdio.h>
@@ -66,11 +67,17 @@ void store_write_end(struct store *store);
 /* Returns the location of the snapshot that is being written or was written last, such as
  * "s3://BUCKET/PREFIX/etcd-...db". Before the first write, returns the store's own location. */
 const char *store_written(const struct store *store);
-/* In a directory, deletes only the snapshots that snapshot_retention_decide() selects. Does nothing in a bucket. */
+uint64_t store_written_bytes(const struct store *store); /* its size as stored, so possibly compressed */
+/* In a directory, deletes only the snapshots that snapshot_retention_decide() selects, and the segments of their
+ * clusters that end before snapshot_retention_oldest_kept(). Does nothing in a bucket. */
 USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_retention *retention,
                                   struct usher_error *err);
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
+/* If `key_file` (--decryption-key) is "-", reads standard input up to the end of the first line with a private key,
+ * once per process. Call it before anything else reads standard input. Any other key file is read when it is needed. */
+USHER_MUST_CHECK bool store_read_key_input(const char *key_file, const struct store_limits *limits,
+                                           struct usher_error *err);
 /* Finds the snapshot that the location names, or else the newest one in it, judged by file name. Also fails if there is
  * no snapshot or the choice is ambiguous; err says which. */
 USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_limits *limits,
@@ -92,10 +99,12 @@ struct store_result {
 
 /* The result of the last store_fetch(), or the reason why the last store_find_newest() or store_list() failed. */
 const struct store_result *store_result(const struct store *store);
-/* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names it in messages.
- * Sets *out_result even on failure. Unless `data_dir` is NULL, requires enough free space for a restore there. */
-USHER_MUST_CHECK bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path,
-                                    const char *data_dir, struct store_result *out_result, struct usher_error *err);
+/* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names it in messages, and
+ * `key_file` is --decryption-key. Sets *out_result even on failure. Unless `data_dir` is NULL, requires enough free
+ * space for a restore there. */
+USHER_MUST_CHECK bool store_receive(int fd, const char *label, const char *key_file, const struct store_limits *limits,
+                                    const char *path, const char *data_dir, struct store_result *out_result,
+                                    struct usher_error *err);
 
 /* --- listing ------------------------------------------------------------------------------------------------------ */
 enum { STORE_LIST_MAX = 10 * 1000 };

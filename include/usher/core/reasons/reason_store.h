@@ -1,4 +1,4 @@
-/* 1200 to 1209: results of reading a snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns: reason.h. */
+/* 1200 to 1229: results of reading a snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns: reason.h. */
 #pragma once
 
 #define USHER_REASONS_STORE(X)                                                                                         \
@@ -30,4 +30,11 @@
       "restore the snapshot that the message names, or give this cluster a backup location of its own")                \
     X(1221, STORE_SHARED, "snapshot-shared-location", "Snapshots",                                                     \
       "the backup location holds the backups of a cluster that this one was not restored from",                        \
-      "restore the snapshot that the message names, or give this cluster a backup location of its own")
+      "restore the snapshot that the message names, or give this cluster a backup location of its own")                \
+    X(1222, STORE_KEY_MISSING, "snapshot-key-missing", "Snapshots",                                                    \
+      "the backup is encrypted, and no private key could be read",                                                     \
+      "give the file from age-keygen with --decryption-key=FILE (for the chart's restore.from: "                       \
+      "restore.decryptionKeySecret)")                                                                                  \
+    X(1223, STORE_KEY_WRONG, "snapshot-key-wrong", "Snapshots", "the backup is encrypted for another key",             \
+      "give --decryption-key the private key of a recipient that was set when the backup was written; after a key "    \
+      "rotation, put the old and the new key into one file")
