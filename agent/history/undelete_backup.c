@@ -72,7 +72,8 @@ static bool receive(struct undelete *run, struct store_limits limits, const char
     struct snapshot_history history;
 
     limits.silence_ms = STDIN_SILENCE_MS;
-    if (!store_receive(STDIN_FILENO, label, &limits, path, NULL, &result, err)) {
+    if (!store_receive(STDIN_FILENO, label, run->admin->settings->encoding.key_file, &limits, path, NULL, &result,
+                       err)) {
         run->reason = result.reason;
         return false;
     }
