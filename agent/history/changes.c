@@ -1,3 +1,208 @@
-#include "usher/operate/admin.h"
+/* `etcd-usher changes`: lists the puts and deletes of each revision. etcd's own history is read from a snapshot of one
+ * member, because a watch that starts far behind blocks that member's writes for seconds. */
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
 
-const struct admin_ops admin_changes_ops = {0};
+#include "changes_list.h"
+#include "history_source.h"
+#include "usher/core/operate/snapshot_decision.h"
+#include "usher/disk/snapshot_history.h"
+#include "usher/store/timeline.h"
+#include "usher/util/atomic_file.h"
+#include "usher/util/key_text.h"
+
+struct listing {
+    struct admin_command *admin;
+    struct changes_list list;
+    struct scratch scratch;
+    uint64_t first, last; /* the revisions that were read; `last` 0 = not known */
+    uint64_t compacted;   /* 0 = never, or a backup location was read */
+    enum reason refusal;
+};
+
+/* --- etcd's history --- */
+static struct admin_decision choose_member(struct admin_command *admin, void *self)
+{
+    (void)self;
+    return snapshot_decide(&admin->facts, &(struct snapshot_request){0});
+}
+
+static bool save_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
+{
+    struct atomic_file *file = self;
+
+    return atomic_file_has_space(file, bytes + left_bytes, err) && atomic_file_write(file, piece, bytes, err);
+}
+
+static bool save_snapshot(struct listing *listing, struct atomic_file *file, struct usher_error *err)
+{
+    struct admin_command *admin = listing->admin;
+    struct deadline by = admin_timeout(admin);
+    const struct admin_decision decision =
+        admin_await(admin, choose_member, NULL, deadline_earlier(by, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)));
+    const struct endpoint_view *endpoint =
+        cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, decision.target);
+
+    if (decision.action != ADMIN_READ || endpoint == NULL) {
+        listing->refusal = decision.reason;
+        err->exit = admin_explain(admin, &decision, err);
+        return false;
+    }
+    return admin->world->maintenance.snapshot(admin->world->self, endpoint->address,
+                                              &(struct snapshot_sink){file, save_piece}, by, err) ||
+           usher_error_wrap(err, "cannot copy the database of %s to read its history", endpoint->address);
+}
+
+static const char *backup_location(const struct settings *settings)
+{
+    return settings->snapshot_to[0] != '\0' ? settings->snapshot_to : "LOCATION";
+}
+
+/* At the compacted revision itself, the deletes may be gone. */
+static bool choose_range(struct listing *listing, const struct snapshot_history *history, struct usher_error *err)
+{
+    const struct settings *settings = listing->admin->settings;
+    uint64_t from = settings->history.from_revision, to = settings->history.to.revision;
+    uint64_t lowest = from != 0 ? from : to;
+
+    listing->compacted = history->compacted;
+    listing->first = from != 0 ? from : history->compacted + 1;
+    if (listing->first <= EMPTY_REVISION)
+        listing->first = EMPTY_REVISION + 1;
+    listing->last = to != 0 && to < history->revision ? to : history->revision;
+    if (lowest != 0 && lowest <= history->compacted) {
+        usher_error_set(err, "the changes of revision %" PRIu64 " are no longer in the database", lowest);
+        usher_error_seen(err, "its history is compacted up to revision %" PRIu64, history->compacted);
+        usher_error_next(err, "read a backup with --from=%s, or start at a later revision", backup_location(settings));
+    } else if (from > history->revision) {
+        usher_error_set(err, "revision %" PRIu64 " is in the future: the newest is %" PRIu64, from, history->revision);
+    } else {
+        return true;
+    }
+    err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+static bool list_copy(struct listing *listing, const struct change_sink *sink, struct usher_error *err)
+{
+    const char *path = listing->scratch.copy;
+    struct snapshot_history history;
+
+    return snapshot_history_read(path, &history, err) && choose_range(listing, &history, err) &&
+           snapshot_history_replay(path, listing->first, listing->last, sink, err);
+}
+
+static bool copy_member(struct listing *listing, struct usher_error *err)
+{
+    struct atomic_file file = {.fd = -1, .directory = -1};
+    bool is_copied = atomic_file_begin(&file, listing->scratch.copy, err) && save_snapshot(listing, &file, err) &&
+                     atomic_file_commit(&file, err);
+
+    atomic_file_close(&file);
+    return is_copied;
+}
+
+/* --- A backup's history --- */
+static bool list_backup(struct listing *listing, const struct store_limits *limits, const struct change_sink *sink,
+                        struct usher_error *err)
+{
+    const struct settings *settings = listing->admin->settings;
+    struct timeline_request request = {.limits = limits, .target = settings->history.to};
+    bool is_listed;
+
+    if (!history_open_store(settings, settings->history.from, &request.store, err))
+        return false;
+    is_listed = timeline_replay(&request, settings->history.from_revision, listing->scratch.directory, sink,
+                                &listing->first, err);
+    listing->refusal = store_result(request.store)->reason;
+    listing->last = listing->list.newest_read != 0 ? listing->list.newest_read : listing->first - 1;
+    store_close(request.store);
+    return is_listed;
+}
+
+static bool list_changes(struct listing *listing, struct usher_error *err)
+{
+    const struct admin_command *admin = listing->admin;
+    const char *from = admin->settings->history.from;
+    const struct store_limits limits = {admin_timeout(admin), admin->world->clock.is_stopping,
+                                        .self = admin->world->self};
+    const struct change_sink sink = {.self = &listing->list, .take = changes_list_take};
+
+    if (from[0] == '\0')
+        return copy_member(listing, err) && list_copy(listing, &sink, err);
+    if (strcmp(from, "-") == 0)
+        return history_receive(limits, listing->scratch.copy, &listing->refusal, err) && list_copy(listing, &sink, err);
+    return list_backup(listing, &limits, &sink, err);
+}
+
+/* --- The command --- */
+/* The common prefix is part of a key, so an argument cannot express it if it contains a zero byte. */
+static void suggest_undelete(const struct admin_command *admin, const struct change_group *deleted)
+{
+    const char *from = admin->settings->history.from;
+    char key[KEY_TEXT_BYTES], source[KEY_TEXT_BYTES];
+    const uint8_t *zero = memchr(deleted->prefix, 0, deleted->prefix_bytes);
+    size_t bytes = zero != NULL ? (size_t)(zero - deleted->prefix) : deleted->prefix_bytes;
+    bool is_operand = deleted->is_one_key && zero == NULL && deleted->prefix[0] != '-';
+
+    admin_print(admin, "The largest delete: %" PRIu64 " %s deleted at revision %" PRIu64 ".", deleted->deletes,
+                deleted->deletes == 1 ? "key was" : "keys were", deleted->revision);
+    admin_print(admin,
+                "To see what undoing it would write: etcd-usher undelete %s%s --to-revision=%" PRIu64 "%s%s --dry-run",
+                is_operand ? "" : "--prefix=", key_text(deleted->prefix, bytes, key), deleted->revision - 1,
+                from[0] != '\0' ? " --from=" : "", from[0] != '\0' ? key_text(from, strlen(from), source) : "");
+}
+
+static void print_summary(const struct listing *listing)
+{
+    const struct admin_command *admin = listing->admin;
+    const struct changes_list *list = &listing->list;
+
+    if (list->line_count > 0)
+        admin_print(admin, "%s", "");
+    if (listing->first <= listing->last)
+        admin_print(admin, "Read revisions %" PRIu64 " to %" PRIu64 ": %" PRIu64 " of them changed these keys.",
+                    listing->first, listing->last, list->revision_count);
+    else
+        admin_print(admin, "There is no change after revision %" PRIu64 ".", listing->last);
+    if (listing->compacted > 0 && admin->settings->history.from_revision == 0)
+        admin_print(admin, "etcd has compacted the earlier revisions. To read a backup, add --from=%s.",
+                    backup_location(admin->settings));
+    if (list->largest_delete.deletes > 0)
+        suggest_undelete(admin, &list->largest_delete);
+}
+
+static json_t *result_fields(const struct listing *listing)
+{
+    const struct change_group *deleted = &listing->list.largest_delete;
+
+    return json_pack("{sI sI so}", "first_revision", (json_int_t)listing->first, "last_revision",
+                     (json_int_t)listing->last, "largest_delete",
+                     deleted->deletes > 0 ? change_group_json(deleted) : json_null());
+}
+
+static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
+{
+    struct listing listing = {.admin = admin, .list.admin = admin};
+    bool is_listed;
+
+    admin_redirect_progress(admin, false);
+    is_listed = scratch_open(admin->settings, &listing.scratch, err);
+    if (is_listed) {
+        is_listed = list_changes(&listing, err) && changes_list_end(&listing.list, err);
+        scratch_close(&listing.scratch);
+    }
+    if (!is_listed) {
+        bool is_explained = listing.refusal != REASON_STORE_VERIFIED && listing.refusal != REASON_STORE_UNVERIFIED;
+        admin_print_result(admin, err->exit, is_explained ? listing.refusal : REASON_UNKNOWN, err, NULL);
+        return err->exit;
+    }
+    if (!admin_wants_json(admin))
+        print_summary(&listing);
+    admin_print_result(admin, USHER_EXIT_DONE, REASON_CHANGES_LISTED, err, result_fields(&listing));
+    return USHER_EXIT_DONE;
+}
+
+const struct admin_ops admin_changes_ops = {.run = run};

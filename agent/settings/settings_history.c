@@ -171,6 +171,11 @@ void check_history(enum settings_command command, const struct settings *setting
     if ((command == SETTINGS_FOR_UNDELETE || command == SETTINGS_FOR_CHANGES) && settings->has_prefix &&
         settings->operand_count > 0)
         settings_problem(problems, "KEY and --prefix cannot be combined: give one key, or --prefix=PREFIX");
+    if (command == SETTINGS_FOR_CHANGES && history->to.time_ms != 0 &&
+        (history->from[0] == '\0' || strcmp(history->from, "-") == 0))
+        settings_problem(problems, "--to-time needs --from=LOCATION: only a continuous backup records times");
+    if (history->to.revision != 0 && history->from_revision > history->to.revision)
+        settings_problem(problems, "--from-revision is higher than --to-revision");
     if (command == SETTINGS_FOR_UNDELETE && !settings->has_prefix && settings->operand_count == 0)
         settings_problem(problems, "KEY or --prefix=PREFIX is missing: the keys to bring back");
     if (command == SETTINGS_FOR_SIDECAR && settings->snapshot_changes_ms > 0 && settings->snapshot_every_ms == 0)

@@ -21,4 +21,5 @@
     X(915, HANDOVER_TOO_OLD, "handover-too-old", "Orders",                                                             \
       "the leader runs an etcd older than 3.3, which does not support leadership transfer",                            \
       "upgrade that member to 3.3, or restart its etcd while all other members are healthy, so that one of them is "   \
-      "elected. Then run the command again")
+      "elected. Then run the command again")                                                                           \
+    X(916, CHANGES_LISTED, "changes-listed", "Orders", "the changes were listed", NO_REMEDY)

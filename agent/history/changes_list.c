@@ -1,0 +1,155 @@
+#include "changes_list.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/store/timeline.h"
+#include "usher/util/base64.h"
+#include "usher/util/key_text.h"
+
+enum { BASE64_BYTES_MAX = 16 * 1024 * 1024, INTERRUPT_CHECK_CHANGES = 4096 };
+
+static bool is_selected(const struct settings *settings, struct byte_view key)
+{
+    const char *wanted = settings->operand_count > 0 ? settings->operands[0] : settings->prefix;
+    size_t bytes = strlen(wanted);
+
+    if (settings->operand_count > 0 ? key.bytes != bytes : key.bytes < bytes)
+        return false;
+    return bytes == 0 || memcmp(key.at, wanted, bytes) == 0;
+}
+
+static void add_to_group(struct change_group *group, const struct change *change)
+{
+    struct byte_view key = change->key;
+    size_t common = 0;
+
+    if (group->revision == 0) {
+        group->revision = change->revision;
+        group->time_ms = change->time_ms;
+        group->prefix_bytes = key.bytes < sizeof group->prefix ? key.bytes : sizeof group->prefix;
+        group->is_one_key = true;
+        memcpy(group->prefix, key.at, group->prefix_bytes);
+    }
+    while (common < group->prefix_bytes && common < key.bytes && group->prefix[common] == key.at[common])
+        common++;
+    group->is_one_key = group->is_one_key && common == group->prefix_bytes && common == key.bytes;
+    group->prefix_bytes = common;
+    *(change->is_delete ? &group->deletes : &group->puts) += 1;
+}
+
+/* NULL if the time is unknown. */
+static const char *time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES])
+{
+    return time_ms > 0 ? timeline_time_text(time_ms, out) : NULL;
+}
+
+/* A JSON string cannot hold arbitrary bytes, so a key has a form to read and an exact one. Takes ownership of `object`,
+ * which may be NULL. */
+static json_t *with_key(json_t *object, bool is_whole, struct byte_view key)
+{
+    struct bounded_text exact USHER_CLEANUP(bounded_text_done) = {.max_bytes = BASE64_BYTES_MAX};
+    char text[KEY_TEXT_BYTES];
+
+    if (base64_add(&exact, (const char *)key.at, key.bytes) &&
+        json_object_update_new(object,
+                               json_pack("{ss ss}", is_whole ? "key" : "prefix", key_text(key.at, key.bytes, text),
+                                         is_whole ? "key_base64" : "prefix_base64", bounded_text_c(&exact))) == 0)
+        return object;
+    json_decref(object);
+    return NULL;
+}
+
+json_t *change_group_json(const struct change_group *group)
+{
+    char time[TIMELINE_TIME_BYTES];
+    json_t *counts =
+        json_pack("{sI ss? sI sI}", "revision", (json_int_t)group->revision, "time", time_text(group->time_ms, time),
+                  "puts", (json_int_t)group->puts, "deletes", (json_int_t)group->deletes);
+
+    return with_key(counts, group->is_one_key, (struct byte_view){group->prefix, group->prefix_bytes});
+}
+
+/* Takes ownership of `line`, which may be NULL. */
+static bool print_json_line(json_t *line)
+{
+    bool is_printed = line != NULL && json_dumpf(line, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF;
+
+    json_decref(line);
+    return is_printed;
+}
+
+static bool print_revision(struct changes_list *list, const struct change_group *group)
+{
+    char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES] = "";
+
+    if (admin_wants_json(list->admin))
+        return print_json_line(change_group_json(group));
+    if (list->line_count++ == 0)
+        printf("%12s  %-24s  %8s  %8s  KEYS\n", "REVISION", "TIME", "PUTS", "DELETES");
+    if (group->prefix_bytes > 0)
+        key_text(group->prefix, group->prefix_bytes, key);
+    return printf("%12" PRIu64 "  %-24s  %8" PRIu64 "  %8" PRIu64 "  %s%s\n", group->revision,
+                  time_text(group->time_ms, time) != NULL ? time : "-", group->puts, group->deletes, key,
+                  group->is_one_key ? "" : "*") > 0;
+}
+
+static bool print_key(struct changes_list *list, const struct change *change)
+{
+    const char *type = change->is_delete ? "delete" : "put";
+    char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES];
+
+    if (admin_wants_json(list->admin))
+        return print_json_line(with_key(json_pack("{sI ss? ss}", "revision", (json_int_t)change->revision, "time",
+                                                  time_text(change->time_ms, time), "type", type),
+                                        true, change->key));
+    if (list->line_count++ == 0)
+        printf("%12s  %-24s  %-6s  KEY\n", "REVISION", "TIME", "TYPE");
+    return printf("%12" PRIu64 "  %-24s  %-6s  %s\n", change->revision,
+                  time_text(change->time_ms, time) != NULL ? time : "-", type,
+                  key_text(change->key.at, change->key.bytes, key)) > 0;
+}
+
+static bool output_failed(struct usher_error *err)
+{
+    return usher_error_set(err, "cannot write the list to standard output");
+}
+
+static bool close_revision(struct changes_list *list)
+{
+    bool is_printed;
+
+    if (list->open.revision == 0)
+        return true;
+    is_printed = list->admin->settings->history.lists_keys || print_revision(list, &list->open);
+    list->revision_count++;
+    if (list->open_deletes.deletes > 0 && list->open_deletes.deletes >= list->largest_delete.deletes)
+        list->largest_delete = list->open_deletes;
+    list->open = list->open_deletes = (struct change_group){0};
+    return is_printed;
+}
+
+bool changes_list_take(void *self, const struct change *change, struct usher_error *err)
+{
+    struct changes_list *list = self;
+    const struct settings *settings = list->admin->settings;
+
+    if (++list->read_count % INTERRUPT_CHECK_CHANGES == 0 && admin_is_interrupted(list->admin))
+        return usher_error_set(err, "interrupted: the list is incomplete");
+    list->newest_read = change->revision;
+    if (change->key.bytes == 0 || !is_selected(settings, change->key))
+        return true;
+    if (change->revision != list->open.revision && !close_revision(list))
+        return output_failed(err);
+    add_to_group(&list->open, change);
+    if (change->is_delete)
+        add_to_group(&list->open_deletes, change);
+    return !settings->history.lists_keys || print_key(list, change) || output_failed(err);
+}
+
+bool changes_list_end(struct changes_list *list, struct usher_error *err)
+{
+    return (close_revision(list) && fflush(stdout) == 0) || output_failed(err);
+}

@@ -1,0 +1,27 @@
+/* What `undelete` and `changes` need to read a backup: its store, and a directory for the temporary copy. */
+#pragma once
+
+#include "usher/operate/admin.h"
+#include "usher/store/store.h"
+
+/* A directory that its command keeps locked, so the next command can remove one that a SIGKILL left behind. */
+struct scratch {
+    int fd;
+    char directory[PATH_BYTES + 64];
+    char copy[PATH_BYTES + 96]; /* a free name in it, for a snapshot */
+};
+
+/* The data directory if it is writable, else TMPDIR. In a pod, /tmp may count as memory. */
+const char *scratch_parent(const struct settings *settings);
+/* Best effort. */
+void scratch_remove_abandoned(const struct settings *settings);
+/* After a success, call scratch_close(), which removes the directory with its content. */
+USHER_MUST_CHECK bool scratch_open(const struct settings *settings, struct scratch *out, struct usher_error *err);
+void scratch_close(struct scratch *scratch);
+
+/* Opens `from`, a file name or a backup location. Release it with store_close(). */
+USHER_MUST_CHECK bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,
+                                         struct usher_error *err);
+/* Saves the snapshot on standard input as `path`. Sets *out_reason even on failure. */
+USHER_MUST_CHECK bool history_receive(struct store_limits limits, const char *path, enum reason *out_reason,
+                                      struct usher_error *err);

@@ -1,0 +1,87 @@
+"""`etcd-usher changes`. The oracle is the difference between etcd's keys at two consecutive revisions."""
+import base64
+import json
+import subprocess
+
+from bed.bed import USHER
+from history_workload import Workload, state_at
+from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401
+from test_undelete import Etcd, connection_flags, numbered, start_fixture  # noqa: F401
+
+
+def changes(etcd, *words, code=0, stdin=subprocess.DEVNULL):
+    done = subprocess.run([USHER, "changes", f"--data-dir={etcd.scratch}", *etcd.flags, *words], env={}, stdin=stdin, capture_output=True, text=True, timeout=120)
+    assert done.returncode == code and not list(etcd.scratch.iterdir()), done.stderr
+    return done
+
+
+def listed(etcd, *words, **options):
+    """The lines of the list, and the result."""
+    *lines, result = map(json.loads, changes(etcd, *words, "--output=json", **options).stdout.splitlines())
+    return lines, result
+
+
+def differences(address, last):
+    before = {}
+    for revision in range(2, last + 1):
+        after = state_at(address, revision).keys
+        yield from ((revision, "put", key) for key, record in after.items() if record.mod_revision == revision)
+        yield from ((revision, "delete", key) for key in before.keys() - after.keys())
+        before = after
+
+
+def test_the_list_equals_the_history(start, bed):
+    etcd = start()
+    last = Workload(etcd.address, seed=47, large_bytes=20_000).run(120)
+    expected = sorted(differences(etcd.address, last))
+    file = bed.folder / "etcd.db"
+    subprocess.run([USHER, "snapshot", file, *etcd.flags], check=True, capture_output=True, timeout=60)
+    for source in ([], [f"--from={file}"], ["--from=-"]):
+        with file.open("rb") as stdin:
+            lines, result = listed(etcd, "--keys", *source, stdin=stdin)
+        assert sorted((line["revision"], line["type"], base64.b64decode(line["key_base64"])) for line in lines) == expected
+        assert (result["first_revision"], result["last_revision"], result["reason"]) == (2, last, "changes-listed")
+
+    lines, _ = listed(etcd, "--prefix=/app/", "--from-revision=20", "--to-revision=80")
+    selected = [(revision, kind) for revision, kind, key in expected if key.startswith(b"/app/") and 20 <= revision <= 80]
+    assert [(line["revision"], line["puts"], line["deletes"]) for line in lines] == [
+        (revision, selected.count((revision, "put")), selected.count((revision, "delete"))) for revision in sorted(dict(selected))]
+    lines, _ = listed(etcd, "/app/1")
+    assert [line["revision"] for line in lines] == [revision for revision, _, key in expected if key == b"/app/1"] != []
+    for words in ([], ["--keys"]):
+        assert changes(etcd, *words).stdout.replace("\n", "").isprintable()
+
+
+def test_the_suggested_command_undoes_the_largest_delete(bed, secret):  # noqa: F811
+    """With TLS and authentication, and a prefix that a shell would execute."""
+    authority = Authority(bed.folder, "ours")
+    [pod] = tls_set(bed, authority, 1, authority.client("/CN=agent"), user="root", password_file=secret)
+    pod.start_and_wait()
+    enable_auth(pod)
+    etcd = Etcd(bed, pod.client, [*connection_flags(pod), "--user=root", f"--password-file={secret}"])
+    prefix = "/it's $(false)\n/"
+    etcd.put({**numbered(300, prefix), b"/small": "1"})
+    wanted = etcd.keys(prefix.encode())
+    deleted = etcd.delete(prefix.encode())
+    etcd.delete(b"/small")
+    *_, summary, advice = changes(etcd).stdout.splitlines()
+    assert f"300 keys were deleted at revision {deleted}" in summary
+    words = advice.split("etcd-usher undelete")[1].replace("--dry-run", "--yes")
+    subprocess.run(["bash", "-c", f'"$@" {words}', "bash", *etcd.command()], env={}, check=True, timeout=60)
+    assert etcd.keys() == wanted
+
+
+def test_revisions_outside_the_history_are_refused(start):
+    etcd = start()
+    assert listed(etcd)[0] == []
+    etcd.put(numbered(3), batch=1)
+    compacted = etcd.delete(b"/app/")
+    etcd.compact()
+    assert "--from=" in changes(etcd).stdout
+    last = etcd.put(numbered(1))
+    assert [line["revision"] for line in listed(etcd, f"--to-revision={last + 5}")[0]] == [last]
+    for words in (f"--from-revision={compacted}", "--to-revision=2"):
+        assert f"compacted up to revision {compacted}" in changes(etcd, words, code=3).stderr
+    assert "future" in changes(etcd, f"--from-revision={last + 1}", code=3).stderr
+    assert "--from=" in changes(etcd, "--to-time=2026-01-31T23:59:00Z", code=2).stderr
+    changes(etcd, "--from-revision=9", "--to-revision=3", code=2)
