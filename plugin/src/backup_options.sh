@@ -52,8 +52,7 @@ find_private_key() {
     while read -r line || [ -n "$line" ]; do
         line=${line#$'\357\273\277'}
         case $line in AGE-SECRET-KEY-1*) ;; *) continue ;; esac
-        [ -z "$private_key" ] || usage_error "--decryption-key: $key_file has several private keys. Give a file with only the key of this backup."
-        private_key=${line%$'\r'}
+        private_key=${private_key:+$private_key }${line%$'\r'} # the agent reads several keys from one line
     done
 }
 

@@ -76,12 +76,18 @@ def test_the_member_that_the_agent_chooses_gets_the_target_and_the_key(user_with
     ("restore --join --to-revision 7", "reads no backup"), ("restore --wait --decryption-key etcd.db", "reads no backup"),
     ("rescue --to-revision 7", "no such flag"), ("snapshot save --decryption-key backup.key", "only for verify"),
     ("changes --decryption-key none.key", "no such file"), ("changes --decryption-key etcd.db", "has no line"),
-    ("changes --decryption-key -", "has no line"), (f"changes --decryption-key {PRIVATE_KEY}", "not the key itself"),
-    ("changes --decryption-key backup.key", "several private keys")])
+    ("changes --decryption-key -", "has no line"), (f"changes --decryption-key {PRIVATE_KEY}", "not the key itself")])
 def test_wrong_input_reaches_no_cluster(user_with, line, hint):  # noqa: F811
     user = with_key(user_with(), f"{PRIVATE_KEY}\n{PRIVATE_KEY[:-1]}P\n")
     code, _, err = user.run(line)
     assert code == 2 and hint in err and PRIVATE_KEY not in err and not user.calls
+
+
+def test_several_keys_travel_on_one_line(user_with):  # noqa: F811
+    """A continuous backup may span a key rotation."""
+    user = with_key(user_with(OTHER_MEMBER, RECORDS_RESTORE), f"{PRIVATE_KEY}\r\n# new\n{PRIVATE_KEY[:-1]}P\n")
+    assert user.run("restore --from etcd.db -y --decryption-key backup.key")[0] == 0
+    assert (user.home / "received").read_text() == f"{PRIVATE_KEY} {PRIVATE_KEY[:-1]}P\nsnapshot"
 
 
 def lacks_commands(*names):
