@@ -27,17 +27,6 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
-/* Shows a repeated command that the folder has more than its first run restored. Staging reports a failure. */
-static void find_newest_change(struct restore_run *run, const struct store_limits *limits)
-{
-    struct timeline timeline;
-    struct usher_error ignored;
-
-    if (timeline_list(run->store, limits, &timeline, &ignored))
-        run->facts.folder_revision = timeline_extent_of(&timeline, run->facts.chosen.cluster).newest;
-    timeline_free(&timeline);
-}
-
 static bool open_store(struct restore_run *run, struct usher_error *err)
 {
     const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
@@ -55,7 +44,7 @@ static bool open_store(struct restore_run *run, struct usher_error *err)
     if (!name_source(run, newest, err))
         return false;
     if (run->facts.folder != NULL && !run->facts.has_target)
-        find_newest_change(run, &limits);
+        run->facts.folder_revision = snapshot_newest_change(run->store, &limits, run->facts.chosen.cluster);
     return true;
 }
 

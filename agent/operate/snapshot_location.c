@@ -59,6 +59,17 @@ bool snapshot_list_segments(struct store *store, const struct store_limits *limi
     return (count == 1 && strcmp(entries[0].location, location) == 0) || timeline_list(store, limits, out, err);
 }
 
+uint64_t snapshot_newest_change(struct store *store, const struct store_limits *limits, struct cluster_id cluster)
+{
+    struct timeline timeline;
+    struct usher_error ignored;
+    bool is_listed = timeline_list(store, limits, &timeline, &ignored);
+    const struct timeline_extent extent = timeline_extent_of(&timeline, cluster);
+
+    timeline_free(&timeline);
+    return !is_listed ? UINT64_MAX : extent.has_segments ? extent.newest : 0;
+}
+
 void snapshot_print_history(const struct admin_command *admin, const struct timeline_result *result)
 {
     const struct history_target *target = &admin->settings->history.to;

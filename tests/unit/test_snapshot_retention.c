@@ -158,6 +158,7 @@ static void nothing_is_held_if_the_restore_had_all_writes(void **state)
         {"volume:etcd-1", 25, 'b', "xx."},
         {"file:/backups/etcd-20280228T120000Z-10-0000000000000062.db", 19, 'b', "x.."},
         {"file:/backups/etcd-20280228T120000Z-99-000000000000007a.db", 99, 'b', "x.."},
+        {"file:/backups/etcd-20280228T130000Z-20-0000000000000062.db" RESTORE_TARGETED, 20, 'b', "x.."},
         {"stdin", 20, 'b', "x.."},
         {"volume:etcd-1", 25, 'a', "x.."},
     };

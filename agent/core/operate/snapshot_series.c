@@ -97,7 +97,8 @@ static bool was_replaced(const struct snapshot_retention *retention, struct clus
            set_record_replaced(record, cluster);
 }
 
-/* Revisions compare only within a cluster, so the source must be one of its volumes or a snapshot named with its ID. */
+/* Revisions compare only within a cluster, so the source must be one of its volumes or a snapshot named with its ID.
+ * A restore to a target may have rewound the snapshot, whose name shows only a lower bound. */
 static bool was_restored(const struct restore_request *restore, const struct snapshot_name *name)
 {
     static const char digits[] = "0123456789abcdef";
@@ -106,6 +107,7 @@ static bool was_restored(const struct restore_request *restore, const struct sna
     for (unsigned i = 0; i < 16; i++)
         suffix[1 + i] = digits[name->cluster.value >> (60 - 4 * i) & 0xf];
     return cluster_id_equals(restore->replaces, name->cluster) && restore->revision >= name->revision &&
+           strstr(restore->location, RESTORE_TARGETED) == NULL &&
            (strncmp(restore->location, "volume:", strlen("volume:")) == 0 || strstr(restore->location, suffix) != NULL);
 }
 
