@@ -247,7 +247,7 @@ bool timeline_rewind(const char *path, const char *label, uint64_t revision, con
 }
 
 /* --- the replay --------------------------------------------------------------------------------------------------- */
-/* Leaves a snapshot that has the changes of `revision` at backup->path. */
+/* Copies a snapshot that has the changes of `revision`. */
 static bool find_history(struct backup *backup, uint64_t revision, struct usher_error *err)
 {
     struct timeline_snapshot *snapshot;
@@ -267,6 +267,7 @@ static bool find_history(struct backup *backup, uint64_t revision, struct usher_
 static bool replay_from(struct backup *backup, uint64_t first, const struct change_sink *sink, struct usher_error *err)
 {
     const struct timeline_goal *goal = &backup->goal;
+    char path[32];
 
     for (uint64_t last; first <= goal->revision; first = last + 1) {
         last = timeline_reach(&backup->timeline, goal->cluster, first - 1);
@@ -281,7 +282,8 @@ static bool replay_from(struct backup *backup, uint64_t first, const struct chan
         last = timeline_gap_end(&backup->timeline, goal->cluster, first);
         last = last < backup->copied->revision ? last : backup->copied->revision;
         last = last < goal->revision ? last : goal->revision;
-        if (!snapshot_history_replay(backup->path, first, last, sink, err))
+        snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(backup->hidden));
+        if (!snapshot_history_replay(path, first, last, sink, err))
             return false;
     }
     return true;
@@ -314,6 +316,7 @@ bool timeline_replay(const struct timeline_request *request, uint64_t first, con
     if (backup == NULL)
         return false;
     snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
+    backup->hides_copy = true;
     is_done = backup_open(backup, err) && resolve(backup, err) && find_oldest(backup, &oldest, err);
     first = first == 0 ? oldest : first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
     is_done = is_done && replay_from(backup, first, sink, err);

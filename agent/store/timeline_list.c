@@ -1,6 +1,8 @@
 /* Lists and reads the files of a backup. The store reads at its own location, so these functions move that. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "timeline_parts.h"
 #include "usher/disk/snapshot_history.h"
@@ -166,6 +168,14 @@ bool backup_open(struct backup *backup, struct usher_error *err)
     return list_segments(store, limits, (struct cluster_id){0}, &backup->timeline, err);
 }
 
+static void drop_copy(struct backup *backup)
+{
+    if (backup->hidden != NULL)
+        (void)fclose(backup->hidden);
+    backup->hidden = NULL;
+    backup->copied = NULL;
+}
+
 void backup_close(struct backup *backup)
 {
     struct store *store = backup->request.store;
@@ -174,6 +184,7 @@ void backup_close(struct backup *backup)
     if (backup->refusal != REASON_UNKNOWN)
         store->result.reason = backup->refusal;
     timeline_free(&backup->timeline);
+    drop_copy(backup);
 }
 
 static struct store_location location_of(const struct backup *backup, const struct timeline_snapshot *snapshot)
@@ -201,7 +212,7 @@ bool backup_read_snapshot(struct backup *backup, struct timeline_snapshot *snaps
 
     if (backup->copied == snapshot)
         return true;
-    backup->copied = NULL;
+    drop_copy(backup);
     store->location = location_of(backup, snapshot);
     if (!store_fetch(store, backup->request.limits, path, err))
         return false;
@@ -211,6 +222,8 @@ bool backup_read_snapshot(struct backup *backup, struct timeline_snapshot *snaps
     if (path != NULL && !snapshot_history_read(path, &history, err) &&
         (!backup->goal.is_minimum || backup->result.has_segments))
         return usher_error_wrap(err, "%s", store->fetched);
+    if (backup->hides_copy && ((backup->hidden = fopen(backup->path, "re")) == NULL || unlink(backup->path) != 0))
+        return usher_error_errno(err, errno, "cannot open %s", backup->path);
     snapshot->revision = backup->result.base_revision = history.revision;
     snapshot->compacted = history.compacted;
     memcpy(backup->result.base, store->fetched, sizeof backup->result.base);

@@ -14,6 +14,8 @@ struct backup {
     struct timeline timeline;
     struct timeline_goal goal;
     char path[PATH_BYTES + 128];      /* of the copy of a snapshot; "" = snapshots are only verified */
+    bool hides_copy;                  /* it is unlinked at once, so that a killed command leaves no file */
+    FILE *hidden;                     /* keeps that copy; NULL = none */
     struct timeline_snapshot *copied; /* the snapshot at `path`; NULL = none */
     size_t unreadable_count;          /* of the segments that this use found corrupt or missing */
     enum reason refusal;              /* REASON_UNKNOWN = none */
