@@ -247,17 +247,28 @@ static uint64_t received_before(const struct timeline *timeline, struct cluster_
     return before;
 }
 
+/* Of those that contain the next revision, the one that received it first. */
+static struct timeline_segment *segment_after(const struct timeline *timeline, struct cluster_id cluster,
+                                              uint64_t revision)
+{
+    struct timeline_segment *best = NULL;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        struct timeline_segment *segment = &timeline->segments[i];
+        if (cluster_id_equals(segment->cluster, cluster) && segment->last > revision && !segment->is_unreadable &&
+            (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
+            best = segment;
+    }
+    return best;
+}
+
 struct timeline_moment timeline_locate(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
                                        uint64_t before)
 {
     struct timeline_moment moment = {.before = received_before(timeline, cluster, time, before)};
 
     moment.existed = moment.before;
-    for (size_t i = 0; i < timeline->segment_count && moment.next == NULL; i++) {
-        struct timeline_segment *segment = &timeline->segments[i];
-        if (cluster_id_equals(segment->cluster, cluster) && segment->last > moment.before && !segment->is_unreadable)
-            moment.next = segment;
-    }
+    moment.next = segment_after(timeline, cluster, moment.before);
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct snapshot_name *name = &timeline->snapshots[i].name;
         if (!cluster_id_equals(name->cluster, cluster))
