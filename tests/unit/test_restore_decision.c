@@ -239,6 +239,21 @@ static void restored(void)
 }
 static void restored_recently(void) { restored(), recent(); }
 
+static void same_target(void) { folder(), facts.has_target = true, facts.to_revision = SCENE_REVISION; }
+static void other_target(void) { same_target(), facts.to_revision--; }
+static void time_target(void) { same_target(), facts.to_revision = 0; }
+static void folder_has_changes(void) { folder(), facts.folder_revision = SCENE_REVISION + 1; }
+static void restored_to_target(void)
+{
+    restored(), verified();
+    bench_set(bench->record.restore.location, LOCATION_TEXT_BYTES, "s3://backups/west/one.db" RESTORE_TARGETED);
+}
+static void rescue_to_target_is_pending(void)
+{
+    pending(), rescue();
+    bench_set(bench->record.restore.location, LOCATION_TEXT_BYTES, RESTORE_VOLUME "pod-2" RESTORE_TARGETED);
+}
+
 static void joined(void)
 {
     restored(), bench->record.restore.slot[0] = bench->record.restore.location[0] = '\0', join();
@@ -434,6 +449,19 @@ static const struct row {
      {restored, verified, folder, other_snapshot},
      STEP_REFUSE,
      REASON_RESTORE_REPEATED},
+    {"restored: newer segments there", {restored, verified, folder_has_changes}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"target: the same, from another snapshot", {restored_to_target, same_target, other_snapshot}, FOLLOWS},
+    {"target: the same, needs no staging", {restored_to_target, same_target, unstaged}, FOLLOWS},
+    {"target: another", {restored_to_target, other_target}, PASSES},
+    {"target: a time is staged first",
+     {restored_to_target, time_target, unstaged},
+     STEP_STAGE,
+     REASON_RESTORE_IN_PROGRESS},
+    {"target: a time with the same revision", {restored_to_target, time_target}, FOLLOWS},
+    {"target: the newest is another", {restored_to_target, folder, other_snapshot}, PASSES},
+    {"target: another is pending", {pending, other_target}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"target: the same rescue", {rescue_to_target_is_pending, same_target}, FOLLOWS},
+    {"target: a rescue without it", {rescue_to_target_is_pending}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"restored: the next disaster", {restored, verified, second_disaster}, PASSES},
 };
 
@@ -486,6 +514,9 @@ static void the_request_holds_what_was_decided(void **state)
     (void)decide();
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 9000 + SCENE_BUMP);
+    facts.highest_backup = 11000;
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_int_equal(request.min_revision, 11000 + SCENE_BUMP);
     free(bench);
 }
 

@@ -1,0 +1,192 @@
+"""Restoring a running or lost cluster to its newest change, a revision or a time, with TLS and authentication."""
+import datetime
+import json
+import subprocess
+
+import pytest
+from bed import client
+from bed.bed import USHER
+from bed.process import wait_until
+from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
+from history_workload import Workload, assert_keys, state_at
+from s3_server import KEY
+from test_restore_password import CURRENT, OPTION, accepts, check, log_out, start_with_auth  # noqa: F401
+from test_snapshots import s3  # noqa: F401
+from test_tls_and_auth import Authority, tls_pod
+
+BUMP = 1_000_000_000
+
+
+def secure_pods(bed, count, set_name="west"):
+    authority = Authority(bed.folder, f"{set_name}-ca")
+    (bed.folder / "password").write_text(CURRENT)
+    client.ROOT_PASSWORD[:] = [CURRENT]
+    server = authority.server([bed.address(number) for number in range(1, 8)])
+    flags = {**authority.client(), "user": "root", "password_file": bed.folder / "password"}
+    pods = [tls_pod(bed, authority, server, f"etcd-{i}", set_name=set_name, **flags) for i in range(count)]
+    for pod in pods:
+        pod.flags["endpoints"] = ",".join(other.secure for other in pods)
+    return pods
+
+
+def start_with_backup(bed, deploy, count=1, location=None, **env):
+    """Returns when the continuous backup follows a snapshot that has the user root."""
+    folder = bed.folder / "backups"
+    folder.mkdir()
+    west = start_with_auth(deploy(secure_pods(bed, count)))
+    west.scale_to_zero()
+    west.location, west.backups = location or f"file:{folder}", folder
+    west.env |= {"USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": west.location, "USHER_SNAPSHOT_CHANGES": "1s", **env}
+    west.start()
+    wait_until(lambda: put(west.pods[0], "probe") and ranges(west), "the first segment is uploaded", every=1)
+    return west
+
+
+def ranges(west):
+    listed = west.exec(west.pods[0], "snapshot", west.location, "--list", "--output=json")
+    return json.loads(listed.stdout).get("ranges", [])
+
+
+def shipped(west):
+    """The cluster's keys, once the backup has them."""
+    state = state_at(west.pods[0].client)
+    wait_until(lambda: any(span["last_revision"] == state.revision for span in ranges(west)), lambda: (state.revision, ranges(west)), every=0.5)
+    return state
+
+
+def restore(west, *flags, source=None, stdin=b""):
+    """The agent's command. Returns the exit code and the reason."""
+    def run(*words):
+        done = west.exec(west.pods[0], "restore", "--output=json", *words, stdin=stdin)
+        return done.returncode, json.loads(done.stdout.splitlines()[-1])
+    code, result = run(source or west.location, "--yes", *flags)
+    while result["step"] == "wait":
+        code, result = run()
+    client.HEADERS_OF.clear()
+    return code, result["reason"]
+
+
+def assert_restored(west, expected, above=0):
+    """`above` is a revision that clients have seen. etcd 3.4 cannot raise revisions."""
+    client.HEADERS_OF.clear()
+    found = state_at(west.pods[-1].client)
+    assert_keys(found, expected)
+    assert found.revision >= max(above, expected.revision) + BUMP or west.pods[0].version == "3.4"
+
+
+def test_a_running_cluster_goes_back_to_a_time_and_then_forward_on_its_old_timeline(bed, deploy):
+    west = start_with_backup(bed, deploy)
+    pod, = west.pods
+    workload = Workload(pod.client, seed=5)
+    workload.run(30)
+    early, moment = shipped(west), datetime.datetime.now().astimezone().isoformat()
+    workload.run(30)
+    late, old = shipped(west), Cluster.of(pod)
+    with nothing_changes(west):
+        plan = west.exec(pod, "restore", west.location, f"--to-time={moment}", "--dry-run").stdout.decode()
+        assert f"Revision {early.revision}, received at" in plan, plan
+        assert restore(west, f"--to-revision={late.revision + 1}") == (3, "target-not-in-backup")
+    assert west.kubectl.usher("restore", "--from", west.location, f"--to-time={moment}", "--yes").outcome == COMPLETE
+    assert_restored(west, early, above=late.revision)
+    first = Cluster.of(pod)
+    for same in f"--to-time={moment}", f"--to-revision={early.revision}":
+        assert restore(west, same) == COMPLETE and Cluster.of(pod) == first != old
+    assert restore(west, f"--to-revision={late.revision}") == COMPLETE
+    assert_restored(west, late, above=first.revision)
+
+
+@pytest.mark.slow
+def test_a_confirmation_covers_the_revision_that_was_shown(bed, deploy):
+    west = start_with_backup(bed, deploy)
+    shown = shipped(west)
+    plan = check(west, west.location)[1]["plan"]
+    put(west.pods[0], "after the check")
+    later = shipped(west)
+    with nothing_changes(west):
+        assert restore(west, f"--expect-plan={plan}", f"--to-revision={later.revision}") == (3, "restore-changed")
+    assert restore(west, f"--expect-plan={plan}") == COMPLETE
+    assert_restored(west, shown, above=later.revision)
+
+
+@pytest.mark.slow
+def test_all_volumes_are_lost(bed, deploy, s3):  # noqa: F811
+    """Three members, an encrypted backup in S3, and a lost password."""
+    right, wrong = bed.folder / "right.key", bed.folder / "wrong.key"
+    for key in right, wrong:
+        subprocess.run(["age-keygen", "-o", key], check=True, capture_output=True)
+    recipient = subprocess.run(["age-keygen", "-y", right], check=True, capture_output=True, text=True).stdout.strip()
+    west = start_with_backup(bed, deploy, 3, "s3://backups/west", USHER_SNAPSHOT_RECIPIENTS=recipient, **s3.env(KEY))
+    Workload(west.pods[0].client, seed=6).run(60)
+    newest = shipped(west)
+    snapshot = max(name for name in s3.objects["backups"] if name.endswith(".db.gz.age"))
+    (bed.folder / "password").write_text("a new one")
+    client.ROOT_PASSWORD[:] = ["a new one"]
+    west.replace_volumes(*west.pods)
+    flags = OPTION, f"--decryption-key={right}"
+    with nothing_changes(west):
+        assert restore(west, OPTION)[0] == restore(west, OPTION, f"--decryption-key={wrong}")[0] == 3
+        code, older = check(west, f"s3://backups/{snapshot}", *flags)
+        assert (code, older["reason"]) == (3, "restore-older") and "--from s3://backups/west " in older["message"], older
+        assert restore(west, *flags, f"--to-revision={newest.revision - 1}") == (3, "restore-older")
+    assert west.kubectl.usher("restore", "--from", west.location, *flags, "--yes").outcome == COMPLETE
+    assert_restored(west, newest)
+    assert accepts(west.pods[0], "root", "a new one")
+
+
+@pytest.mark.slow
+def test_a_gap_is_refused_before_anything_stops_and_the_advice_works(bed, deploy):
+    west = start_with_backup(bed, deploy)
+    states = [put(west.pods[0], f"key-{number}") and shipped(west) for number in range(3)]
+    west.scale_to_zero()
+    lost, = west.backups.glob(f"changes-*/*-{states[1].revision:019}-*")
+    lost.write_bytes(lost.read_bytes()[:-5])
+
+    east = deploy(secure_pods(bed, 1, "east"), bed.address(201), env={"USHER_RESTORE_FROM": west.location})
+    east.replicas = 1
+    advice = f"etcd-usher snapshot {west.location} --to-revision={states[0].revision} --write=NAME.db"
+    wait_until(lambda: advice in str(log_of(east.pods[0], "no-snapshot")), lambda: log_of(east.pods[0], "no-snapshot"))
+    east.scale_to_zero()
+    subprocess.run([USHER, *advice.split()[1:]], cwd=west.backups, check=True)
+    east.env["USHER_RESTORE_FROM"] += "/NAME.db"
+    assert_restored(east.start(), states[0])
+
+    east.location = west.location
+    with nothing_changes(east):
+        assert restore(east) == (3, "backup-gap")
+
+
+@pytest.mark.slow
+def test_a_new_cluster_starts_from_the_newest_change(bed, deploy):
+    west = start_with_backup(bed, deploy)
+    Workload(west.pods[0].client, seed=7).run(30)
+    newest = shipped(west)
+    assert_restored(deploy(secure_pods(bed, 1, "east"), bed.address(201), env={"USHER_RESTORE_FROM": west.location}).start(), newest)
+
+
+@pytest.mark.slow
+def test_two_targets_in_one_snapshot_are_two_restores(bed, deploy):
+    west = start_with_auth(deploy(secure_pods(bed, 1)))
+    workload = Workload(west.pods[0].client, seed=8)
+    first, second, last = [state_at(west.pods[0].client, workload.run(15)) for _ in range(3)]
+    snapshot = save_snapshot(west, "etcd.db")
+    assert restore(west, f"--to-revision={first.revision}", source="-", stdin=snapshot.read_bytes()) == COMPLETE
+    assert_restored(west, first, above=last.revision)
+    restored = Cluster.of(west.pods[0])
+    assert restore(west, f"--to-revision={first.revision}", source=snapshot) == COMPLETE and Cluster.of(west.pods[0]) == restored
+    for flags, expected in ([f"--to-revision={second.revision}"], second), ([], last):
+        assert restore(west, *flags, source=snapshot) == COMPLETE
+        assert_restored(west, expected)
+
+
+@pytest.mark.slow
+def test_a_rescue_is_rewound(bed, deploy):
+    west = start_with_auth(deploy(secure_pods(bed, 3)))
+    wanted = state_at(west.pods[0].client, Workload(west.pods[0].client, seed=9).run(20))
+    last = put_on_disk(west.pods, "unwanted")
+    west.replace_volumes(*west.pods[1:])
+    target = f"--to-revision={wanted.revision}"
+    wait_until(lambda: check(west, "--from-volume", target)[1]["reason"] == "restore-older", lambda: check(west, "--from-volume", target))
+    assert restore(west, target, "--allow-older", source="--from-volume") == COMPLETE
+    assert_restored(west, wanted, above=last)
+    restored = Cluster.of(west.pods[0])
+    assert restore(west, target, "--allow-older", source="--from-volume") == COMPLETE and Cluster.of(west.pods[0]) == restored
